@@ -29,12 +29,15 @@ jar := cli/target/concord.jar
 sources := pom.xml $(wildcard */pom.xml) $(shell find */src/main -type f 2>/dev/null)
 
 # Maven with a suitable JDK, or one clear message if there is none.
-maven = JAVA_HOME=$$(bin/find-jdk) && export JAVA_HOME && $(MVN) -B -ntp
+maven = JAVA_HOME=$$(bin/find-jdk) && MAVEN_OPTS="$${MAVEN_OPTS--XX:+UseSerialGC}" && export JAVA_HOME MAVEN_OPTS && \
+  $(MVN) -B -ntp
+# Also runs tests with the tag `long`.
+every-tag = -DexcludedGroups=
 only-its = -Dtest=NoUnitTest -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
-.PHONY: help build cache dist deb install deps server client cluster stop-cluster stop clean-data clean test test-unit \
-  test-integration test-e2e test-go test-cpp test-clients test-benchmark test-all bench bench-groups bench-keyspaces bench-engines bench-catch-up bench-log-size bench-memtables sim sim-engines \
-  sim-stores sim-determinism mutants chaos bank crash crash-points every-byte fuzz stress format
+.PHONY: help build cache dist deb install deps server client cluster stop-cluster stop clean-data clean test test-long lint test-unit \
+  test-integration test-e2e test-go test-cpp test-clients test-benchmark test-all bench bench-groups bench-keyspaces bench-engines bench-catch-up bench-stalls bench-log-size bench-memtables sim sim-engines \
+  bench-transactions sim-stores sim-determinism mutants chaos bank crash crash-points every-byte fuzz stress format
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  make %-17s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -44,7 +47,7 @@ build: $(jar) ## compile and package all modules without tests
 
 $(jar): $(sources)
 	@echo "building ConcordKV ..."
-	@$(maven) -q -Dmaven.test.skip=true -Dspotless.check.skip=true package
+	@$(maven) -q -Dmaven.test.skip=true package
 	@touch $@
 
 # The JVM uses the start-up cache only with the jars and the JDK of its creation. Creating it takes longer
@@ -63,7 +66,7 @@ deb: $(jar) ## make a Debian package with a systemd service
 	@packaging/deb.sh
 
 install: ## install the Java client and the embedded store in the local Maven repository, with sources and Javadoc
-	@$(maven) -q -Pdocumented -Dmaven.test.skip=true -Dspotless.check.skip=true -pl client,embedded -am install
+	@$(maven) -q -Pdocumented -Dmaven.test.skip=true -pl client,embedded -am install
 
 deps: ## download all dependencies
 	@$(maven) -q dependency:go-offline -DexcludeGroupIds=io.concordkv
@@ -89,8 +92,17 @@ clean-data: ## stop the cluster, and delete its data and that of the single node
 clean: ## delete all build results
 	rm -rf target */target
 
-test: ## run all tests
+# Failsafe takes the summary of an earlier run as its own if a module has no test to run.
+test: ## run the tests of all features, in less than 15 minutes
+	@rm -rf */target/*-reports
 	@$(maven) verify
+
+test-long: ## run the long tests: more seeds, crashes at every disk operation, data races, chaos
+	@rm -rf */target/*-reports
+	@$(maven) -Dgroups=long -DexcludedGroups= verify
+
+lint: ## check the code with Error Prone and NullAway, and its format
+	@$(maven) -Plint process-test-classes
 
 test-unit: ## run the fast tests
 	@$(maven) test
@@ -112,7 +124,7 @@ test-clients: test-go test-cpp ## run the tests of the clients in Go and C++
 test-benchmark: ROUNDS = 1
 test-benchmark: bench ## run a short benchmark, to check that it works
 
-test-all: test sim ## run all tests, then many simulated clusters
+test-all: lint test test-long sim ## run all checks and tests, then many simulated clusters
 
 bench-groups: build ## measure idle and active Raft groups
 	@bench/groups.sh
@@ -121,6 +133,16 @@ bench-keyspaces: cache ## measure COUNT=1000 small keyspaces on three nodes
 	@home=$$(bin/find-jdk) && COUNT='$(COUNT)' "$$home/bin/java" -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED \
 	  --sun-misc-unsafe-memory-access=allow -Dconcord.root=. -cp bench/target/concord-bench.jar \
 	  io.concordkv.bench.KeyspacesBench
+
+bench-stalls: cache ## measure what other clients notice of long operations: COUNT=1000000 WORKLOADS=lease-expiry,delete-range ETCD=path
+	@home=$$(bin/find-jdk) && ETCD='$(ETCD)' COUNT='$(COUNT)' WORKLOADS='$(WORKLOADS)' "$$home/bin/java" -XX:+UseSerialGC \
+	  -Xmn640m -Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dconcord.root=. \
+	  -cp bench/target/concord-bench.jar io.concordkv.bench.stalls.StallsBench
+
+bench-transactions: cache ## measure transactions over two keyspaces beside their goals
+	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED \
+	  --sun-misc-unsafe-memory-access=allow -Dconcord.root=. -cp bench/target/concord-bench.jar \
+	  io.concordkv.bench.TransactionsBench
 
 bench-catch-up: build ## measure the recovery of a node that missed MB=1024 megabytes
 	@home=$$(bin/find-jdk) && "$$home/bin/java" -Dconcord.root=. -cp bench/target/concord-bench.jar \
@@ -200,22 +222,22 @@ mutants: build ## plant known bugs one by one and check that the simulator notic
 
 crash-points: DRAWS = 3
 crash-points: ## cut the power after each disk operation of 2,000 changes, with DRAWS=3 random outcomes; ENGINE=Lsm
-	@$(maven) -pl storage -am test -Dtest='$(ENGINE)*CrashTest' -Dconcord.crash.batches=250 \
+	@$(maven) $(every-tag) -pl storage -am test -Dtest='$(ENGINE)*CrashTest' -Dconcord.crash.batches=250 \
 	  -Dconcord.crash.draws='$(DRAWS)' -Dsurefire.failIfNoSpecifiedTests=false
 
 every-byte: SEED = 0
 every-byte: ## change each byte of engine and log files in turn; SEED=0 chooses the bits
-	@$(maven) -pl storage -am test -Dtest='*EveryByteTest' -Dconcord.damage.step=1 -Dconcord.damage.seed='$(SEED)' \
+	@$(maven) $(every-tag) -pl storage -am test -Dtest='*EveryByteTest' -Dconcord.damage.step=1 -Dconcord.damage.seed='$(SEED)' \
 	  -Dsurefire.failIfNoSpecifiedTests=false
 
 fuzz: SECONDS = 60
 fuzz: ## give damaged bytes to all decoders, SECONDS=60 each
-	@$(maven) test -Dtest='MessageCodecTest#damaged*,EnvelopeCodecTest#a_damaged*,CommitRecordTest#damaged*,JsonEngineTest#a_damaged*,EditProperty,*DecodingProperty' \
+	@$(maven) $(every-tag) test -Dtest='MessageCodecTest#damaged*,EnvelopeCodecTest#a_damaged*,CommitRecordTest#damaged*,JsonEngineTest#a_damaged*,EditProperty,*DecodingProperty' \
 	  -Dfuzz.seconds='$(SECONDS)' -Dsurefire.failIfNoSpecifiedTests=false
 
 stress: TIMES = 20
 stress: ## search for data races with TIMES=20 times the runs of a build
-	@$(maven) -pl stress -am test -Dtest='*StressTest' -Dstress.times='$(TIMES)' -Dsurefire.failIfNoSpecifiedTests=false
+	@$(maven) $(every-tag) -pl stress -am test -Dtest='*StressTest' -Dstress.times='$(TIMES)' -Dsurefire.failIfNoSpecifiedTests=false
 
 format: ## format the code
 	@$(maven) -q spotless:apply

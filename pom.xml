@@ -69,7 +69,11 @@
     <!-- Tests read these: where the checkout is, how golden files are treated, which seeds run. -->
     <golden>check</golden>
     <seeds/>
-    <test.jvm.args>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=4 --enable-native-access=ALL-UNNAMED</test.jvm.args>
+    <!-- The tests with this JUnit tag run in `make test-long`. -->
+    <excludedGroups>long</excludedGroups>
+    <!-- 1 compiles fast; 4 optimizes, for the modules whose tests compute for long. -->
+    <test.compiler.level>4</test.compiler.level>
+    <test.jvm.args>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=${test.compiler.level} --enable-native-access=ALL-UNNAMED</test.jvm.args>
   </properties>
 
   <dependencyManagement>
@@ -205,15 +209,7 @@
           <compilerArgs>
             <arg>-Xlint:all,-processing,-serial,-try,-classfile,-path</arg>
             <arg>-Werror</arg>
-            <arg>-XDcompilePolicy=simple</arg>
-            <arg>--should-stop=ifError=FLOW</arg>
-            <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-            <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -Xep:DoNotCallSuggester:OFF -Xep:ImmutableEnumChecker:OFF -Xep:MissingSummary:OFF -Xep:InvalidLink:OFF -Xep:StringSplitter:OFF -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
-            <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
-          </annotationProcessorPaths>
         </configuration>
       </plugin>
       <plugin>
@@ -226,13 +222,6 @@
             <googleJavaFormat><version>2.0.0</version></googleJavaFormat>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <id>format</id>
-            <phase>process-test-classes</phase>
-            <goals><goal>check</goal></goals>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -260,6 +249,8 @@
         <version>3.6.1</version>
         <configuration>
           <argLine>${test.jvm.args}</argLine>
+          <!-- These tests wait for elections, leases and disks, so two at a time use the processors better. -->
+          <forkCount>2</forkCount>
           <includes><include>**/*IT.java</include></includes>
           <systemPropertyVariables>
             <concord.root>${maven.multiModuleProjectDirectory}</concord.root>
@@ -277,6 +268,43 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- `make lint` compiles everything with Error Prone and NullAway, which takes three times as long. It has its
+           own directory for results, and so never mixes with other builds. -->
+      <id>lint</id>
+      <build>
+        <directory>${project.basedir}/target/lint</directory>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -Xep:DoNotCallSuggester:OFF -Xep:ImmutableEnumChecker:OFF -Xep:MissingSummary:OFF -Xep:InvalidLink:OFF -Xep:StringSplitter:OFF -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path><groupId>com.google.errorprone</groupId><artifactId>error_prone_core</artifactId><version>${errorprone.version}</version></path>
+                <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format</id>
+                <phase>process-test-classes</phase>
+                <goals><goal>check</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- Adds the sources and the Javadoc of each module to its installation. -->
       <id>documented</id>

@@ -10,6 +10,10 @@
   </parent>
   <artifactId>cli</artifactId>
 
+  <properties>
+    <test.compiler.level>1</test.compiler.level>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.concordkv</groupId><artifactId>server</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>client</artifactId></dependency>
@@ -65,6 +69,23 @@
               <includeScope>runtime</includeScope>
               <outputDirectory>${project.build.directory}/lib</outputDirectory>
               <overWriteSnapshots>true</overWriteSnapshots>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- The integration tests start hundreds of processes, each in half of the time with the start-up cache. -->
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <version>3.6.3</version>
+        <executions>
+          <execution>
+            <id>start-up-cache</id>
+            <phase>pre-integration-test</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <executable>${maven.multiModuleProjectDirectory}/bin/start-up-cache</executable>
+              <arguments><argument>outdated</argument></arguments>
             </configuration>
           </execution>
         </executions>

@@ -27,6 +27,7 @@ mv "$tree/bin" "$tree/lib" "$tree/concord.jar" "$tree/clients" "$tree/proto" "$p
 ln -s ../share/concordkv/bin/concord "$package/usr/bin/concord"
 ln -s /etc/concordkv "$program/conf"
 ln -s /var/cache/concordkv/concord.aot "$program/concord.aot"
+ln -s /var/cache/concordkv/concord-client.aot "$program/concord-client.aot"
 cp "$tree/conf/config.yaml" packaging/debian/server.yaml "$package/etc/concordkv/"
 cp packaging/debian/default "$package/etc/default/concordkv"
 cp packaging/debian/concordkv.service "$package/usr/lib/systemd/system/"

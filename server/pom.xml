@@ -10,6 +10,10 @@
   </parent>
   <artifactId>server</artifactId>
 
+  <properties>
+    <test.compiler.level>1</test.compiler.level>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.concordkv</groupId><artifactId>node</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>proto</artifactId></dependency>

@@ -10,6 +10,10 @@
   </parent>
   <artifactId>transport</artifactId>
 
+  <properties>
+    <test.compiler.level>1</test.compiler.level>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.concordkv</groupId><artifactId>base</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>tls</artifactId></dependency>

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Lints and tests the Go client: with the ConcordKV of this checkout, which must be built, and with the etcd
-# that the first argument or the PATH names. It needs Go and nothing else.
+# that the first argument or the PATH names. It needs Go. With a C compiler, it also searches for data races.
 set -eu
 cd "$(dirname "$0")"
 etcd=$(command -v "${1:-etcd}") || etcd=
@@ -15,6 +15,8 @@ if [ -n "$unformatted" ]; then
   exit 1
 fi
 go vet ./...
+race=
+[ "$(go env CGO_ENABLED)" = 0 ] || race=-race
 
 # The tests mostly wait for servers, so all runs share the processors.
 logs=$(mktemp -d)
@@ -22,12 +24,12 @@ trap 'rm -rf "$logs"' EXIT
 go run honnef.co/go/tools/cmd/staticcheck@v0.6.1 ./... >"$logs/lint" 2>&1 &
 lint=$!
 if [ -n "$etcd" ]; then
-  CONCORD_TEST_SERVER=$etcd go test -count=1 -timeout=5m ./... >"$logs/etcd" 2>&1 &
+  CONCORD_TEST_SERVER=$etcd go test $race -count=1 -timeout=15m ./... >"$logs/etcd" 2>&1 &
   other=$!
 fi
 failed=0
 echo "with ConcordKV:"
-CONCORD_TEST_SERVER='' go test -count=1 -timeout=5m ./... || failed=1
+CONCORD_TEST_SERVER='' go test $race -count=1 -timeout=15m ./... || failed=1
 if [ -n "$etcd" ]; then
   wait "$other" || failed=1
   echo "with $etcd:"

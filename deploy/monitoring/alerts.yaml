@@ -31,6 +31,14 @@ groups:
         annotations:
           summary: "Member {{ $labels.instance }} knows no leader and refuses writes."
 
+      - alert: ConcordKeyspaceWithoutLeader
+        expr: concordkv_node_leaderless_shards > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} keyspaces have no leader that {{ $labels.instance }} knows, and refuse writes there."
+
       - alert: ConcordLeaderChanges
         expr: increase(etcd_server_leader_changes_seen_total[15m]) >= 4
         for: 5m

@@ -24,7 +24,7 @@ namespace {
 
 using std::chrono::seconds;
 
-constexpr seconds start_time(60);
+constexpr seconds start_time(180);
 constexpr std::chrono::milliseconds poll_pause(20);
 
 const char* variable(const char* name, const char* other) {
@@ -166,10 +166,9 @@ std::vector<std::string> Cluster::endpoints() const {
   return all;
 }
 
-Client Cluster::client() const { return client(Options{}); }
-
 Client Cluster::client(Options options) const {
   options.endpoints = endpoints();
+  options.call_timeout = start_time;
   return Client::open(std::move(options)).value();
 }
 
@@ -199,7 +198,7 @@ std::size_t Cluster::leader() const {
     }
     std::this_thread::sleep_for(poll_pause);
   }
-  throw std::runtime_error("the cluster is not ready after 60 s, see " + directory_.string() + ": " + problem);
+  throw std::runtime_error("the cluster is not ready after 180 s, see " + directory_.string() + ": " + problem);
 }
 
 namespace {

@@ -43,8 +43,8 @@ class Cluster {
   ~Cluster();
 
   [[nodiscard]] std::vector<std::string> endpoints() const;
-  [[nodiscard]] Client client() const;
-  [[nodiscard]] Client client(Options options) const;
+  /// Returns a client whose calls have much time, since the machine may be busy.
+  [[nodiscard]] Client client(Options options = {}) const;
   [[nodiscard]] const std::filesystem::path& directory() const noexcept { return directory_; }
 
   /// Waits until all nodes know the same leader.
@@ -67,6 +67,22 @@ class Cluster {
   std::filesystem::path directory_;
   std::vector<Node> nodes_;
 };
+
+/// For leases that a test must not lose: on a busy machine, a cluster may have no leader for half a minute.
+constexpr std::chrono::minutes long_ttl(10);
+
+/// Calls `attempt` with a time limit until it returns true, each time with twice the limit. So a test of a limit
+/// is short, and a busy machine does not break it.
+template <class Duration, class Attempt>
+bool patiently(Duration limit, const Attempt& attempt) {
+  constexpr int attempts = 6;
+  for (int i = 0; i < attempts; i++, limit *= 2) {
+    if (attempt(limit)) {
+      return true;
+    }
+  }
+  return false;
+}
 
 /// Calls that the client does not offer.
 void compact(const Cluster& cluster, std::int64_t revision);

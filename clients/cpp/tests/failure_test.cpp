@@ -19,7 +19,7 @@ using std::chrono::seconds;
 Client client_of(const Cluster& cluster, std::size_t node) {
   auto endpoints = cluster.endpoints();
   std::rotate(endpoints.begin(), endpoints.begin() + static_cast<std::ptrdiff_t>(node), endpoints.end());
-  return Client::open({.endpoints = endpoints, .call_timeout = seconds(20)}).value();
+  return Client::open({.endpoints = endpoints, .call_timeout = seconds(60)}).value();
 }
 
 /// Writes numbered keys in several threads until it is stopped.
@@ -78,7 +78,7 @@ class Load {
 /// Adds the next events, each of which must have a new revision.
 bool read(Watch& watch, std::map<std::string, std::int64_t>& seen) {
   const auto revision = watch.revision();
-  const auto events = watch.next(seconds(30));
+  const auto events = watch.next(seconds(60));
   EXPECT_TRUE(events) << events.error().message();
   EXPECT_FALSE(events && events->empty()) << "no event after the " << seen.size() << " before";
   if (!events || events->empty()) {
@@ -138,7 +138,7 @@ TEST(Failover, a_killed_leader_loses_no_write_event_or_lock) {
   const auto leader = cluster.leader();
   const auto client = client_of(cluster, leader);
   auto watch = client.watch(KeyRange::prefix("load/")).value();
-  const auto lock = client.lock("failover", {.ttl = seconds(20)}).value();
+  const auto lock = client.lock("failover", {.ttl = long_ttl}).value();
 
   Load load(client);
   Counter counter(client);
@@ -184,7 +184,7 @@ TEST(Failover, a_frozen_member_is_avoided) {
     EXPECT_TRUE(read) << read.error().message();
     const auto written = client.put("frozen", "1");
     EXPECT_TRUE(written) << written.error().message();
-    const auto events = watch.next(seconds(30));
+    const auto events = watch.next(seconds(60));
     EXPECT_TRUE(events && events->size() == 1);
     cluster.resume(frozen);
   }
@@ -212,24 +212,27 @@ TEST(Failover, a_lost_lease_is_reported_before_the_cluster_ends_it) {
   auto& cluster = Cluster::shared();
   const auto node = (cluster.leader() + 1) % cluster.endpoints().size();
   const auto others = cluster.client();
-  const auto cut_off = Client::open({.endpoints = {cluster.endpoints()[node]}}).value();
-  const auto lock = cut_off.lock("cut-off", {.ttl = seconds(5)}).value();
-  std::promise<bool> kept;
-  const std::stop_callback callback(lock.lost(), [&] {
-    const auto key = others.get(lock.key());
-    kept.set_value(key && *key);
-  });
-  cluster.freeze(node);
-  EXPECT_TRUE(kept.get_future().get());
-  EXPECT_FALSE(lock.held());
-  cluster.resume(node);
-  cluster.leader();
+  const auto cut_off = Client::open({.endpoints = {cluster.endpoints()[node]}, .call_timeout = seconds(60)}).value();
+  EXPECT_TRUE(patiently(seconds(5), [&](seconds ttl) {
+    const auto lock = cut_off.lock("cut-off", {.ttl = ttl}).value();
+    std::promise<bool> kept;
+    const std::stop_callback callback(lock.lost(), [&] {
+      const auto key = others.get(lock.key());
+      kept.set_value(key && *key);
+    });
+    cluster.freeze(node);
+    const bool early = kept.get_future().get();
+    EXPECT_FALSE(lock.held());
+    cluster.resume(node);
+    cluster.leader();
+    return early;
+  }));
 }
 
 TEST(Failover, without_a_majority_nothing_is_applied_and_the_lease_ends) {
   auto& cluster = Cluster::shared();
   const auto client = cluster.client();
-  const auto lease = client.grant_lease(seconds(2)).value();
+  const auto lease = client.grant_lease(seconds(5)).value();
   ASSERT_TRUE(succeeded(client.put("minority", "1", {.lease = lease.id()})));
   std::atomic<bool> lost = false;
   const std::stop_callback callback(lease.lost(), [&lost] {
@@ -244,7 +247,7 @@ TEST(Failover, without_a_majority_nothing_is_applied_and_the_lease_ends) {
 
   // The last member may wait for the old leader at first.
   auto refused = client.with_timeout(milliseconds(500)).put("minority", "2");
-  for (int attempt = 0; attempt < 60 && !refused && refused.error().may_be_applied(); attempt++) {
+  for (int attempt = 0; attempt < 60 && !refused && refused.error().kind != ErrorKind::unreachable; attempt++) {
     refused = client.with_timeout(milliseconds(500)).put("minority", "2");
   }
   ASSERT_FALSE(refused);

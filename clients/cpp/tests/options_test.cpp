@@ -46,9 +46,10 @@ TEST(Errors, an_unreachable_server_is_explained) {
   EXPECT_EQ(failed.error().message(),
             "Put at " + endpoint + ": connection refused; check that the server runs and listens at this address");
   EXPECT_FALSE(failed.error().may_be_applied());
-  const auto watch = client.with_timeout(milliseconds(300)).watch("a");
-  ASSERT_FALSE(watch);
-  EXPECT_EQ(watch.error().cause, "connection refused");
+  EXPECT_TRUE(patiently(milliseconds(300), [&client](milliseconds limit) {
+    const auto watch = client.with_timeout(limit).watch("a");
+    return !watch && watch.error().cause == "connection refused";
+  }));
 }
 
 TEST(Errors, a_refusal_names_the_next_step) {

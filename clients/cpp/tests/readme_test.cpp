@@ -19,7 +19,8 @@ TEST(Readme, the_first_program_runs) {
   const char* program = std::getenv("CONCORDKV_TEST_EXAMPLE");
   ASSERT_NE(program, nullptr) << "check.sh builds it";
   const auto endpoint = "CONCORD_ENDPOINT=" + Cluster::shared().endpoints().front();
-  EXPECT_EQ(run({"env", endpoint, program}), 0);
+  // Its calls have the default limits, which are short for a busy machine.
+  EXPECT_TRUE(patiently(1, [&](int /*attempt*/) { return run({"env", endpoint, program}) == 0; }));
   EXPECT_EQ(Cluster::shared().client().get("greeting").value().value().value, "hello");
 }
 

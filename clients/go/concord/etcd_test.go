@@ -11,6 +11,8 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 	"go.etcd.io/etcd/client/v3/mirror"
 	"go.uber.org/zap"
+
+	"concordkv.invalid/concordkv.git/clients/go/internal/testcluster"
 )
 
 // The packages of etcd's own client, which many programs use directly.
@@ -25,9 +27,9 @@ func openEtcdClient(t *testing.T) *clientv3.Client {
 
 func TestEtcdMutexAndElection(t *testing.T) {
 	client, ctx := openEtcdClient(t), limited(t)
-	first, err := concurrency.NewSession(client, concurrency.WithTTL(30))
+	first, err := concurrency.NewSession(client, concurrency.WithTTL(int(testcluster.LongTTL.Seconds())))
 	must(t, err)
-	second, err := concurrency.NewSession(client, concurrency.WithTTL(30))
+	second, err := concurrency.NewSession(client, concurrency.WithTTL(int(testcluster.LongTTL.Seconds())))
 	must(t, err)
 	mutex, other := concurrency.NewMutex(first, "etcd/mutex"), concurrency.NewMutex(second, "etcd/mutex")
 	must(t, mutex.Lock(ctx))

@@ -25,7 +25,7 @@ func TestKilledLeader(t *testing.T) {
 	watcher, err := client.Watch(ctx, concord.Prefix("load/"))
 	must(t, err)
 	defer watcher.Close()
-	lease, err := client.Grant(ctx, 30*time.Second)
+	lease, err := client.Grant(ctx, testcluster.LongTTL)
 	must(t, err)
 
 	const writers = 8
@@ -164,7 +164,7 @@ func TestFrozenMember(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			reader, writer, ctx := open(t), open(t), limited(t)
 			reader.Prefer(node.Endpoint)
-			watcher, err := reader.Watch(ctx, concord.Prefix("frozen/"))
+			watcher, err := reader.Watch(ctx, concord.Key("frozen/"+name))
 			must(t, err)
 			defer watcher.Close()
 			reader.Prefer(node.Endpoint)
@@ -177,7 +177,7 @@ func TestFrozenMember(t *testing.T) {
 			// By now, the writer has had no answer for a while. So it asks the member before it sends a change.
 			// If the member was the leader, another one may still pass the change on to it: then only a
 			// repetition helps.
-			_, err = writer.Put(ctx, "frozen/b", []byte(node.Endpoint), concord.Repeatable())
+			_, err = writer.Put(ctx, "frozen/"+name, []byte(node.Endpoint), concord.Repeatable())
 			must(t, err)
 			event, err := watcher.Next(ctx)
 			must(t, err)
@@ -206,15 +206,16 @@ func TestNoLeader(t *testing.T) {
 	}
 	_, err = left.Get(ctx, "leaderless/a", concord.Serializable())
 	must(t, err)
-	// At first, the member may still pass changes to the former leader.
-	for err = concord.ErrOutcomeUnknown; errors.Is(err, concord.ErrOutcomeUnknown); must(t, ctx.Err()) {
-		short, cancel := context.WithTimeout(ctx, time.Second)
-		_, err = left.Put(short, "leaderless/b", nil)
-		cancel()
-	}
-	if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "no leader") {
-		t.Fatalf("a put without a leader gave %v", err)
-	}
+	testcluster.Patiently(t, time.Second, func(limit time.Duration) error {
+		short, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		// At first, the member may still pass changes to the former leader.
+		_, err := left.Put(short, "leaderless/b", nil)
+		if errors.Is(err, concord.ErrOutcomeUnknown) || !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "no leader") {
+			return fmt.Errorf("a put without a leader gave %w", err)
+		}
+		return nil
+	})
 	short, stop := context.WithTimeout(ctx, time.Second)
 	defer stop()
 	if _, err = left.Watch(short, concord.Key("leaderless/a")); !errors.Is(err, context.DeadlineExceeded) {
@@ -223,7 +224,9 @@ func TestNoLeader(t *testing.T) {
 }
 
 func TestUnreachableCluster(t *testing.T) {
-	cfg := concord.Config{Endpoints: []string{"127.0.0.1:24998", "127.0.0.1:24999"}, DialTimeout: 100 * time.Millisecond}
+	endpoints, err := testcluster.FreeAddresses(2)
+	must(t, err)
+	cfg := concord.Config{Endpoints: endpoints, DialTimeout: 100 * time.Millisecond}
 	client, err := concord.Open(limited(t), cfg)
 	if err == nil {
 		_ = client.Close()

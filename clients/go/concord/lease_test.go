@@ -42,57 +42,58 @@ func TestLeaseEndsWithItsKeys(t *testing.T) {
 // A lease that cannot be renewed is reported while its keys still exist.
 func TestLostLeaseIsReportedBeforeItEnds(t *testing.T) {
 	t.Parallel()
-	proxy, err := testcluster.NewProxy(cluster.Nodes[1].Endpoint)
-	must(t, err)
-	defer proxy.Close()
-	client, cut, ctx := open(t), open(t, proxy.Endpoint), limited(t)
-	lease, err := cut.Grant(ctx, 6*time.Second)
-	must(t, err)
-	_, err = client.Put(ctx, "lease/lost", nil, concord.WithLease(lease.ID()))
-	must(t, err)
-	proxy.Interrupt()
-	<-lease.Done()
-	_, err = client.Get(ctx, "lease/lost")
-	must(t, err)
-	if !errors.Is(lease.Err(), concord.ErrLeaseLost) {
-		t.Fatalf("the reason is %v", lease.Err())
-	}
-	// The server ends the lease, too.
-	watcher, err := client.Watch(ctx, concord.Key("lease/lost"))
-	must(t, err)
-	defer watcher.Close()
-	if _, err := client.Get(ctx, "lease/lost"); err == nil {
-		event, err := watcher.Next(ctx)
+	client, ctx := open(t), limited(t)
+	testcluster.Patiently(t, 6*time.Second, func(ttl time.Duration) error {
+		proxy, err := testcluster.NewProxy(cluster.Nodes[1].Endpoint)
 		must(t, err)
-		equal(t, "deleted", event.Deleted, true)
-	}
+		defer proxy.Close()
+		cut := open(t, proxy.Endpoint)
+		watcher, err := client.Watch(ctx, concord.Key("lease/lost"), concord.WithoutPuts())
+		must(t, err)
+		defer watcher.Close()
+		lease, err := cut.Grant(ctx, ttl)
+		must(t, err)
+		if _, err = client.Put(ctx, "lease/lost", nil, concord.WithLease(lease.ID())); err != nil {
+			return err
+		}
+		proxy.Interrupt()
+		<-lease.Done()
+		_, early := client.Get(ctx, "lease/lost")
+		if !errors.Is(lease.Err(), concord.ErrLeaseLost) {
+			t.Fatalf("the reason is %v", lease.Err())
+		}
+		_, err = watcher.Next(ctx) // the server ends the lease, too
+		must(t, err)
+		return early
+	})
 }
 
 // A short lease outlives several times its duration, and that of a closed client ends.
 func TestLeaseIsRenewed(t *testing.T) {
 	t.Parallel()
 	client, ctx := open(t), limited(t)
-	short, err := client.Grant(ctx, time.Second)
-	must(t, err)
-	other, err := client.Grant(ctx, 4*short.TTL())
-	must(t, err)
-	_, err = client.Put(ctx, "lease/short", nil, concord.WithLease(short.ID()))
-	must(t, err)
-	abandoned := open(t)
-	lost, err := abandoned.Grant(ctx, 2*short.TTL())
-	must(t, err)
-	_, err = client.Put(ctx, "lease/abandoned", nil, concord.WithLease(lost.ID()))
-	must(t, err)
-	watcher, err := client.Watch(ctx, concord.Key("lease/abandoned"))
-	must(t, err)
-	defer watcher.Close()
-	must(t, abandoned.Close())
-	if !errors.Is(lost.Err(), concord.ErrClosed) {
-		t.Fatalf("the lease of a closed client ended with %v", lost.Err())
-	}
-	_, err = watcher.Next(ctx) // the server has ended the longer lease
-	must(t, err)
-	_, err = client.Get(ctx, "lease/short")
-	must(t, err)
-	must(t, errors.Join(short.Err(), other.Err(), short.Revoke(ctx), other.Revoke(ctx)))
+	testcluster.Patiently(t, 2*time.Second, func(ttl time.Duration) error {
+		short, err := client.Grant(ctx, ttl)
+		must(t, err)
+		if _, err = client.Put(ctx, "lease/short", nil, concord.WithLease(short.ID())); err != nil {
+			return err
+		}
+		abandoned := open(t)
+		lost, err := abandoned.Grant(ctx, 2*short.TTL())
+		must(t, err)
+		if _, err = client.Put(ctx, "lease/abandoned", nil, concord.WithLease(lost.ID())); err != nil {
+			return err
+		}
+		watcher, err := client.Watch(ctx, concord.Key("lease/abandoned"))
+		must(t, err)
+		defer watcher.Close()
+		must(t, abandoned.Close())
+		if !errors.Is(lost.Err(), concord.ErrClosed) {
+			t.Fatalf("the lease of a closed client ended with %v", lost.Err())
+		}
+		_, err = watcher.Next(ctx) // the server has ended the longer lease
+		must(t, err)
+		_, err = client.Get(ctx, "lease/short")
+		return errors.Join(err, short.Err(), short.Revoke(ctx))
+	})
 }

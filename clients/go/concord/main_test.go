@@ -16,7 +16,7 @@ var cluster *testcluster.Cluster
 func TestMain(m *testing.M) { testcluster.Main(m, 3, &cluster) }
 
 // testTimeout limits single requests of tests. It is long, since the machine may be busy.
-const testTimeout = 60 * time.Second
+const testTimeout = 3 * time.Minute
 
 // open returns a client of the given endpoints, or of the whole cluster.
 func open(t *testing.T, endpoints ...string) *concord.Client {

@@ -28,11 +28,18 @@ func TestProgramOfTheReadme(t *testing.T) {
 	}
 	path := filepath.Join(t.TempDir(), "main.go")
 	must(t, os.WriteFile(path, []byte(program), 0o600))
-	output, err := exec.CommandContext(limited(t), "go", "run", path).CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v: %s", err, output)
+	ctx := limited(t)
+	for {
+		output, err := exec.CommandContext(ctx, "go", "run", path).CombinedOutput()
+		if err != nil && ctx.Err() == nil && strings.Contains(string(output), context.DeadlineExceeded.Error()) {
+			continue // its requests have the default limits, which are short for a busy machine
+		}
+		if err != nil {
+			t.Fatalf("%v: %s", err, output)
+		}
+		equal(t, "output", string(output), "hello\n")
+		return
 	}
-	equal(t, "output", string(output), "hello\n")
 }
 
 // The other examples in the README are parts of this file, which runs them.

@@ -10,6 +10,7 @@ import (
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"math/big"
 	"net"
 	"os"
@@ -80,10 +81,13 @@ func TestTLSAndUsers(t *testing.T) {
 		t.Fatalf("a wrong password gave %v", err)
 	}
 
-	cfg.DialTimeout, cfg.TLS = 2*time.Second, nil
-	if _, err = concord.Open(ctx, cfg); !errors.Is(err, concord.ErrUnavailable) || !strings.Contains(err.Error(), "certificate") {
-		t.Fatalf("an unknown authority gave %v", err)
-	}
+	testcluster.Patiently(t, time.Second, func(limit time.Duration) error {
+		cfg.DialTimeout, cfg.TLS = limit, nil
+		if _, err := concord.Open(ctx, cfg); !errors.Is(err, concord.ErrUnavailable) || !strings.Contains(err.Error(), "certificate") {
+			return fmt.Errorf("an unknown authority gave %w", err)
+		}
+		return nil
+	})
 	if _, err := concord.LoadTLS(files.key, "", ""); err == nil {
 		t.Fatal("a key was accepted as an authority")
 	}

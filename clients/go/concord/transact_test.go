@@ -5,12 +5,14 @@ package concord_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strconv"
 	"sync"
 	"testing"
 	"time"
 
 	"concordkv.invalid/concordkv.git/clients/go/concord"
+	"concordkv.invalid/concordkv.git/clients/go/internal/testcluster"
 )
 
 // increment adds 1 to the number in a key.
@@ -105,16 +107,19 @@ func TestTransactEnds(t *testing.T) {
 	if _, err := client.Get(ctx, "transact/never"); !errors.Is(err, concord.ErrKeyNotFound) {
 		t.Fatalf("a failed transaction changed the store: %v", err)
 	}
-	short, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	err = client.Transact(short, func(tx *concord.Tx) error {
-		if _, err := tx.Get("transact/busy"); err != nil && !errors.Is(err, concord.ErrKeyNotFound) {
-			return err
+	testcluster.Patiently(t, time.Second, func(limit time.Duration) error {
+		short, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		err := client.Transact(short, func(tx *concord.Tx) error {
+			if _, err := tx.Get("transact/busy"); err != nil && !errors.Is(err, concord.ErrKeyNotFound) {
+				return err
+			}
+			_, err := client.Put(ctx, "transact/busy", nil)
+			return errors.Join(err, tx.Put("transact/busy", nil))
+		})
+		if !errors.Is(err, concord.ErrConflict) || !errors.Is(err, context.DeadlineExceeded) {
+			return fmt.Errorf("a permanent conflict gave %w", err)
 		}
-		_, err := client.Put(ctx, "transact/busy", nil)
-		return errors.Join(err, tx.Put("transact/busy", nil))
+		return nil
 	})
-	if !errors.Is(err, concord.ErrConflict) || !errors.Is(err, context.DeadlineExceeded) {
-		t.Fatalf("a permanent conflict gave %v", err)
-	}
 }

@@ -98,7 +98,8 @@ func TestWatchMissesAndRepeatsNothingAfterDisconnects(t *testing.T) {
 }
 
 func TestWatchReportsACompaction(t *testing.T) {
-	client, ctx := open(t), limited(t)
+	// Another member may learn of the compaction later.
+	client, ctx := open(t, cluster.Nodes[0].Endpoint), limited(t)
 	first, err := client.Put(ctx, "compact/a", nil)
 	must(t, err)
 	last, err := client.Put(ctx, "compact/a", nil)
@@ -108,7 +109,6 @@ func TestWatchReportsACompaction(t *testing.T) {
 	defer func() { _ = etcd.Close() }()
 	_, err = etcd.Compact(ctx, last)
 	must(t, err)
-	// Each member learns of the compaction by itself.
 	_, err = client.Revision(ctx)
 	must(t, err)
 

@@ -18,6 +18,9 @@ var cluster *testcluster.Cluster
 
 func TestMain(m *testing.M) { testcluster.Main(m, 1, &cluster) }
 
+// testTimeout limits a test. It is long, since the machine may be busy.
+const testTimeout = 3 * time.Minute
+
 func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -26,20 +29,20 @@ func must(t *testing.T, err error) {
 }
 
 func TestElection(t *testing.T) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
-	client, err := concord.Open(ctx, concord.Config{Endpoints: cluster.Endpoints(), RequestTimeout: time.Minute})
+	client, err := concord.Open(ctx, concord.Config{Endpoints: cluster.Endpoints(), RequestTimeout: testTimeout})
 	must(t, err)
 	defer func() { must(t, client.Close()) }()
 	if _, err := election.Current(ctx, client, "chief"); !errors.Is(err, election.ErrNoLeader) {
 		t.Fatalf("an empty election gave %v", err)
 	}
 
-	first, err := election.Campaign(ctx, client, "chief", []byte("a"))
+	first, err := election.Campaign(ctx, client, "chief", []byte("a"), election.TTL(testcluster.LongTTL))
 	must(t, err)
 	second := make(chan *election.Leadership)
 	go func() {
-		l, err := election.Campaign(ctx, client, "chief", []byte("b"), election.TTL(20*time.Second))
+		l, err := election.Campaign(ctx, client, "chief", []byte("b"), election.TTL(testcluster.LongTTL))
 		if err != nil {
 			t.Error(err)
 		}

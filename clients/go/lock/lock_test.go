@@ -23,10 +23,13 @@ var cluster *testcluster.Cluster
 
 func TestMain(m *testing.M) { testcluster.Main(m, 3, &cluster) }
 
+// testTimeout limits a test. It is long, since the machine may be busy.
+const testTimeout = 3 * time.Minute
+
 func open(t *testing.T) (context.Context, *concord.Client) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	t.Cleanup(cancel)
-	client, err := concord.Open(ctx, concord.Config{Endpoints: cluster.Endpoints(), RequestTimeout: time.Minute})
+	client, err := concord.Open(ctx, concord.Config{Endpoints: cluster.Endpoints(), RequestTimeout: testTimeout})
 	must(t, err)
 	t.Cleanup(func() { must(t, client.Close()) })
 	return ctx, client
@@ -53,7 +56,7 @@ func TestOneHolderAtATime(t *testing.T) {
 		go func() {
 			defer group.Done()
 			for turn := range turns {
-				l, err := lock.Acquire(ctx, client, "shared", lock.TTL(20*time.Second))
+				l, err := lock.Acquire(ctx, client, "shared", lock.TTL(testcluster.LongTTL))
 				if err != nil {
 					t.Error(err)
 					return
@@ -92,7 +95,7 @@ func killLeader(t *testing.T) {
 
 func TestTryAndHeld(t *testing.T) {
 	ctx, client := open(t)
-	first, err := lock.Acquire(ctx, client, "try")
+	first, err := lock.Acquire(ctx, client, "try", lock.TTL(testcluster.LongTTL))
 	must(t, err)
 	if _, err := lock.Try(ctx, client, "try"); !errors.Is(err, lock.ErrHeld) {
 		t.Fatalf("a held lock gave %v", err)
@@ -119,7 +122,7 @@ func TestTryAndHeld(t *testing.T) {
 	end()
 	must(t, first.Release(ended))
 	<-work.Done()
-	second, err := lock.Try(ctx, client, "try")
+	second, err := lock.Try(ctx, client, "try", lock.TTL(testcluster.LongTTL))
 	must(t, err)
 	if write(first) || !write(second) {
 		t.Error("the condition does not tell the holder")
@@ -136,12 +139,12 @@ func TestLocksOfEtcdsClient(t *testing.T) {
 	etcd, err := clientv3.New(clientv3.Config{Endpoints: cluster.Endpoints(), Logger: zap.NewNop()})
 	must(t, err)
 	defer func() { _ = etcd.Close() }()
-	session, err := concurrency.NewSession(etcd)
+	session, err := concurrency.NewSession(etcd, concurrency.WithTTL(int(testcluster.LongTTL.Seconds())))
 	must(t, err)
 	defer func() { _ = session.Close() }()
 	mutex := concurrency.NewMutex(session, "both")
 
-	held, err := lock.Acquire(ctx, client, "both")
+	held, err := lock.Acquire(ctx, client, "both", lock.TTL(testcluster.LongTTL))
 	must(t, err)
 	if err := mutex.TryLock(ctx); !errors.Is(err, concurrency.ErrLocked) {
 		t.Fatalf("etcd's client got %v", err)

@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -25,9 +24,6 @@ import (
 const ServerVariable = "CONCORD_TEST_SERVER"
 
 const (
-	firstPort = 24000
-	lastPort  = 24999
-
 	startTimeout = 90 * time.Second
 	poll         = 25 * time.Millisecond
 )
@@ -118,27 +114,6 @@ func server() (string, error) {
 func isFile(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Mode().IsRegular()
-}
-
-// freePorts returns free ports of a range that the system does not use for outgoing connections.
-func freePorts(n int) ([]int, error) {
-	var ports []int
-	const size = lastPort - firstPort + 1
-	// Tests that run at the same time begin at different ports.
-	offset := os.Getpid() * 20
-	for i := 0; i < size && len(ports) < n; i++ {
-		port := firstPort + (offset+i)%size
-		listener, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-		if err != nil {
-			continue
-		}
-		_ = listener.Close()
-		ports = append(ports, port)
-	}
-	if len(ports) < n {
-		return nil, fmt.Errorf("fewer than %d free ports from %d to %d", n, firstPort, lastPort)
-	}
-	return ports, nil
 }
 
 // Endpoints returns the client addresses of all members.

@@ -18,10 +18,10 @@ import java.util.stream.Stream;
 ///
 /// @param tls with certificates that the nodes sign themselves, also between nodes
 /// @param user as a user with a role for all keys
-record Access(boolean tls, boolean user) {
-  static final Access OPEN = new Access(false, false);
+public record Access(boolean tls, boolean user) {
+  public static final Access OPEN = new Access(false, false);
 
-  private static final String PASSWORD = "bench";
+  public static final String PASSWORD = "bench";
 
   /// Parses names like `tls,auth`. No name: [#OPEN].
   static Access parse(String names) {

@@ -50,9 +50,13 @@ public final class Bench {
   /// A comparison with ourselves would flatter.
   static void refuseOurselves(BenchmarkSettings settings, Path root) throws IOException {
     var etcd = settings.etcd();
-    if (etcd == null) {
-      return;
+    if (etcd != null) {
+      refuseOurselves(etcd, root);
     }
+  }
+
+  /// As [#refuseOurselves(BenchmarkSettings, Path)], for the program `etcd`.
+  public static void refuseOurselves(Path etcd, Path root) throws IOException {
     if (!Files.isExecutable(etcd)) {
       throw new IllegalArgumentException("ETCD=" + etcd + " is not a program");
     }

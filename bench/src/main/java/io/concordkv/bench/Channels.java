@@ -15,12 +15,14 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 
 /// The connections of the clients: about one per hundred clients, spread evenly over the nodes like
 /// those of a balanced client. One thread serves all connections and runs the load.
-final class Channels implements AutoCloseable {
+public final class Channels implements AutoCloseable {
   private static final int CLIENTS_PER_CHANNEL = 100;
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
 
@@ -64,16 +66,25 @@ final class Channels implements AutoCloseable {
     }
   }
 
-  int count() {
+  public int count() {
     return channels.size();
   }
 
-  ManagedChannel get(int number) {
+  public ManagedChannel get(int number) {
     return channels.get(number % channels.size());
   }
 
-  EventLoop loop() {
+  public EventLoop loop() {
     return group.next();
+  }
+
+  /// Runs `question` on the thread of the connections and waits for its result.
+  public <T> T ask(Callable<T> question) {
+    try {
+      return loop().submit(question).get();
+    } catch (InterruptedException | ExecutionException e) {
+      throw new IllegalStateException(e);
+    }
   }
 
   @Override

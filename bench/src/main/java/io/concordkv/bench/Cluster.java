@@ -9,12 +9,12 @@ import io.concordkv.proto.etcdserverpb.MoveLeaderRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.StatusRequest;
 import io.concordkv.proto.etcdserverpb.StatusResponse;
+import io.concordkv.transport.LoopbackPorts;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -25,11 +25,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// One or three nodes of one binary on the loopback interface, with fresh data. The binary takes
 /// etcd's flags.
-final class Cluster implements AutoCloseable {
-  static final int NODES = 3;
+public final class Cluster implements AutoCloseable {
+  public static final int NODES = 3;
 
   /// The node that [#only] adds.
   private static final int LEARNER = NODES;
@@ -38,7 +39,7 @@ final class Cluster implements AutoCloseable {
 
   private static final long START_SECONDS = 60;
 
-  final String name;
+  public final String name;
   private final int nodes;
   private final Access access;
   private final Path binary;
@@ -63,7 +64,7 @@ final class Cluster implements AutoCloseable {
   }
 
   /// Three nodes, the first of which leads.
-  static Cluster start(String name, Path binary, Path directory, Access access) {
+  public static Cluster start(String name, Path binary, Path directory, Access access) {
     var cluster = launch(name, binary, directory, NODES, access);
     try {
       cluster.awaitHealthy();
@@ -102,6 +103,9 @@ final class Cluster implements AutoCloseable {
             .mapToObj(i -> "n" + i + "=" + url(peerPorts.get(i)))
             .collect(Collectors.joining(","));
     var command = new ArrayList<>(access.flags());
+    Stream.of(System.getenv().getOrDefault("FLAGS", "").split(" ", -1))
+        .filter(flag -> !flag.isEmpty())
+        .forEach(command::add);
     command.addAll(
         0,
         List.of(
@@ -136,12 +140,12 @@ final class Cluster implements AutoCloseable {
     }
   }
 
-  Channels connect(int clients) {
+  public Channels connect(int clients) {
     return new Channels(asked, clients, access, token);
   }
 
   /// From now on, clients are users, if the settings ask for it.
-  void enableUsers() {
+  public void enableUsers() {
     if (access.user()) {
       try (var channels = connect(1)) {
         token = Access.enableUsers(channels.get(0));
@@ -265,16 +269,21 @@ final class Cluster implements AutoCloseable {
   /// A lone client asks the first node: in both systems it has to meet the leader there, or a
   /// follower, but not now this and now that.
   private void firstLeads() {
+    lead(0);
+  }
+
+  /// Makes `wanted` the leader.
+  public void lead(int wanted) {
     try (var channels = connect(1)) {
       var states = new ArrayList<StatusResponse>();
       for (int node = 0; node < NODES; node++) {
         states.add(maintenance(channels, node).status(StatusRequest.getDefaultInstance()));
       }
-      long first = states.getFirst().getHeader().getMemberId();
+      long target = states.get(wanted).getHeader().getMemberId();
       for (int node = 0; node < NODES; node++) {
         var state = states.get(node);
-        if (state.getLeader() == state.getHeader().getMemberId() && state.getLeader() != first) {
-          var order = MoveLeaderRequest.newBuilder().setTargetID(first).build();
+        if (state.getLeader() == state.getHeader().getMemberId() && state.getLeader() != target) {
+          var order = MoveLeaderRequest.newBuilder().setTargetID(target).build();
           var _ = maintenance(channels, node).moveLeader(order);
         }
       }
@@ -315,7 +324,7 @@ final class Cluster implements AutoCloseable {
     }
   }
 
-  static void pause(long millis) {
+  public static void pause(long millis) {
     try {
       Thread.sleep(millis);
     } catch (InterruptedException e) {
@@ -333,19 +342,7 @@ final class Cluster implements AutoCloseable {
     if (!first.isEmpty()) {
       return IntStream.range(0, count).map(i -> Integer.parseInt(first) + i).boxed().toList();
     }
-    var sockets = new ArrayList<ServerSocket>();
-    try {
-      for (int i = 0; i < count; i++) {
-        sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-      }
-      var ports = sockets.stream().map(ServerSocket::getLocalPort).toList();
-      for (var socket : sockets) {
-        socket.close();
-      }
-      return ports;
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return LoopbackPorts.free(count);
   }
 
   private static void deleteTree(Path directory) throws IOException {

@@ -15,12 +15,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
-import java.util.stream.IntStream;
 
 /// Measures many small keyspaces on three nodes: the rate of their creation, heap and CPU time
 /// while they are idle, and the time until all of them serve again after SIGKILL of all nodes.
@@ -158,19 +154,7 @@ public final class KeyspacesBench {
 
   /// Runs `task` for each keyspace, in [#clients] threads.
   private void forEach(IntConsumer task) {
-    try (var threads = Executors.newFixedThreadPool(clients)) {
-      var tasks =
-          IntStream.range(0, count)
-              .<Future<?>>mapToObj(number -> threads.submit(() -> task.accept(number)))
-              .toList();
-      for (var each : tasks) {
-        each.get();
-      }
-    } catch (ExecutionException e) {
-      throw new IllegalStateException(e.getCause());
-    } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
-    }
+    ParallelTasks.run(count, clients, task);
   }
 
   /// The bytes of all reachable objects of each node. The histogram collects the garbage first.

@@ -1,17 +1,16 @@
 package io.concordkv.bench;
 
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /// Takes one figure.
-final class Measurement {
+public final class Measurement {
   private static final long DRAIN_SECONDS = 30;
 
   private Measurement() {}
 
   /// Runs a workload without looking.
-  static void prepare(Cluster cluster, Workload workload, int clients, long millis) {
+  public static void prepare(Cluster cluster, Workload workload, int clients, long millis) {
     try (var channels = cluster.connect(clients)) {
       var load = workload.load(channels, new AnswerCounter(), clients);
       onLoop(channels, load::start);
@@ -70,10 +69,6 @@ final class Measurement {
   }
 
   static <T> T ask(Channels channels, Callable<T> question) {
-    try {
-      return channels.loop().submit(question).get();
-    } catch (InterruptedException | ExecutionException e) {
-      throw new IllegalStateException(e);
-    }
+    return channels.ask(question);
   }
 }

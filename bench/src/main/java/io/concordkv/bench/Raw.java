@@ -10,12 +10,12 @@ import java.io.OutputStream;
 
 /// gRPC methods with pre-encoded requests and undecoded answers, so that the measurement excludes
 /// the cost of encoding and decoding in the client.
-final class Raw {
+public final class Raw {
   private static final byte[] UNREAD = {};
 
   private Raw() {}
 
-  static MethodDescriptor<byte[], byte[]> of(MethodDescriptor<?, ?> method) {
+  public static MethodDescriptor<byte[], byte[]> of(MethodDescriptor<?, ?> method) {
     return MethodDescriptor.<byte[], byte[]>newBuilder()
         .setType(method.getType())
         .setFullMethodName(method.getFullMethodName())

@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// What clients ask for. Keys are drawn evenly from [#KEYS].
-enum Workload {
+public enum Workload {
   PUT("put"),
   GET("get"),
   GET_SERIALIZABLE("get-serializable"),

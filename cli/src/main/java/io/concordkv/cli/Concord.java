@@ -5,19 +5,21 @@ import io.concordkv.cli.command.Session;
 import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.config.EncryptionSettings;
 import io.concordkv.cli.local.ClusterCommand;
+import io.concordkv.cli.logging.LogProvider;
+import io.concordkv.cli.maintenance.AuditCommand;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.Out;
 import io.concordkv.cli.print.StandardOutput;
-import io.concordkv.cli.process.AuditCommand;
 import io.concordkv.cli.process.EncryptionCommand;
 import io.concordkv.cli.process.RecoverCommand;
 import io.concordkv.cli.process.ServerCommand;
 import io.concordkv.cli.process.SnapshotFiles;
 import io.concordkv.cli.process.Training;
-import io.concordkv.cli.process.TrainingLoad;
 import io.concordkv.cli.shell.SharedCommands;
 import io.concordkv.cli.shell.ShellCommand;
 import io.concordkv.cli.text.ProgramArguments;
+import io.concordkv.cli.training.TrainingCommands;
+import io.concordkv.cli.training.TrainingLoad;
 import io.netty.util.internal.logging.InternalLoggerFactory;
 import io.netty.util.internal.logging.JdkLoggerFactory;
 import java.io.BufferedOutputStream;
@@ -33,6 +35,7 @@ public final class Concord {
 
   public static void main(String[] arguments) {
     var output = StandardOutput.install();
+    LogProvider.install();
     List<String> words;
     try {
       words = SnapshotFiles.flagsLast(ProgramArguments.of(arguments));
@@ -65,6 +68,8 @@ public final class Concord {
                   ? quiet(() -> SnapshotFiles.run(rest))
                   : client(output, session -> execute(session, exact));
           case "train" -> Training.run();
+          case "train-commands" ->
+              quiet(() -> TrainingCommands.run(List.of(rest.getFirst().split(",", -1))));
           case "train-load" -> TrainingLoad.run(List.of(rest.getFirst().split(",", -1)));
           default -> client(output, session -> execute(session, exact));
         };

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class BadInputIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
-  @RegisterExtension static final OneNode NODE = new OneNode("bad-input");
+  @RegisterExtension static final RunningCluster NODE = new RunningCluster("bad-input", 1);
 
   private ProcessCluster cluster() {
     return NODE.cluster();

@@ -8,41 +8,29 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Commands whose output is a closed pipe, as in `| head`, or a full disk.
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ClosedOutputIT {
   private static final File FULL_DISK = new File("/dev/full");
 
-  private @Nullable ProcessCluster started;
+  @RegisterExtension static final RunningCluster NODES = new RunningCluster("closed-output", 1);
 
   @BeforeAll
-  void start() {
-    var cluster = ProcessCluster.start("closed-output", 1);
-    started = cluster;
-    ServerUnderTest.run("put", "k", "v", "--endpoints=" + cluster.endpoints()).succeeded();
-  }
-
-  @AfterAll
-  void stop() {
-    if (started != null) {
-      started.close();
-    }
+  static void put() {
+    NODES.client().kv().put("k", "v");
   }
 
   private List<String> command(String line) {
     var words = new ArrayList<>(Arrays.asList(line.split(" ")));
     if (words.remove("@")) {
-      words.add("--endpoints=" + Objects.requireNonNull(started).endpoints());
+      words.add("--endpoints=" + NODES.cluster().endpoints());
     }
     return ServerUnderTest.command(words);
   }
@@ -55,33 +43,52 @@ final class ClosedOutputIT {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"get k @", "watch k --rev=1 @", "--help"})
+  void a_closed_pipe_ends_a_command_without_a_message(String line) throws Exception {
+    checkClosedPipe(line);
+  }
+
+  @Tag("long")
+  @ParameterizedTest
   @ValueSource(
       strings = {
-        "get k @",
         "put k v @",
         "get k --write-out=json @",
         "member list @",
         "lease list @",
         "status @",
-        "watch k --rev=1 @",
         "engine list",
         "help exit-codes",
-        "--help",
         "put --help",
         "server --help",
         "etcd --version",
         "recover --help",
         "snapshot verify --help"
       })
-  void a_closed_pipe_ends_a_command_without_a_message(String line) throws Exception {
+  void a_closed_pipe_ends_every_command_without_a_message(String line) throws Exception {
+    checkClosedPipe(line);
+  }
+
+  private void checkClosedPipe(String line) throws Exception {
     var process = new ProcessBuilder(command(line)).start();
     process.getInputStream().close();
     ends(process, 141, "");
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"get k @", "put k v @", "engine list", "--help", "server --help"})
+  @ValueSource(strings = {"get k @", "server --help"})
   void a_full_disk_is_reported(String line) throws Exception {
+    checkFullDisk(line);
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @ValueSource(strings = {"put k v @", "engine list", "--help"})
+  void a_full_disk_is_reported_by_every_command(String line) throws Exception {
+    checkFullDisk(line);
+  }
+
+  private void checkFullDisk(String line) throws Exception {
     var process = new ProcessBuilder(command(line)).redirectOutput(FULL_DISK).start();
     ends(process, 6, "Error: cannot write the result: No space left on device");
   }

@@ -6,8 +6,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -15,11 +18,27 @@ import tools.jackson.databind.json.JsonMapper;
 /// The output of the commands equals that of etcdctl. The test runs every recorded command line
 /// against a fresh server and compares exit code and output byte by byte.
 final class CommandBytesIT {
+  /// One of this many scenarios is not a long test.
+  private static final int SHORT_ONE_IN = 3;
+
   @TestFactory
   Stream<DynamicTest> our_commands_print_what_etcdctl_prints() throws IOException {
+    return replayed(index -> index % SHORT_ONE_IN == 0);
+  }
+
+  @Tag("long")
+  @TestFactory
+  Stream<DynamicTest> our_commands_print_what_etcdctl_prints_in_more_scenarios()
+      throws IOException {
+    return replayed(index -> index % SHORT_ONE_IN != 0);
+  }
+
+  private static Stream<DynamicTest> replayed(IntPredicate chosen) throws IOException {
     var recorded = recorded();
-    assertThat(recorded).isNotEmpty();
-    return recorded.stream()
+    assertThat(recorded).hasSizeGreaterThan(SHORT_ONE_IN);
+    return IntStream.range(0, recorded.size())
+        .filter(chosen)
+        .mapToObj(recorded::get)
         .map(scenario -> DynamicTest.dynamicTest(name(scenario), () -> replay(scenario)));
   }
 

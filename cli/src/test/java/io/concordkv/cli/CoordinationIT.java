@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 final class CoordinationIT {
   private static final Duration TIME_TO_LIVE = Duration.ofSeconds(30);
 
-  @RegisterExtension static final OneNode NODE = new OneNode("coordination");
+  @RegisterExtension static final RunningCluster NODE = new RunningCluster("coordination", 1);
 
   private static CompletableFuture<HeldLock> acquire(Locks locks, String name) {
     var lock = new CompletableFuture<HeldLock>();

@@ -45,6 +45,37 @@ final class DistributionIT {
     assertThat(run(Map.of(), "etcd", "--version").succeeded()).contains("ConcordKV Version: ");
   }
 
+  /// The directory of the programs has a blank in its name.
+  @Test
+  void the_commands_that_a_new_cluster_suggests_work_in_a_shell() throws IOException {
+    var ports = Sockets.free(2);
+    var example = Files.readString(home.resolve("config.example.env"));
+    Files.writeString(
+        home.resolve("config.env"),
+        example
+            .replace("SERVER_NODE_COUNT=3", "SERVER_NODE_COUNT=1")
+            .replace("SERVER_CLIENT_PORT_BASE=2379", "SERVER_CLIENT_PORT_BASE=" + ports.get(0))
+            .replace("SERVER_PEER_PORT_BASE=3379", "SERVER_PEER_PORT_BASE=" + ports.get(1)));
+    try {
+      var suggested =
+          run(Map.of(), "concord", "cluster", "start")
+              .succeeded()
+              .lines()
+              .dropWhile(line -> !line.equals("Now try:"))
+              .skip(1)
+              .filter(line -> !line.matches(".* shell|\\s*etcdctl .*"))
+              .toList();
+      assertThat(suggested).hasSize(5);
+      var commands = String.join(" &&", suggested);
+      assertThat(Ran.program(Map.of(), "", List.of("sh", "-c", "cd / &&" + commands)).succeeded())
+          .contains("greeting\nhello\n")
+          .endsWith("Stopped 1 nodes.\n");
+    } finally {
+      run(Map.of(), "concord", "cluster", "delete");
+      Files.delete(home.resolve("config.env"));
+    }
+  }
+
   @Test
   void an_old_java_is_reported() throws IOException {
     var old = directory.resolve("jdk-17");
@@ -69,6 +100,7 @@ final class DistributionIT {
   @Test
   void it_has_no_start_up_cache_and_no_broken_link() throws IOException {
     assertThat(home.resolve("concord.aot")).doesNotExist();
+    assertThat(home.resolve("concord-client.aot")).doesNotExist();
     try (var files = Files.walk(home)) {
       for (var page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
         LINK.matcher(CODE.matcher(Files.readString(page)).replaceAll(""))

@@ -3,8 +3,6 @@ package io.concordkv.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.command.Session;
-import io.concordkv.cli.print.Out;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.etcdserverpb.Compare;
@@ -12,10 +10,7 @@ import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,9 +20,9 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
@@ -46,18 +41,7 @@ final class DumpIT {
   }
 
   private static Ran concord(Stream<String> words) {
-    var out = new ByteArrayOutputStream();
-    var err = new ByteArrayOutputStream();
-    try (var session =
-        new Session(
-            InputStream.nullInputStream(),
-            new Out(out),
-            new PrintStream(err, true, StandardCharsets.UTF_8),
-            Map.of())) {
-      int exit = Concord.execute(session, words.toArray(String[]::new));
-      return new Ran(
-          exit, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
-    }
+    return LocalCommand.run(words.toArray(String[]::new));
   }
 
   private static List<JsonNode> lines(String output) {
@@ -252,6 +236,7 @@ final class DumpIT {
     }
   }
 
+  @Tag("long")
   @Test
   void a_node_under_load_can_be_dumped() {
     try (var cluster = ProcessCluster.start("dump-live", 3, "--snapshot-count=500")) {

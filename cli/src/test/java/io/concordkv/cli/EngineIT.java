@@ -22,10 +22,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Runs `concord engine` as a process.
+/// Runs `concord engine`, as a process where it is killed or moves a store.
 final class EngineIT {
   private static final Path ROOT = Path.of(System.getProperty("concord.root", "..")).normalize();
   private static final int PAIRS = 200_000;
@@ -45,8 +47,14 @@ final class EngineIT {
     return command;
   }
 
-  private Ran engine(String... words) {
-    return Ran.program(Map.of(), "", command(words));
+  private static Ran engine(String... words) {
+    return LocalCommand.run(
+        Stream.concat(Stream.of("engine"), Stream.of(words)).toArray(String[]::new));
+  }
+
+  /// The help goes to the output of the process.
+  private String help(String command) {
+    return Ran.program(Map.of(), "", command(command, "--help")).succeeded();
   }
 
   private List<String> move(String from, String to) {
@@ -81,7 +89,7 @@ final class EngineIT {
         .contains("lsm", "bplustree", "array", "redblack", "hash", "skiplist", "jsonfile");
     assertThat(engine("show", "lsm").out())
         .contains("memtable-bytes", "1 KiB to 1 GiB; default 32 MiB");
-    assertThat(engine("verify", "--help").out()).contains("--output").doesNotContain("--endpoints");
+    assertThat(help("verify")).contains("--output").doesNotContain("--endpoints");
     assertThat(engine("verify", "-w", "json", directory.toString()).err())
         .contains("unknown flag: -w");
     var unknown = engine("show", "nonesuch");
@@ -109,6 +117,7 @@ final class EngineIT {
     assertThat(count("lsm")).isEqualTo(PAIRS);
   }
 
+  @Tag("long")
   @Test
   void a_killed_migration_loses_nothing() throws Exception {
     fill();
@@ -123,22 +132,26 @@ final class EngineIT {
 
   @Test
   void compaction_reclaims_overwritten_and_deleted_data() throws IOException {
-    for (int round = 0; round < 4; round++) {
+    fill();
+    assertThat(engine("compact", store().toString()).succeeded()).startsWith("gave back ");
+    long full = bytes(".sst");
+    for (int round = 0; round < 3; round++) {
       fill();
     }
     try (var db = ConcordDb.open(store(), Options.DEFAULT)) {
       db.deleteRange(new KeyRange(Bytes.of("key-1"), Bytes.of("key-19")));
     }
     long left = count("lsm");
-    long before = bytes(store());
+    long before = bytes("");
 
     var compacted = engine("compact", store().toString());
 
     assertThat(compacted.err()).isEmpty();
-    long gained = before - bytes(store());
-    assertThat(gained).isGreaterThan(before / 4);
     assertThat(compacted.succeeded())
-        .isEqualTo("gave back %,d of %,d bytes%n".formatted(gained, before));
+        .isEqualTo(
+            "gave back %,d of %,d bytes%n".formatted(Math.max(0, before - bytes("")), before));
+    // The size of the log depends on what earlier background work has already deleted.
+    assertThat(bytes(".sst")).isLessThan(full * 2 / 3);
     assertThat(count("lsm")).isEqualTo(left).isLessThan(PAIRS);
     assertThat(engine("compact", store().toString()).succeeded()).startsWith("gave back ");
 
@@ -149,12 +162,15 @@ final class EngineIT {
     try (var _ = ConcordDb.open(store(), Options.DEFAULT)) {
       assertThat(engine("compact", store().toString()).exit()).isEqualTo(6);
     }
-    assertThat(engine("compact", "--help").out()).contains("--archive", "ConcordDb.compact");
+    assertThat(help("compact")).contains("--archive", "ConcordDb.compact");
   }
 
-  private static long bytes(Path directory) throws IOException {
-    try (var paths = Files.walk(directory)) {
-      return paths.filter(Files::isRegularFile).mapToLong(path -> path.toFile().length()).sum();
+  private long bytes(String extension) throws IOException {
+    try (var paths = Files.walk(store())) {
+      return paths
+          .filter(path -> Files.isRegularFile(path) && path.toString().endsWith(extension))
+          .mapToLong(path -> path.toFile().length())
+          .sum();
     }
   }
 
@@ -228,6 +244,7 @@ final class EngineIT {
     assertThat(engine("verify", "--engine=lsm", store + "/engine").exit()).isZero();
   }
 
+  @Tag("long")
   @Test
   void a_damaged_store_is_not_backed_up() throws IOException {
     fill();
@@ -352,7 +369,7 @@ final class EngineIT {
     var broken = engine("backups", directory.resolve("backups").toString());
     assertThat(broken.exit()).isEqualTo(3);
     assertThat(broken.out()).contains("it was never completed", "tue is based on mon");
-    assertThat(engine("backup", "--help").out()).contains("--base", "--rate", "ConcordDb.backup");
+    assertThat(help("backup")).contains("--base", "--rate", "ConcordDb.backup");
   }
 
   private void awaitArchived(Options options, long commit) {
@@ -363,6 +380,7 @@ final class EngineIT {
     }
   }
 
+  @Tag("long")
   @Test
   void a_killed_backup_is_invalid_and_can_be_repeated() throws Exception {
     fill();
@@ -381,6 +399,7 @@ final class EngineIT {
     assertThat(restored()).isEqualTo(PAIRS);
   }
 
+  @Tag("long")
   @Test
   void a_killed_restore_leaves_no_store_and_can_be_repeated() throws Exception {
     fill();

@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Migrations between two servers of this project: the source speaks the same protocol as etcd.
@@ -196,6 +197,7 @@ final class EtcdMigrationIT {
     assertEqual();
   }
 
+  @Tag("long")
   @Test
   void both_clusters_may_restart() {
     fill(500, 10);

@@ -15,44 +15,26 @@ import io.etcd.jetcd.watch.WatchResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Keyspaces of three server processes, with the clients of etcd and with `concord`.
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class KeyspaceProcessesIT {
   private static final ByteSequence KEY = ByteSequence.from("k", UTF_8);
 
-  private @Nullable ProcessCluster started;
-
-  @BeforeAll
-  void start() {
-    started = ProcessCluster.start("keyspaces", 3, "--keyspace-domain=kv.example");
-  }
-
-  @AfterAll
-  void stop() {
-    if (started != null) {
-      started.close();
-    }
-  }
-
-  private ProcessCluster cluster() {
-    return Objects.requireNonNull(started);
-  }
+  @RegisterExtension
+  static final RunningCluster NODES =
+      new RunningCluster("keyspaces", 3, "--keyspace-domain=kv.example");
 
   private ConcordClient client(int member, String keyspace) {
     return ConcordClient.open(
-        ClientOptions.of(cluster().endpoint(member).toString())
+        ClientOptions.of(NODES.cluster().endpoint(member).toString())
             .withCallTimeout(Duration.ofSeconds(20))
             .withKeyspace(keyspace));
   }
@@ -109,7 +91,7 @@ final class KeyspaceProcessesIT {
   /// A client of etcd whose endpoint has a host name with the name of the keyspace.
   private Client jetcd(int member, String keyspace) {
     return Client.builder()
-        .endpoints("http://127.0.0.1:" + cluster().clientPort(member))
+        .endpoints("http://127.0.0.1:" + NODES.cluster().clientPort(member))
         .authority(keyspace + ".kv.example")
         .build();
   }
@@ -134,7 +116,7 @@ final class KeyspaceProcessesIT {
 
   @Test
   void commands_create_use_and_drop_a_keyspace() {
-    var endpoints = "--endpoints=" + cluster().endpoints();
+    var endpoints = "--endpoints=" + NODES.cluster().endpoints();
     assertThat(run(endpoints, "keyspace", "create", "team-a", "--quota-bytes=1000000"))
         .isEqualTo("Keyspace team-a created\n");
     assertThat(run(endpoints, "--keyspace=team-a", "put", "k", "v")).isEqualTo("OK\n");
@@ -145,14 +127,14 @@ final class KeyspaceProcessesIT {
     assertThat(run(endpoints, "keyspace", "describe", "team-a"))
         .contains("\"QuotaBytes\" : 1000000");
     assertThat(run(endpoints, "keyspace", "drop", "team-a")).isEqualTo("Keyspace team-a dropped\n");
-    var gone = ServerUnderTest.run(endpoints, "--keyspace=team-a", "get", "k");
+    var gone = LocalCommand.run(endpoints, "--keyspace=team-a", "get", "k");
     assertThat(gone.exit()).isNotZero();
     assertThat(gone.err()).contains("no keyspace");
   }
 
   @Test
   void commands_show_and_move_replicas() {
-    var endpoints = "--endpoints=" + cluster().endpoints();
+    var endpoints = "--endpoints=" + NODES.cluster().endpoints();
     create("placed", 1);
     var name =
         run(endpoints, "-w", "fields", "node", "list")
@@ -168,7 +150,7 @@ final class KeyspaceProcessesIT {
     assertThat(run(endpoints, "node", "list")).doesNotContain("draining");
     assertThat(run(endpoints, "shard", "list")).contains("placed");
     run(endpoints, "shard", "balance", "--by=count");
-    var wrong = ServerUnderTest.run(endpoints, "node", "drain", "nobody");
+    var wrong = LocalCommand.run(endpoints, "node", "drain", "nobody");
     assertThat(wrong.exit()).isNotZero();
     assertThat(wrong.err()).contains("there is no member \"nobody\"").contains(name);
     run(endpoints, "keyspace", "drop", "placed");
@@ -185,6 +167,7 @@ final class KeyspaceProcessesIT {
     }
   }
 
+  @Tag("long")
   @Test
   void scans_and_watches_over_many_shards_outlive_a_member() {
     createSharded("many", 6, 3);
@@ -209,7 +192,7 @@ final class KeyspaceProcessesIT {
       for (int i = 0; i < 60; i++) {
         if (i == 20) {
           // It leads about two of the shards.
-          cluster().kill(1);
+          NODES.cluster().kill(1);
         }
         var key = ByteSequence.from("k%02d".formatted(i), UTF_8);
         Eventually.holds(
@@ -233,13 +216,13 @@ final class KeyspaceProcessesIT {
           Duration.ofSeconds(30),
           () -> seen.size() == written.size() && seen.containsAll(written));
     } finally {
-      cluster().restart(1);
-      cluster().server(1).awaitReady(ProcessCluster.READY);
+      NODES.cluster().restart(1);
+      NODES.cluster().server(1).awaitReady(ProcessCluster.READY);
     }
   }
 
   private static String run(String... arguments) {
-    return ServerUnderTest.run(arguments).succeeded();
+    return LocalCommand.run(arguments).succeeded();
   }
 
   @Test
@@ -254,10 +237,12 @@ final class KeyspaceProcessesIT {
     for (int i = 0; i < names.size(); i++) {
       listen.add(names.get(i) + "=http://127.0.0.1:" + ports.get(i));
     }
-    cluster().kill(2);
-    cluster().settings(2, cluster().all(), "--keyspace-listen=" + String.join(",", listen));
-    cluster().restart(2);
-    cluster().server(2).awaitReady(ProcessCluster.READY);
+    NODES.cluster().kill(2);
+    NODES
+        .cluster()
+        .settings(2, NODES.cluster().all(), "--keyspace-listen=" + String.join(",", listen));
+    NODES.cluster().restart(2);
+    NODES.cluster().server(2).awaitReady(ProcessCluster.READY);
     for (int i = 0; i < names.size(); i++) {
       var endpoint = "127.0.0.1:" + ports.get(i);
       Etcdctl.run(endpoint, "", List.of("put", "k", names.get(i))).succeeded();

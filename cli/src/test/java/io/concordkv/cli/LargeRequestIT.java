@@ -9,9 +9,11 @@ import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Very large requests in a cluster of processes whose members have different limits.
+@Tag("long")
 final class LargeRequestIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
   private static final ByteString VALUE = ByteString.copyFrom(new byte[17_000_000]);

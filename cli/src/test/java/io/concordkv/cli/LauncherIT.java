@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,6 +78,7 @@ final class LauncherIT {
     assertThat(Ran.program(Map.of(), "", command).succeeded()).contains("key: \"a\"");
   }
 
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(strings = {"CONCORD_JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"})
   void options_of_the_user_take_precedence(String variable) {
@@ -144,12 +146,15 @@ final class LauncherIT {
   @Test
   void a_damaged_start_up_cache_is_ignored(@TempDir Path directory) throws IOException {
     var concord = copy(directory);
-    var cache = directory.resolve("cli/target/concord.aot");
-    for (var size : List.of(0, 10, 100_000)) {
-      Files.write(cache, new byte[size]);
-      var ran = Ran.program(Map.of(), "", List.of(concord.toString(), "--version"));
-      assertThat(ran.succeeded()).startsWith("concord ");
-      assertThat(ran.err()).isEmpty();
+    var caches = Map.of("concord.aot", "server", "concord-client.aot", "--help");
+    for (var cache : caches.entrySet()) {
+      for (var size : List.of(0, 10, 100_000)) {
+        Files.write(directory.resolve("cli/target").resolve(cache.getKey()), new byte[size]);
+        var words = List.of(concord.toString(), cache.getValue(), "--version");
+        var ran = Ran.program(Map.of(), "", words);
+        assertThat(ran.succeeded()).containsIgnoringCase("version");
+        assertThat(ran.err()).isEmpty();
+      }
     }
   }
 

@@ -38,6 +38,8 @@ public final class ProcessCluster implements AutoCloseable {
   /// The cluster settings of each server.
   private final List<List<String>> settings = new ArrayList<>();
 
+  private Path launcher = ServerUnderTest.LAUNCHER;
+
   private ProcessCluster(String name, int size, List<String> flags) {
     this.directory = fresh(name);
     this.flags = flags;
@@ -53,16 +55,28 @@ public final class ProcessCluster implements AutoCloseable {
 
   /// Starts the first `founders` of `size` servers; the others can join later.
   public static ProcessCluster start(String name, int founders, int size, String... flags) {
-    var cluster = new ProcessCluster(name, size, List.of(flags));
+    return new ProcessCluster(name, size, List.of(flags)).found(founders);
+  }
+
+  /// Starts servers with the launcher of another release. Restarted ones have this release.
+  static ProcessCluster startWith(Path launcher, String name, int size) {
+    var cluster = new ProcessCluster(name, size, List.of());
+    cluster.launcher = launcher;
+    cluster.found(size);
+    cluster.launcher = ServerUnderTest.LAUNCHER;
+    return cluster;
+  }
+
+  private ProcessCluster found(int founders) {
     var members =
         IntStream.range(0, founders)
-            .mapToObj(i -> name(i) + "=" + cluster.peerUrl(i))
+            .mapToObj(i -> name(i) + "=" + peerUrl(i))
             .collect(Collectors.joining(","));
     for (var i = 0; i < founders; i++) {
-      cluster.launch(List.of("--initial-cluster=" + members));
+      launch(List.of("--initial-cluster=" + members));
     }
-    cluster.servers.forEach(server -> server.awaitReady(READY));
-    return cluster;
+    servers.forEach(server -> server.awaitReady(READY));
+    return this;
   }
 
   /// Adds the next server to the cluster as soon as that is allowed, and starts it.
@@ -99,7 +113,7 @@ public final class ProcessCluster implements AutoCloseable {
         Duration.ofSeconds(60),
         () -> {
           var ran =
-              ServerUnderTest.run(
+              LocalCommand.run(
                   "member",
                   "replace",
                   Long.toHexString(member),
@@ -174,7 +188,7 @@ public final class ProcessCluster implements AutoCloseable {
     arguments.add("--listen-peer-urls=http://127.0.0.1:" + peerPorts.get(index));
     arguments.addAll(settings.get(index));
     arguments.addAll(flags);
-    return ServerUnderTest.start(directory.resolve(name(index) + ".log"), arguments);
+    return ServerUnderTest.start(launcher, directory.resolve(name(index) + ".log"), arguments);
   }
 
   public static String name(int index) {

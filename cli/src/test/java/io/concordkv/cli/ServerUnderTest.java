@@ -18,7 +18,7 @@ import java.util.concurrent.TimeoutException;
 /// A process of the program, started by its launcher from the packaged build.
 public final class ServerUnderTest {
   private static final String READY = "ready to serve client requests";
-  private static final Path LAUNCHER =
+  static final Path LAUNCHER =
       Path.of(System.getProperty("concord.root", "..")).toAbsolutePath().resolve("bin/concord");
 
   private final Process process;
@@ -35,9 +35,14 @@ public final class ServerUnderTest {
 
   /// @param log file to which all output is appended
   public static ServerUnderTest start(Path log, List<String> arguments) {
+    return start(LAUNCHER, log, arguments);
+  }
+
+  /// As [#start(Path, List)], with the launcher of another release.
+  static ServerUnderTest start(Path launcher, Path log, List<String> arguments) {
     try {
       return new ServerUnderTest(
-          new ProcessBuilder(command(arguments)).redirectErrorStream(true).start(), log);
+          new ProcessBuilder(command(launcher, arguments)).redirectErrorStream(true).start(), log);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -46,11 +51,15 @@ public final class ServerUnderTest {
   /// Returns the command line of the program, with JVM options for a small heap and a short
   /// warm-up.
   public static List<String> command(List<String> arguments) {
+    return command(LAUNCHER, arguments);
+  }
+
+  private static List<String> command(Path launcher, List<String> arguments) {
     var command = new ArrayList<String>();
     command.add("env");
     command.add("CONCORD_JAVA_HOME=" + System.getProperty("java.home"));
     command.add("CONCORD_JAVA_OPTS=-Xmx512m -XX:TieredStopAtLevel=1");
-    command.add(LAUNCHER.toString());
+    command.add(launcher.toString());
     command.addAll(arguments);
     return command;
   }

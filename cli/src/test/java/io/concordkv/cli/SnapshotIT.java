@@ -10,9 +10,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Saves snapshots of a running server and creates a new cluster from them.
+@Tag("long")
 final class SnapshotIT {
   private static Ran concord(String... words) {
     return Ran.program(Map.of(), "", ServerUnderTest.command(new ArrayList<>(List.of(words))));

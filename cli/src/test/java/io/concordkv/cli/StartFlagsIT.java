@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,6 +34,7 @@ final class StartFlagsIT {
     return ServerUnderTest.start(directory.resolve(name + ".log"), arguments);
   }
 
+  @Tag("long")
   @Test
   void members_find_each_other_in_another_cluster() {
     try (var registry = ProcessCluster.start("registry", 1);

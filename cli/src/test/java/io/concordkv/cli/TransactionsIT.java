@@ -16,50 +16,29 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Transactions over several keyspaces of three server processes. The tests whose names begin with
 /// `example` contain the examples of `docs/transactions.md`.
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class TransactionsIT {
   private static final Path CHECKOUT = Path.of(System.getProperty("concord.root", ".."));
   private static final Pattern EXAMPLE = Pattern.compile("(?s)```java\n(.*?)```");
 
-  private @Nullable ProcessCluster started;
-
-  @BeforeAll
-  void start() {
-    started = ProcessCluster.start("transactions", 3);
-  }
-
-  @AfterAll
-  void stop() {
-    if (started != null) {
-      started.close();
-    }
-  }
-
-  private ProcessCluster cluster() {
-    return Objects.requireNonNull(started);
-  }
+  @RegisterExtension static final RunningCluster NODES = new RunningCluster("transactions", 3);
 
   /// Runs `concord` with the words of a command line.
   private String run(String words) {
     var arguments = new ArrayList<>(List.of(words.split(" ")));
-    arguments.addFirst("--endpoints=" + cluster().endpoints());
-    var ran = ServerUnderTest.run(arguments.toArray(String[]::new));
+    arguments.addFirst("--endpoints=" + NODES.cluster().endpoints());
+    var ran = LocalCommand.run(arguments.toArray(String[]::new));
     assertThat(ran.exit()).as(words + ": " + ran.err()).isZero();
     return ran.out();
   }
 
   private String plain(int member) {
-    return "127.0.0.1:" + cluster().clientPort(member - 1);
+    return "127.0.0.1:" + NODES.cluster().clientPort(member - 1);
   }
 
   @Test
@@ -137,7 +116,7 @@ final class TransactionsIT {
         shipping put parcel/18 apples
         """
             .formatted(stock);
-    var words = List.of("--endpoints=" + cluster().endpoints(), "transaction", "commit");
+    var words = List.of("--endpoints=" + NODES.cluster().endpoints(), "transaction", "commit");
     var ran = Ran.program(Map.of(), input, ServerUnderTest.command(words));
     assertThat(ran.exit()).as(ran.err()).isZero();
     return ran.out();

@@ -3,25 +3,18 @@ package io.concordkv.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.command.Commands;
-import io.concordkv.cli.command.Root;
-import io.concordkv.cli.command.Session;
 import io.concordkv.cli.print.GoText;
-import io.concordkv.cli.print.Out;
 import io.concordkv.cli.text.Words;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,7 +53,7 @@ final class TypedTextIT {
           "'a b'",
           "\"\\t\"");
 
-  @RegisterExtension static final OneNode NODE = new OneNode("typed-text");
+  @RegisterExtension static final RunningCluster NODE = new RunningCluster("typed-text", 1);
 
   @BeforeEach
   void empty() {
@@ -87,9 +80,19 @@ final class TypedTextIT {
     return pairs;
   }
 
+  @Test
+  void arguments_keep_their_bytes_in_an_unknown_locale() {
+    checkArguments("none");
+  }
+
+  @Tag("long")
   @ParameterizedTest
-  @ValueSource(strings = {"", "C", "C.UTF-8", "none"})
+  @ValueSource(strings = {"", "C", "C.UTF-8"})
   void arguments_keep_their_bytes_in_every_locale(String locale) {
+    checkArguments(locale);
+  }
+
+  private void checkArguments(String locale) {
     var script =
         """
         unset LC_ALL LC_CTYPE LANG
@@ -172,17 +175,6 @@ final class TypedTextIT {
   }
 
   private Ran txn(String input) {
-    var out = new ByteArrayOutputStream();
-    var err = new ByteArrayOutputStream();
-    try (var session =
-        new Session(
-            new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
-            new Out(out),
-            new PrintStream(err, true, StandardCharsets.UTF_8),
-            Map.of("CONCORD_ENDPOINTS", endpoints()))) {
-      var exit = Commands.line(new Root(session)).execute("txn");
-      return new Ran(
-          exit, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
-    }
+    return LocalCommand.run(Map.of("CONCORD_ENDPOINTS", endpoints()), input, List.of("txn"));
   }
 }

@@ -155,6 +155,29 @@ class HouseTest {
     assertThat(looked.toList()).containsAll(House.DETERMINISTIC.subList(0, 6)).contains("node");
   }
 
+  @Test
+  void every_test_is_in_a_part_of_the_build() throws IOException {
+    assertThat(TestParts.unknownTags(sources())).isEmpty();
+    assertThat(TestParts.ignoredFiles(sources())).isEmpty();
+    assertThat(Files.readString(House.checkout().resolve("pom.xml")))
+        .contains("<excludedGroups>long</excludedGroups>");
+    assertThat(Files.readString(House.checkout().resolve("Makefile")))
+        .contains("-Dgroups=long -DexcludedGroups= verify");
+  }
+
+  @Test
+  void a_test_that_never_runs_is_noticed(@TempDir Path directory) throws IOException {
+    Files.writeString(directory.resolve("LongTest.java"), "@Tag(\"long\")\n@Test\n");
+    Files.writeString(directory.resolve("OneContract.java"), "interface OneContract {\n@Test\n");
+    assertThat(TestParts.unknownTags(List.of(directory))).isEmpty();
+    assertThat(TestParts.ignoredFiles(List.of(directory))).isEmpty();
+    Files.writeString(directory.resolve("SlowTest.java"), "@Tag(\"slow\")\n@Test\n");
+    Files.writeString(directory.resolve("RaceStress.java"), "class RaceStress {\n  @Test\n");
+    assertThat(TestParts.unknownTags(List.of(directory)))
+        .containsExactly("SlowTest.java has @Tag(\"slow\")");
+    assertThat(TestParts.ignoredFiles(List.of(directory))).containsExactly("RaceStress.java");
+  }
+
   private static List<Path> sources() {
     return House.SEES.keySet().stream()
         .map(module -> House.checkout().resolve(module).resolve("src"))

@@ -137,7 +137,7 @@ final class Manners {
         .toList();
   }
 
-  private static List<Path> javaFiles(List<Path> directories) {
+  static List<Path> javaFiles(List<Path> directories) {
     var found = new ArrayList<Path>();
     for (var directory : directories) {
       if (Files.isDirectory(directory)) {

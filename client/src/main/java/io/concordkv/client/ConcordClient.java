@@ -22,6 +22,7 @@ public final class ConcordClient implements AutoCloseable {
   private final AuthClient auth;
   private final KeyspaceClient keyspaces;
   private final StoreClient store;
+  private final StoreTransactions transactions;
   private final PlacementClient placement;
 
   private ConcordClient(ClientOptions options) {
@@ -34,6 +35,7 @@ public final class ConcordClient implements AutoCloseable {
     this.auth = new AuthClient(calls);
     this.keyspaces = new KeyspaceClient(calls);
     this.store = new StoreClient(calls);
+    this.transactions = new StoreTransactions(store);
     this.placement = new PlacementClient(calls);
   }
 
@@ -125,7 +127,7 @@ public final class ConcordClient implements AutoCloseable {
       TransactionIsolation isolation,
       TransactionPriority priority,
       Function<ClientTransaction, T> block) {
-    return new StoreTransactions(store).run(isolation, priority, block, calls::aborted);
+    return transactions.run(isolation, priority, block, calls::aborted);
   }
 
   /// Cancels all calls and closes all connections.

@@ -63,6 +63,16 @@ public final class WatchClient {
     return key(ByteString.copyFromUtf8(key), revision);
   }
 
+  /// Watches new changes of a key.
+  public Watcher key(String key) {
+    return key(key, 0);
+  }
+
+  /// Watches new changes of all keys that begin with `prefix`.
+  public Watcher prefix(String prefix) {
+    return prefix(prefix, 0);
+  }
+
   /// Watches all keys that begin with `prefix`.
   ///
   /// @param revision first revision to return; 0: only new changes

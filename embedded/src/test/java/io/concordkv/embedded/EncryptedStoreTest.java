@@ -10,12 +10,14 @@ import io.concordkv.base.crypt.Encryption;
 import io.concordkv.base.crypt.EncryptionKeys;
 import io.concordkv.base.crypt.KeyUsage;
 import io.concordkv.base.env.RealEnv;
+import io.concordkv.storage.engine.WriteBatch;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,8 +30,13 @@ class EncryptedStoreTest {
   @TempDir Path directory;
 
   private static void fill(ConcordDb db, String word) {
-    for (int i = 0; i < 500; i++) {
-      db.put(Bytes.of("hidden-key-" + word + i), Bytes.of("hidden-value-" + word + i));
+    for (int i = 0; i < 500; i += 50) {
+      // Each batch waits for the disk once.
+      var batch = new WriteBatch();
+      for (int j = i; j < i + 50; j++) {
+        batch.put(Bytes.of("hidden-key-" + word + j), Bytes.of("hidden-value-" + word + j));
+      }
+      db.write(batch);
     }
     db.flush();
   }
@@ -124,6 +131,7 @@ class EncryptedStoreTest {
     assertThat(revealing()).isEmpty();
   }
 
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(strings = {"lsm", "bplustree", "jsonfile", "skiplist"})
   void a_decrypted_store_opens_without_keys(String engine, @TempDir Path plain) throws IOException {

@@ -26,6 +26,7 @@ import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -141,6 +142,7 @@ final class SalvageTest {
     return found;
   }
 
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(strings = {"lsm", "bplustree", "hash", "jsonfile"})
   void a_salvaged_store_contains_only_values_that_were_written(String engine) {

@@ -14,6 +14,8 @@ import io.concordkv.base.Check;
 ///   freezes the index, and later writes copy the pages that they change
 /// @param historyBytes limit of the keys and values in one step that reads the history for watches;
 ///   the revision that reaches it is the last one
+/// @param longDeletion a deletion of at least this many keys computes its rows and events when they
+///   are read, so that it delays no other request
 public record MvccOptions(
     int keyspace,
     long shard,
@@ -22,7 +24,8 @@ public record MvccOptions(
     long maxAnswerBytes,
     int pageKeys,
     int copiedKeys,
-    long historyBytes) {
+    long historyBytes,
+    int longDeletion) {
   /// The limit of a gRPC message with Protocol Buffers, minus room for its other fields.
   public static final long MAX_ANSWER_BYTES = Integer.MAX_VALUE - (64 << 20);
 
@@ -35,13 +38,16 @@ public record MvccOptions(
   private static final int COPIED_KEYS = 256;
   private static final long HISTORY_BYTES = 4 << 20;
 
+  /// The single rows of fewer keys take less than 15 ms.
+  private static final int LONG_DELETION = 5000;
+
   public static final MvccOptions DEFAULT = new MvccOptions(1, 1, 1000, 1 << 16);
 
   public MvccOptions {
     Check.that(pageKeys >= MIN_PAGE_KEYS && pageKeys <= MAX_PAGE_KEYS, "a page has 4 to 1024 keys");
     Check.that(
-        copiedKeys >= 0 && historyBytes > 0,
-        "copiedKeys is not negative and historyBytes is positive");
+        copiedKeys >= 0 && historyBytes > 0 && longDeletion > 0,
+        "copiedKeys is not negative; historyBytes and longDeletion are positive");
   }
 
   /// Uses the largest answer limit and the default sizes of pages and steps.
@@ -54,7 +60,8 @@ public record MvccOptions(
         MAX_ANSWER_BYTES,
         PAGE_KEYS,
         COPIED_KEYS,
-        HISTORY_BYTES);
+        HISTORY_BYTES,
+        LONG_DELETION);
   }
 
   /// The memory limit for the answer to a change. The loop creates this answer while it applies the
@@ -72,12 +79,21 @@ public record MvccOptions(
         Math.min(bytes, MAX_ANSWER_BYTES),
         pageKeys,
         copiedKeys,
-        historyBytes);
+        historyBytes,
+        longDeletion);
   }
 
   public MvccOptions withRecentPairs(int pairs) {
     return new MvccOptions(
-        keyspace, shard, purgeBatch, pairs, maxAnswerBytes, pageKeys, copiedKeys, historyBytes);
+        keyspace,
+        shard,
+        purgeBatch,
+        pairs,
+        maxAnswerBytes,
+        pageKeys,
+        copiedKeys,
+        historyBytes,
+        longDeletion);
   }
 
   /// Returns these options with other sizes of pages and steps.
@@ -90,6 +106,20 @@ public record MvccOptions(
         maxAnswerBytes,
         pageKeys,
         copiedKeys,
-        historyBytes);
+        historyBytes,
+        longDeletion);
+  }
+
+  public MvccOptions withLongDeletion(int keys) {
+    return new MvccOptions(
+        keyspace,
+        shard,
+        purgeBatch,
+        recentPairs,
+        maxAnswerBytes,
+        pageKeys,
+        copiedKeys,
+        historyBytes,
+        keys);
   }
 }

@@ -5,6 +5,7 @@ import java.util.List;
 /// All changes of one revision, in order.
 public record Revision(long number, List<Event> events) {
   public Revision {
-    events = List.copyOf(events);
+    // The events of a large deletion are created when they are read.
+    events = events instanceof EventParts ? events : List.copyOf(events);
   }
 }

@@ -161,13 +161,12 @@ public final class HostedShard implements EtcdStore {
     requests = new RequestDispatcher(env.loop());
     headers = new ResponseHeaders(identity.cluster(), identity.member(), store, this::term);
     readiness = new ReadinessListeners();
-
     changes =
         new MemberChanges(
             clock, config.members(), stateMachine, replica, transport, !site.isDefault());
     var proposals = new Proposals(config, replica, changes::propose);
     writes = new PendingWrites(config, clock, group, firstRequest, proposals, transport);
-    events.connect(writes);
+    events.connect(writes, found -> damage().stateDamaged(found));
     writes.follow(stateMachine);
     reads = new LinearizableReads(config, clock, replica);
     access = new AccessControl(requests, stateMachine, reads);
@@ -177,10 +176,10 @@ public final class HostedShard implements EtcdStore {
     corruptionRepair =
         new CorruptionRepair(
             env, upkeep, host, replica, stored.engine(), site.isDefault(), stored.discarded());
-
+    var scans = corruptionRepair.scans();
     keyspaceReads = new KeyspaceReads(env, config, stateMachine, corruptionRepair::stateDamaged);
     var answers = keyspaceReads.answers();
-    quota = new StorageQuota(env, identity.member(), upkeep.quotaBytes(), stateMachine, writes);
+    quota = new StorageQuota(scans, identity.member(), upkeep.quotaBytes(), stateMachine, writes);
     var keyspaceWrites =
         new KeyspaceWrites(config.mvcc(), store, answers, writes, quota, this::isWitness);
     compactionWaiters = new CompactionWaiters(config, clock, stateMachine);
@@ -188,10 +187,9 @@ public final class HostedShard implements EtcdStore {
         new KeyspaceRequests(
             requests, admission, guard, keyspaceReads, keyspaceWrites, compactionWaiters, headers);
     watchStreams = new WatchStreams(env.loop(), stateMachine.watches());
-
     leaseQueries =
         new LeaseQueries(config, clock, group, life, stateMachine, replica, transport, writes);
-    leaseExpiry = new LeaseExpiry(clock, stateMachine.lessor(), writes);
+    leaseExpiry = new LeaseExpiry(env, stateMachine.lessor(), writes);
     var grants = new LeaseGrants(env, config, store, writes, quota);
     leases = new LeaseRequests(requests, admission, guard, grants, leaseQueries, headers);
 
@@ -204,14 +202,14 @@ public final class HostedShard implements EtcdStore {
 
     maintenance = new ReplicatedMaintenance(env, upkeep, stateMachine, writes, this::isWitness);
     alarms = new ClusterAlarms(requests, stateMachine, admission, writes, headers);
-    diagnostics = new NodeDiagnostics(env, stateMachine, replica, quota, headers);
+    diagnostics = new NodeDiagnostics(scans, stateMachine, replica, quota, headers);
     snapshots =
         new NodeSnapshots(
             env, site.directory(), stored.engine(), stateMachine::flush, replica, this::isWitness);
     comparison =
         new MemberComparison(
-            env, upkeep.comparison(), group, identity.member(), stateMachine, writes, transport);
-    etcdSnapshots = new EtcdSnapshots(env, stateMachine, replica, this::isWitness);
+            scans, upkeep.comparison(), group, identity.member(), stateMachine, writes, transport);
+    etcdSnapshots = new EtcdSnapshots(scans, stateMachine, replica, this::isWitness);
     tellMembers();
   }
 
@@ -415,11 +413,14 @@ public final class HostedShard implements EtcdStore {
 
   /// Whether the Raft group is quiesced and nothing waits for the periodic work.
   public boolean isIdle() {
-    return !site.isDefault()
-        && replica.asleep()
-        && members.isSettled()
-        && writes.size() + reads.size() + leaseQueries.size() == 0
-        && !(stateMachine.lessor().primary() && stateMachine.store().hasLeases());
+    return !site.isDefault() && replica.asleep() && members.isSettled() && !isAwaited();
+  }
+
+  /// Whether requests, leases or the publication of this member wait for the periodic work.
+  boolean isAwaited() {
+    return writes.size() + reads.size() + leaseQueries.size() > 0
+        || !members.isPublished()
+        || (stateMachine.lessor().primary() && stateMachine.store().hasLeases());
   }
 
   /// Does the periodic work: retries, timeouts, expiry and maintenance. On the loop.
@@ -429,7 +430,6 @@ public final class HostedShard implements EtcdStore {
     keyspaceReads.sweep();
     leaseQueries.sweep();
     leaseExpiry.sweep();
-    members.release();
     maintenance.sweep();
     quota.sweep();
     comparison.sweep();

@@ -10,11 +10,11 @@ import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.intent.ReadBarriers;
+import io.concordkv.node.maintenance.SweepRounds;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.requests.NodeFrames;
-import io.concordkv.node.shard.Member;
 import io.concordkv.node.transaction.LocalShard;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.storage.engine.lsm.LsmDirectory;
@@ -56,8 +56,10 @@ final class HostedShards {
   /// The number of shards that workers open at a time. Each waits for several syncs.
   private static final int MAX_OPENING = 16;
 
-  /// An idle shard is swept once in this number of sweeps. So thousands of them cost little.
-  private static final int IDLE_SWEEPS = 64;
+  /// The number of sweeps after the start in which the other shards wait for a leader of the
+  /// default shard. Their opening takes all processor time, and most clients need the default
+  /// shard.
+  private static final int MAX_WAITING_SWEEPS = 20;
 
   private final Env env;
   private final NodeConfig config;
@@ -68,6 +70,8 @@ final class HostedShards {
   private final HostedShard defaultShard;
   private final FeatureLevels levels;
   private final TreeMap<Long, HostedShard> shards = new TreeMap<>();
+  private final SweepRounds<HostedShard> rounds = new SweepRounds<>(DefaultShardPace::isIdle);
+  private final DefaultShardPace pace = new DefaultShardPace();
 
   /// Shards whose replicas here open next, in this order.
   private final LinkedHashSet<Long> unopened = new LinkedHashSet<>();
@@ -90,7 +94,7 @@ final class HostedShards {
   private boolean unsettled;
 
   private boolean followPosted;
-  private long sweeps;
+  private int sweeps;
   private boolean closed;
 
   /// Opens the default shard and begins to open the others. Blocks.
@@ -120,14 +124,23 @@ final class HostedShards {
             identity,
             host,
             transport,
-            new FollowingDialer(dialer));
+            new FollowingDialer(dialer, this::followSoon));
     levels =
         new FeatureLevels(env.clock(), identity.member(), defaultShard.stateMachine(), transport);
     shards.put(defaultShard.id(), defaultShard);
+    rounds.add(defaultShard.id(), defaultShard);
     // This map is durable, so no restart can bring the dropped shards back.
     var durable = defaultShard.stateMachine().shardMap();
     host.forgetRemoved(durable::wasDropped);
+    host.onWake(this::woken);
     follow();
+  }
+
+  private void woken(long id) {
+    var shard = shards.get(id);
+    if (shard != null) {
+      rounds.add(id, shard);
+    }
   }
 
   /// Sets the way to the leader of each shard for its waiting reads.
@@ -197,15 +210,18 @@ final class HostedShards {
     }
   }
 
-  void sweep() {
-    sweeps++;
-    for (var shard : List.copyOf(shards.values())) {
-      if (!shard.isIdle() || (shard.id() + sweeps) % IDLE_SWEEPS == 0) {
-        shard.sweep();
-      }
+  /// Does the periodic work, and returns the shards whose turn it was.
+  List<HostedShard> sweep() {
+    if (pace.isDue(defaultShard)) {
+      rounds.add(defaultShard.id(), defaultShard);
     }
+    var due = rounds.next();
+    due.forEach(HostedShard::sweep);
+    sweeps = Math.min(sweeps + 1, MAX_WAITING_SWEEPS);
     follow();
+    openNext();
     levels.sweep();
+    return due;
   }
 
   /// Transfers the leadership of all shards if possible, and then runs `then`.
@@ -244,26 +260,6 @@ final class HostedShards {
               follow();
             }
           });
-    }
-  }
-
-  /// Reports changes of the default shard's tables, one of which is the shard map.
-  private final class FollowingDialer implements MemberDialer {
-    private final MemberDialer dialer;
-
-    FollowingDialer(MemberDialer dialer) {
-      this.dialer = dialer;
-    }
-
-    @Override
-    public Transport dial(long self, long cluster, long directoryId) {
-      return dialer.dial(self, cluster, directoryId);
-    }
-
-    @Override
-    public void members(List<Member> members, List<Long> removed) {
-      dialer.members(members, removed);
-      followSoon();
     }
   }
 
@@ -308,6 +304,9 @@ final class HostedShards {
   }
 
   private void openNext() {
+    if (defaultShard.replica().status().leader() == 0 && sweeps < MAX_WAITING_SWEEPS) {
+      return;
+    }
     while (opening.size() < MAX_OPENING && !unopened.isEmpty()) {
       var shard = map.shard(unopened.removeFirst());
       if (shard != null && isMissing(shard)) {
@@ -351,6 +350,9 @@ final class HostedShards {
     var descriptor = map.shard(shard.id());
     if (descriptor != null) {
       shard.place(descriptor.placement());
+      if (!shard.isIdle()) {
+        rounds.add(shard.id(), shard);
+      }
     }
     boolean placed = descriptor != null && descriptor.placement().contains(identity.member());
     if (map.wasDropped(shard.id()) || (joins(shard) && !placed)) {
@@ -420,6 +422,7 @@ final class HostedShards {
             (_, _, _) -> transport);
     connect(shard);
     shards.put(site.id(), shard);
+    rounds.add(site.id(), shard);
     observers.replicaChanged();
     // The map may have changed while the replica opened.
     var descriptor = map.shard(site.id());
@@ -466,6 +469,7 @@ final class HostedShards {
     long term = Math.max(1, after);
     discarding.add(id);
     var shard = shards.remove(id);
+    rounds.remove(id);
     observers.replicaChanged();
     unsettled = true;
     if (shard != null) {

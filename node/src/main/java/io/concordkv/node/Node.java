@@ -2,7 +2,6 @@ package io.concordkv.node;
 
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.Timer;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
@@ -37,6 +36,7 @@ import io.concordkv.replica.ReplicaHost;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
@@ -71,7 +71,7 @@ public final class Node implements EtcdStore {
   private final LoadSurvey survey;
   private final ClusterPlacement placement;
   private final PlacementDriver placementDriver;
-  private @Nullable Timer sweep;
+  private final List<Runnable> memberObservers = new ArrayList<>();
   private boolean closed;
 
   /// Opens or creates the node in the files of `env` and starts it. Blocks. Called on the loop.
@@ -89,7 +89,8 @@ public final class Node implements EtcdStore {
     identity = MemberIdentity.settle(env, bootstrap);
     transport = dialer.dial(identity.member(), identity.cluster(), identity.directoryId());
     host = ReplicaHost.open(env, transport, config.host(identity.member()), this::receive);
-    shards = new HostedShards(env, config, bootstrap, identity, host, transport, dialer);
+    var observed = new FollowingDialer(dialer, () -> memberObservers.forEach(env.loop()::post));
+    shards = new HostedShards(env, config, bootstrap, identity, host, transport, observed);
     hosted = shards.defaultShard();
     survey = new LoadSurvey(env, shards, transport, identity.member());
     keyspaces = new KeyspaceChanges(env, hosted, shards.levels(), survey);
@@ -134,6 +135,15 @@ public final class Node implements EtcdStore {
   /// loop.
   public void observeShardMap(Consumer<ShardMap> observer) {
     env.loop().post(() -> shards.observe(observer));
+  }
+
+  /// Runs `observer` now and after each change of the nodes of the cluster. On the loop.
+  public void observeMembers(Runnable observer) {
+    env.loop()
+        .post(() -> {
+          memberObservers.add(observer);
+          observer.run();
+        });
   }
 
   /// The keyspaces of the cluster, and changes of them.
@@ -345,9 +355,6 @@ public final class Node implements EtcdStore {
       return;
     }
     closed = true;
-    if (sweep != null) {
-      sweep.cancel();
-    }
     transactions.close();
     shards.stop();
     host.close();
@@ -364,10 +371,10 @@ public final class Node implements EtcdStore {
 
   private void sweep() {
     if (!closed) {
-      shards.sweep();
+      var due = shards.sweep();
       placementDriver.sweep();
-      shards.all().forEach(shard -> transactions.sweep(HostedShards.local(shard)));
-      sweep = env.loop().after(SWEEP, this::sweep);
+      due.forEach(shard -> transactions.sweep(HostedShards.local(shard)));
+      host.afterTicks(SWEEP, this::sweep);
     }
   }
 }

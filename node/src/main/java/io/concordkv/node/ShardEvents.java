@@ -1,5 +1,6 @@
 package io.concordkv.node;
 
+import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.mvcc.Outcome;
@@ -19,6 +20,10 @@ final class ShardEvents implements ShardListener {
   private final Runnable writeSettled;
   private final Consumer<KnownLeader> leaderChanged;
   private @Nullable PendingWrites writes;
+  private Consumer<CorruptionError> damaged =
+      damage -> {
+        throw damage;
+      };
 
   ShardEvents(
       Scheduler loop,
@@ -33,8 +38,11 @@ final class ShardEvents implements ShardListener {
 
   /// Results of writes go to `writes` from here on. While the log is replayed at the start, no
   /// request waits for a result.
-  void connect(PendingWrites writes) {
+  ///
+  /// @param damaged begins the repair of the state
+  void connect(PendingWrites writes, Consumer<CorruptionError> damaged) {
     this.writes = writes;
+    this.damaged = damaged;
   }
 
   @Override
@@ -46,6 +54,13 @@ final class ShardEvents implements ShardListener {
   public void applied(RequestId request, Outcome outcome) {
     if (writes != null) {
       writes.applied(request, outcome);
+    }
+  }
+
+  @Override
+  public void executed(RequestId request) {
+    if (writes != null) {
+      writes.executed(request);
     }
   }
 
@@ -62,6 +77,11 @@ final class ShardEvents implements ShardListener {
       writes.settled(request, refused);
       writeSettled.run();
     }
+  }
+
+  @Override
+  public void damaged(CorruptionError damage) {
+    damaged.accept(damage);
   }
 
   @Override

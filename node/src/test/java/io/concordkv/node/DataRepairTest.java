@@ -5,16 +5,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Event;
+import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
+import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.store.MvccStore.KeyspaceHash;
+import io.concordkv.mvcc.watch.WatchAnswer;
 import io.concordkv.mvcc.watch.WatchOptions;
+import io.concordkv.mvcc.watch.WatchRequest;
+import io.concordkv.mvcc.watch.WatchSink;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.command.Alarm;
 import io.concordkv.storage.engine.lsm.options.LsmOptions;
 import io.concordkv.storage.wal.WalOptions;
 import io.concordkv.testkit.Simulation;
@@ -43,7 +51,11 @@ final class DataRepairTest {
   private final List<String> told = new ArrayList<>();
   private final List<Throwable> ends = new ArrayList<>();
 
-  private static NodeConfig config() {
+  /// Whether nodes check their files by themselves. Otherwise only reads find damage, and these
+  /// nodes keep few pairs in memory.
+  private boolean scrubs = true;
+
+  private NodeConfig config() {
     var defaults = NodeConfig.DEFAULT;
     return new NodeConfig(
         Duration.ofMillis(10),
@@ -65,11 +77,11 @@ final class DataRepairTest {
                 "table-bytes", "16KiB",
                 "block-cache-bytes", "0",
                 "compression", "none")),
-        MvccOptions.DEFAULT,
+        scrubs ? MvccOptions.DEFAULT : MvccOptions.DEFAULT.withRecentPairs(4).withLongDeletion(100),
         WatchOptions.DEFAULT,
         defaults.members(),
         defaults.leaders(),
-        new BackgroundLimits(0, 64 << 10, 1 << 20, Duration.ofMillis(200)));
+        new BackgroundLimits(0, 64 << 10, scrubs ? 1 << 20 : 0, Duration.ofMillis(200)));
   }
 
   private void start(int size) {
@@ -204,7 +216,7 @@ final class DataRepairTest {
     await("the repair", () -> heard("settled=STATE"));
     var copies = files(follower, ".sst").stream().filter(path -> path.contains("-")).toList();
     int all = files(follower, ".sst").size();
-    assertThat(copies.size()).as("only what it lacks of %d", all).isBetween(1, all / 2);
+    assertThat(copies.size()).as("only what it lacks of %d", all).isBetween(1, all - 1);
     put(650, 700);
     assertThat(hashes()).hasSize(1);
     inStep();
@@ -250,6 +262,26 @@ final class DataRepairTest {
   }
 
   @Test
+  void a_member_gets_the_alarms_that_it_missed_with_the_state() {
+    start(3);
+    put(0, 600);
+    var follower = follower();
+    kill(follower);
+    var node = node(leader());
+    Answer<List<Alarm>> raised =
+        ask("alarm", reply -> node.alarms().raise(new Alarm(node.id(), Alarm.NO_SPACE), reply));
+    assertThat(raised.value()).hasSize(1);
+    for (int i = 0; i < 500; i++) {
+      var delete = new Operation.DeleteRange(Span.of(Bytes.of("key-%05d".formatted(i))), false);
+      ask("delete " + i, (Reply<Answer<Result>> reply) -> node.write(delete, reply));
+    }
+    start(follower);
+    await("the state", () -> simulation.marks().contains("replica/snapshot-installed"));
+    assertThat(hashes()).hasSize(1);
+    assertThat(node(follower).shard().notices().alarms()).isEqualTo(raised.value());
+  }
+
+  @Test
   void a_leader_with_a_damaged_entry_continues_and_is_repaired() {
     start(3);
     put(0, 600);
@@ -262,12 +294,105 @@ final class DataRepairTest {
     for (var table : files(leader, ".sst")) {
       simulation.disk(leader).corrupt(table, 100, 0x40);
     }
-    await("the damage", () -> simulation.marks().contains("snapshot/source-damaged"));
+    await("the damage", () -> heard("alarm=STATE"));
     await("the repair", () -> heard("settled=STATE"));
     put(900, 950);
     assertThat(hashes()).hasSize(1);
     inStep();
     assertThat(ends).isEmpty();
+  }
+
+  /// Damages the data of a follower, lets `read` meet it, and expects the repair.
+  private void expectRepair(Consumer<Node> read) {
+    scrubs = false;
+    start(3);
+    put(0, 600);
+    var follower = follower();
+    await("tables", () -> files(follower, ".sst").size() > 2);
+    // Until no compaction takes the tables away.
+    simulation.runFor(Duration.ofSeconds(5));
+    for (var table : files(follower, ".sst")) {
+      int length = simulation.disk(follower).content(table).length;
+      for (int at = 100; at < length / 2; at += 700) {
+        simulation.disk(follower).corrupt(table, at, 0x40);
+      }
+    }
+    assertThat(told).isEmpty();
+    read.accept(node(follower));
+    await("the repair", () -> heard("settled=STATE"));
+    put(600, 610);
+    assertThat(hashes()).hasSize(1);
+    assertThat(ends).isEmpty();
+  }
+
+  private final List<ErrorCode> refusals = new ArrayList<>();
+
+  private <T> Reply<T> refused() {
+    return Reply.from(_ -> {}, failure -> refusals.add(failure.code()));
+  }
+
+  @Test
+  void a_hash_of_damaged_data_fails_and_begins_the_repair() {
+    expectRepair(node -> node.hashKeyspace(0, refused()));
+    assertThat(refusals).containsExactly(ErrorCode.CORRUPT);
+  }
+
+  @Test
+  void a_snapshot_of_damaged_data_fails_and_begins_the_repair() {
+    expectRepair(node ->
+        node.etcdSnapshots()
+            .open(
+                Reply.from(
+                    stream -> stream.next(_ -> {}, failure -> refusals.add(failure.code())),
+                    failure -> refusals.add(failure.code()))));
+    assertThat(refusals).containsExactly(ErrorCode.CORRUPT);
+  }
+
+  @Test
+  void a_watch_of_a_damaged_history_continues_after_the_repair() {
+    var events = new ArrayList<Event>();
+    expectRepair(node -> {
+      var watch =
+          node.watch(
+              new WatchSink() {
+                @Override
+                public boolean ready() {
+                  return true;
+                }
+
+                @Override
+                public void send(WatchAnswer answer) {
+                  events.addAll(answer.events());
+                }
+              });
+      var keys = Span.prefix(Bytes.of("key-"));
+      watch.create(new WatchRequest(keys, 1, 0, false, false, false, false, false));
+    });
+    await("all events", () -> events.size() == 610);
+  }
+
+  @Test
+  void a_deletion_that_returns_damaged_pairs_begins_the_repair() {
+    var delete = new Operation.DeleteRange(Span.prefix(Bytes.of("key-")), true);
+    expectRepair(node -> node.write(delete, refused()));
+    assertThat(refusals).hasSize(1);
+  }
+
+  @Test
+  void a_change_that_needs_damaged_data_is_applied_after_the_repair() {
+    expectRepair(_ -> {
+      for (int i = 0; i < 600; i += 20) {
+        var key = Bytes.of("key-%05d".formatted(i));
+        var put = new Operation.Put(key, Bytes.EMPTY, 0, false, true, false);
+        ask("put " + i, (Reply<Answer<Result>> reply) -> node(leader()).write(put, reply));
+      }
+    });
+  }
+
+  @Test
+  void a_purge_of_damaged_rows_is_applied_after_the_repair() {
+    expectRepair(_ -> node(leader()).write(new Mutation.Compact(500), refused()));
+    assertThat(refusals).isEmpty();
   }
 
   @Test

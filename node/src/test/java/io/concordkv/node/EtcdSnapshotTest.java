@@ -65,12 +65,16 @@ final class EtcdSnapshotTest {
     var ends = new ArrayList<Boolean>();
     while (ends.isEmpty()) {
       int before = blobs.size();
-      stream.next(more -> {
-        blobs.addAll(more);
-        if (more.isEmpty()) {
-          ends.add(true);
-        }
-      });
+      stream.next(
+          more -> {
+            blobs.addAll(more);
+            if (more.isEmpty()) {
+              ends.add(true);
+            }
+          },
+          failure -> {
+            throw failure;
+          });
       nodes.until("more", () -> blobs.size() > before || !ends.isEmpty());
     }
     stream.close();

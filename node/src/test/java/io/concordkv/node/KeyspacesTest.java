@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.FileSystem;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
@@ -20,13 +21,16 @@ import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.raft.Role;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -120,6 +124,28 @@ final class KeyspacesTest {
         .allSatisfy(shard -> assertThat(shard.placement()).hasSize(3));
     map = change(reply -> keyspaces.drop("s", reply));
     assertThat(map.shards()).hasSize(1);
+  }
+
+  /// Also before the first periodic work of the new shard.
+  @Test
+  void a_quota_counts_every_overwritten_value() {
+    var large =
+        new Operation.Put(Bytes.of("k"), Bytes.wrap(new byte[9000]), 0, false, false, false);
+    for (int i = 0; i < 5; i++) {
+      var name = "small-" + i;
+      var node = nodes.one("n0").node();
+      var settings = KeyspaceSettings.DEFAULT.withQuotaBytes(20_000);
+      var map = change(reply -> node.keyspaces().create(name, settings, reply));
+      long id = map.shardsOf(Objects.requireNonNull(map.keyspace(name)).id()).getFirst().id();
+      var shard = shard(nodes.one("n0"), id);
+      for (int fits = 0; fits < 2; fits++) {
+        nodes.<Result>ask(reply -> shard.write(large, reply));
+      }
+      assertThatThrownBy(() -> nodes.<Result>ask(reply -> shard.write(large, reply)))
+          .isInstanceOfSatisfying(
+              ConcordException.class,
+              refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.NO_SPACE));
+    }
   }
 
   @Test
@@ -224,6 +250,33 @@ final class KeyspacesTest {
   }
 
   @Test
+  void a_returned_replica_deletes_the_state_that_an_interrupted_removal_left() {
+    long a = create(nodes.one("n0"), "a");
+    put(nodes.one("n0"), a, "x");
+    shard(nodes.one("n2"), a).stateMachine().flushAlone();
+    var disk = nodes.simulation.disk("n2");
+    Predicate<String> isState = path -> path.startsWith(ShardSite.state(a));
+    nodes.until(
+        "a table",
+        () -> disk.paths().stream().anyMatch(isState.and(path -> path.endsWith(".sst"))));
+    nodes.settle();
+    var state = new TreeMap<String, byte[]>();
+    disk.paths().stream().filter(isState).forEach(path -> state.put(path, disk.content(path)));
+    place("a", a, "n0", "n1");
+
+    nodes.settle();
+    var files = nodes.one("n2").env.files();
+    files.createDirectories(ShardSite.state(a));
+    state.forEach((path, content) -> {
+      try (var file = files.open(path, FileSystem.Mode.CREATE)) {
+        file.write(0, ByteBuffer.wrap(content));
+      }
+    });
+    place("a", a, "n0", "n1", "n2");
+    assertThat(keys(nodes.one("n2"), a)).containsExactly("x");
+  }
+
+  @Test
   void a_returned_replica_can_be_removed_by_the_same_leader() {
     long a = create(nodes.one("n0"), "a");
     put(nodes.one("n0"), a, "x");
@@ -248,6 +301,29 @@ final class KeyspacesTest {
     long tombstone = nodes.one("n2").node().removedIn(a);
 
     nodes.send("n0", "n2", NodeFrames.removeReplica(a, term - 1, true));
+    nodes.settle();
+    assertThat(nodes.one("n2").node().removedIn(a)).isEqualTo(tombstone);
+    assertThat(keys(nodes.one("n2"), a)).containsExactly("x");
+  }
+
+  /// The request for the removal is late. Another one has removed the replica meanwhile.
+  @Test
+  void a_node_returns_after_the_term_in_which_the_leader_told_it_to_leave() {
+    long a = create(nodes.one("n0"), "a");
+    put(nodes.one("n0"), a, "x");
+    place("a", a, "n0", "n1");
+    nodes.one("n2").deaf = true;
+    changeLeader(a, "n0", "n1");
+    var leader = leads("n0", a) ? "n0" : "n1";
+    nodes.settle();
+    long term = shard(nodes.one(leader), a).term();
+    nodes.send("n2", leader, NodeFrames.replicaRemoved(a, 0));
+    nodes.simulation.runFor(Duration.ofMillis(500));
+    nodes.one("n2").deaf = false;
+    place("a", a, "n0", "n1", "n2");
+    long tombstone = nodes.one("n2").node().removedIn(a);
+
+    nodes.send(leader, "n2", NodeFrames.removeReplica(a, term, true));
     nodes.settle();
     assertThat(nodes.one("n2").node().removedIn(a)).isEqualTo(tombstone);
     assertThat(keys(nodes.one("n2"), a)).containsExactly("x");

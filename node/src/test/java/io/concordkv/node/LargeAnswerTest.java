@@ -23,6 +23,10 @@ final class LargeAnswerTest {
   private static final int ANSWER_BYTES = 1 << 20;
   private static final int VALUE_BYTES = 100_000;
   private static final int KEYS = 3;
+
+  /// The smallest number of keys in a long deletion.
+  private static final int MANY = 5000;
+
   private static final RangeQuery ALL = RangeQuery.of(Span.prefix(Bytes.of("key")));
 
   private final TestNodes nodes = TestNodes.found(3, config());
@@ -167,5 +171,32 @@ final class LargeAnswerTest {
     nodes.until("eleven are refused", () -> failed.size() == 11);
     assertThat(failed).containsOnly(ErrorCode.TOO_MANY_REQUESTS);
     assertThat(asked.node().backlog().writes()).isEqualTo(most - 1);
+  }
+
+  @Test
+  void a_put_does_not_wait_for_the_deleted_pairs_of_an_earlier_request() {
+    var others = TestNodes.found(3, NodeConfig.DEFAULT);
+    var node = others.leader().node();
+    for (int i = 0; i < MANY; i += 100) {
+      var puts = new ArrayList<Operation>();
+      for (int j = i; j < i + 100; j++) {
+        puts.add(put("k%04d".formatted(j), 5));
+      }
+      others.<Result>ask(
+          reply -> node.write(new Operation.GuardedCommit(List.of(), puts, List.of()), reply));
+    }
+
+    var answers = new ArrayList<Result>();
+    var all = new Operation.DeleteRange(Span.prefix(Bytes.of("k")), true);
+    node.write(all, Reply.from(answer -> answers.add(answer.value()), _ -> {}));
+    node.write(put("other", 5), Reply.from(answer -> answers.add(answer.value()), _ -> {}));
+    others.until("both are answered", () -> answers.size() == 2);
+
+    assertThat(answers.getFirst()).isInstanceOf(Result.PutDone.class);
+    var deleted = (Result.Deleted) answers.getLast();
+    assertThat(deleted.count()).isEqualTo(MANY);
+    assertThat(deleted.previous()).hasSize(MANY);
+    assertThat(deleted.previous().getLast().key()).isEqualTo(Bytes.of("k4999"));
+    assertThat(deleted.revision()).isLessThan(answers.getFirst().revision());
   }
 }

@@ -12,6 +12,7 @@ import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.api.NodeConfig;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Requests of the largest size that a node can be told to take, among members that have other
@@ -68,6 +69,7 @@ final class LargeRequestTest {
     }
   }
 
+  @Tag("long")
   @Test
   void a_member_that_joins_gets_the_largest_request() {
     restart("n0", LARGE);

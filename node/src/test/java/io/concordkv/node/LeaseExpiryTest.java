@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.api.Reply;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -29,6 +30,32 @@ class LeaseExpiryTest {
     assertThat(lives(nodes.leader())).isTrue();
     nodes.simulation.runFor(Duration.ofSeconds(1));
     assertThat(lives(nodes.leader())).isFalse();
+  }
+
+  @Test
+  void leases_that_end_together_are_revoked_in_small_batches() {
+    var nodes = TestNodes.found(3, NodeConfig.DEFAULT);
+    var leader = nodes.leader();
+    int leases = 1500;
+    var granted = new int[1];
+    for (int id = 1; id <= leases; id++) {
+      leader.node().grantLease(id, 20, Reply.from(_ -> granted[0]++, _ -> {}));
+    }
+    nodes.until("all are granted", () -> granted[0] == leases);
+    var store = leader.node().shard().store();
+    int left = leases;
+    int most = 0;
+    int steps = 0;
+    while (left > 0) {
+      assertThat(nodes.simulation.nanos()).isLessThan(Duration.ofMinutes(1).toNanos());
+      nodes.simulation.step();
+      int now = store.leases().size();
+      most = Math.max(most, left - now);
+      steps += now < left ? 1 : 0;
+      left = now;
+    }
+    assertThat(most).as("leases that end in one step of the loop").isBetween(1, 100);
+    assertThat(steps).isGreaterThanOrEqualTo(leases / 100);
   }
 
   @Test

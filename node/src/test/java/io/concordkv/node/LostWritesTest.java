@@ -44,7 +44,8 @@ final class LostWritesTest {
   void a_write_in_the_queue_of_a_paused_leader_is_applied_once() {
     nodes.pause(nodes.name(leader), OUTAGE);
     nodes.put(follower, "a");
-    assertThat(nodes.leader()).isNotSameAs(leader);
+    // The paused node still takes itself for the leader.
+    assertThat(follower.node().raftStatus().leader()).isNotEqualTo(leader.node().id());
     assertWrittenOnce("a");
   }
 

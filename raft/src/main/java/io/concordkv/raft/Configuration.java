@@ -94,10 +94,19 @@ public record Configuration(
 
   public Bytes encode() {
     var out = new ByteWriter();
-    for (var part : List.of(voters, outgoing, learners, learnersNext, witnesses)) {
-      out.list(List.copyOf(part), (w, id) -> w.u64(id));
-    }
+    write(out, voters);
+    write(out, outgoing);
+    write(out, learners);
+    write(out, learnersNext);
+    write(out, witnesses);
     return out.finish();
+  }
+
+  private static void write(ByteWriter out, SortedSet<Long> ids) {
+    out.varint(ids.size());
+    for (long id : ids) {
+      out.u64(id);
+    }
   }
 
   /// Malformed bytes and impossible configurations are a [CorruptionError].

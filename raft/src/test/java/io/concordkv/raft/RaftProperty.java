@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Runs members on a network that loses, repeats, delays and partitions, with disks that are slow
@@ -48,9 +49,19 @@ final class RaftProperty {
 
   @Test
   void a_lease_is_never_broken() {
-    run(90_000, 80, Fleet.of(3).withLeases(), 2000);
-    run(100_000, 80, Fleet.of(3).changing(2).withLeases(), 2000);
-    run(110_000, 80, Fleet.of(2).learners(2).changing(1).withLeases(), 2000);
+    checkLeases(20);
+  }
+
+  @Tag("long")
+  @Test
+  void a_lease_is_never_broken_in_many_runs() {
+    checkLeases(80);
+  }
+
+  private static void checkLeases(int seeds) {
+    run(90_000, seeds, Fleet.of(3).withLeases(), 2000);
+    run(100_000, seeds, Fleet.of(3).changing(2).withLeases(), 2000);
+    run(110_000, seeds, Fleet.of(2).learners(2).changing(1).withLeases(), 2000);
   }
 
   private static void run(long firstSeed, int seeds, Fleet fleet, int events) {
@@ -165,7 +176,7 @@ final class RaftProperty {
         long lost = 1L + random.nextInt(members.size());
         member.call(node -> node.reportUnreachable(lost));
         member.call(node -> node.leaderLost(lost));
-        member.call(node -> node.connected(other -> other != lost));
+        member.connected(other -> other != lost, random.nextBoolean());
       } else if (dice < 60) {
         member.node().reportSnapshot(1L + random.nextInt(members.size()), random.nextBoolean());
       } else if (dice < 70 && fleet.changes()) {

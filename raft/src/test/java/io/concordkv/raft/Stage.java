@@ -81,7 +81,7 @@ final class Stage {
         member.start();
       }
       case "hint" -> member(words).call(node -> node.leaderLost(number(words, 2)));
-      case "connect" -> member(words).call(node -> node.connected(_ -> true));
+      case "connect" -> member(words).connected(_ -> true, words.contains("alone"));
       case "sleep" -> member(words).nowNanos += number(words, 2) * TestMember.TICK.toNanos();
       case "read" -> member(words).call(node -> node.readIndex(number(words, 2)));
       case "transfer" ->

@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// A member with its own disk and a driver that processes each [Ready] on command.
@@ -121,6 +122,11 @@ final class TestMember {
   /// Calls the node with an input that may create messages but must not change its state.
   void call(Consumer<RaftNode> action) {
     observe(new Reference.Input.Neutral(), () -> action.accept(node()));
+  }
+
+  /// Reports connected members. The member may then campaign, as after a tick.
+  void connected(LongPredicate members, boolean alone) {
+    observe(new Reference.Input.Tick(), () -> node().connected(members, alone));
   }
 
   /// Crashes the member. Of the writes in progress only the `surviving` oldest ones are kept.

@@ -143,12 +143,30 @@ final class EntryApplier {
     return batch.subList(known, batch.size());
   }
 
+  /// The state machine could not apply all entries, because its state is damaged. The rest waits
+  /// for another state.
+  private void interrupted(List<Entry> entries, SnapshotMark reached) {
+    Check.that(
+        reached.last().index() < entries.getLast().index(),
+        "a state machine applies no more than it gets");
+    held = true;
+    now = reached;
+    var rest = new ArrayList<>(entries);
+    rest.addAll(waiting);
+    waiting = paused ? List.of() : pass(rest);
+  }
+
   private void done(List<Entry> entries, SnapshotMark after, long bytes) {
     Check.that(busy, "a batch is applied once");
     busy = false;
-    now = after;
-    reported = after.last().index();
-    listener.applied(entries, after, bytes);
+    var reached = machine.applied();
+    if (reached.equals(after)) {
+      now = after;
+      reported = after.last().index();
+      listener.applied(entries, after, bytes);
+    } else {
+      interrupted(entries, reached);
+    }
     var then = whenIdle;
     if (then != null) {
       whenIdle = null;

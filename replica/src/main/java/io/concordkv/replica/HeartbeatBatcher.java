@@ -1,6 +1,7 @@
 package io.concordkv.replica;
 
 import io.concordkv.replica.wire.HeartbeatBatchCodec;
+import io.concordkv.replica.wire.MessageCodec;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Lane;
 import io.concordkv.transport.Receiver;
@@ -29,6 +30,11 @@ final class HeartbeatBatcher implements Transport {
       return;
     }
     var frames = waiting.computeIfAbsent(toNode, _ -> new ArrayList<>());
+    if (frame.kind() == MessageCodec.HEARTBEAT
+        && !frames.isEmpty()
+        && frames.getLast().equals(frame)) {
+      return; // ticks that were counted together
+    }
     frames.add(frame);
     if (frames.size() == MAX_FRAMES) {
       flush(toNode, frames);

@@ -36,14 +36,19 @@ final class QuiescedGroups {
     up.put(replica.group(), replica);
   }
 
-  /// Ticks the active groups. A group that quiesces in its tick is removed from them.
-  void tick() {
+  /// Whether no active group needs the next tick in time. False if there are many of them.
+  boolean calm() {
+    return up.size() <= FEW && up.values().stream().allMatch(Replica::calm);
+  }
+
+  /// Counts ticks of the active groups. A group that quiesces then is removed from them.
+  void tick(int count) {
     if (up.isEmpty()) {
       return;
     }
     var fallen = new ArrayList<Replica>();
     for (var replica : List.copyOf(up.values())) {
-      replica.tick();
+      replica.tick(count);
       if (replica.asleep()) {
         fallen.add(replica);
       }

@@ -4,6 +4,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.raft.consensus.RaftNode;
 import io.concordkv.replica.wire.QuiesceFrame;
 import io.concordkv.transport.Transport;
+import java.util.SortedSet;
 import java.util.function.LongPredicate;
 
 /// Whether a member of a group is quiesced, that is, does not tick. The leader decides for the
@@ -41,17 +42,33 @@ final class Quiescence {
     quietTicks = 0;
   }
 
-  /// Whether another member should begin the first election. Only groups that quiesce ask this: a
-  /// node may have thousands of them. One connected voter begins, so that they start without split
-  /// votes and each node leads some of them. If it fails, the others campaign after their full
-  /// timeout.
-  boolean leavesFirstElection() {
-    var voters = raft.status().configuration().voters().stream().sorted().toList();
+  /// The part of this member in the first election after the start.
+  ///
+  /// A node may have thousands of groups that quiesce. One connected voter begins the election of
+  /// each, so that they start without split votes and each node leads some of them. If it fails,
+  /// the others campaign after their full timeout.
+  FirstElection firstElection(SortedSet<Long> voters) {
     if (config.restTicks() == 0 || voters.isEmpty()) {
-      return false;
+      return FirstElection.JOIN;
     }
-    long first = voters.get((int) (config.group() % voters.size()));
-    return first != config.raft().id() && transport.connected(first);
+    var first = voters.iterator();
+    for (long before = config.group() % voters.size(); before > 0; before--) {
+      first.next();
+    }
+    long chosen = first.next();
+    if (chosen == config.raft().id()) {
+      return FirstElection.BEGIN;
+    }
+    return transport.connected(chosen) ? FirstElection.LEAVE : FirstElection.JOIN;
+  }
+
+  enum FirstElection {
+    /// This member campaigns before all others.
+    BEGIN,
+    /// All members campaign, each after a random time.
+    JOIN,
+    /// Another member campaigns.
+    LEAVE
   }
 
   /// Whether a leader may quiesce or stay quiesced.
@@ -59,10 +76,10 @@ final class Quiescence {
     return config.restTicks() > 0 && raft.atRest(lives);
   }
 
-  /// Counts a tick of a leader; `quiet`: without activity here. Returns whether the member is now
+  /// Counts ticks of a leader; `quiet`: without activity here. Returns whether the member is now
   /// quiesced.
-  boolean tick(boolean quiet) {
-    quietTicks = quiet && possible() ? quietTicks + 1 : 0;
+  boolean tick(int count, boolean quiet) {
+    quietTicks = quiet && possible() ? quietTicks + count : 0;
     if (quietTicks == 0 || quietTicks < config.restTicks()) {
       return false;
     }

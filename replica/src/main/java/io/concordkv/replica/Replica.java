@@ -57,6 +57,7 @@ public final class Replica {
   private final GroupLogTrimmer trimming;
   private final SnapshotInstaller installing;
   private final Quiescence rest;
+  private final LeaderContact contact;
 
   /// Outputs of Raft that are not yet durable, oldest first.
   private final ArrayDeque<Ready> unsynced = new ArrayDeque<>(1);
@@ -65,7 +66,6 @@ public final class Replica {
   private boolean started;
   private boolean closed;
   private boolean suspect;
-  private long connectedLeader;
   private Role role = Role.FOLLOWER;
   private long leader;
   private long term;
@@ -109,8 +109,9 @@ public final class Replica {
             raft,
             env.random("replica/reads/" + name).nextLong(),
             config.raft().electionTicks(),
-            Math.max(1, READ_RETRY.dividedBy(host.tick())));
+            Math.max(1, READ_RETRY.toNanos() / host.tick().toNanos()));
     rest = new Quiescence(env, config, raft, lives, transport);
+    contact = new LeaderContact(env, config.raft(), raft, rest, transport);
     suspect = recovery.suspect();
     if (suspect) {
       env.reached("replica/suspect");
@@ -236,6 +237,11 @@ public final class Replica {
     return closed;
   }
 
+  /// Whether the log is durable, so that this member takes part in its group.
+  boolean started() {
+    return started;
+  }
+
   /// Requests a turn.
   void wake() {
     wake.accept(this);
@@ -266,6 +272,7 @@ public final class Replica {
       }
       wake.accept(this);
     }
+    contact.heard(from == leader);
     if (frame.kind() <= MessageCodec.LAST_KIND) {
       raft.step(MessageCodec.decode(from, config.raft().id(), frame));
       wake.accept(this);
@@ -274,28 +281,27 @@ public final class Replica {
     }
   }
 
-  void tick() {
+  void tick(int count) {
     if (!started || closed) {
       return;
     }
-    if (rest.tick(role == Role.LEADER && quiet())) {
+    if (rest.tick(count, role == Role.LEADER && quiet())) {
       return;
     }
     tellTime();
-    watchLeader();
-    raft.tick();
-    reads.tick();
-    installing.tick(role);
+    contact.watch(role, leader, applying.now().configuration().voters());
+    for (int i = 0; i < count; i++) {
+      raft.tick();
+      reads.tick();
+      installing.tick(role);
+    }
     if (role == Role.LEADER) {
-      for (long member : applying.now().configuration().members()) {
-        boolean lost = !transport.connected(member) || env.fault("replica/unreachable");
-        if (member != config.raft().id() && lost) {
-          raft.reportUnreachable(member);
-        }
-      }
+      contact.reportUnreachable(members());
     }
     var _ = trimLog();
-    wake.accept(this);
+    if (!quiet() || raft.hasReady()) {
+      wake.accept(this);
+    }
   }
 
   long group() {
@@ -339,7 +345,12 @@ public final class Replica {
     return started && !closed && !installing.underWay() && trimming.tick();
   }
 
-  private boolean quiet() {
+  /// Whether nothing needs the next tick in time.
+  boolean calm() {
+    return quiet() && contact.isSteady(role);
+  }
+
+  boolean quiet() {
     return !awake
         && !suspect
         && installing.idle()
@@ -392,23 +403,9 @@ public final class Replica {
     }
   }
 
-  /// A closed connection to the leader suggests that its process has ended.
-  private void watchLeader() {
-    if (connectedLeader != 0 && connectedLeader == leader && !transport.connected(leader)) {
-      raft.leaderLost(leader);
-    }
-    if (leader == 0 && !rest.leavesFirstElection()) {
-      raft.connected(transport::connected);
-    }
-    noteLeader();
-  }
-
-  private void noteLeader() {
-    connectedLeader = role != Role.LEADER && transport.connected(leader) ? leader : 0;
-  }
-
   private void start() {
     started = true;
+    contact.watch(role, leader, applying.now().configuration().voters());
     wake.accept(this);
   }
 
@@ -442,7 +439,7 @@ public final class Replica {
       role = ready.role();
       leader = ready.leader();
       term = newTerm;
-      noteLeader();
+      contact.note(role, leader);
       machine.lead(role, term, leader);
     }
   }

@@ -6,6 +6,8 @@ import io.concordkv.raft.ConfigurationEntry;
 import io.concordkv.raft.HardState;
 import io.concordkv.raft.LogPosition;
 import io.concordkv.raft.SnapshotMark;
+import io.concordkv.replica.timing.EarlyVotes;
+import io.concordkv.replica.timing.TickTimer;
 import io.concordkv.replica.wire.HeartbeatBatchCodec;
 import io.concordkv.replica.wire.LogRecord;
 import io.concordkv.replica.wire.QuiesceFrame;
@@ -17,6 +19,7 @@ import io.concordkv.storage.wal.WalTail;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Receiver;
 import io.concordkv.transport.Transport;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,11 +28,15 @@ import java.util.TreeSet;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// The groups of one event loop, with the log and the transport that they share.
 public final class ReplicaHost implements AutoCloseable {
   /// Frames of this kind and above belong to the node, not to replication.
   public static final int FIRST_NODE_KIND = 64;
+
+  /// Number of heartbeats between two nodes in the time after which a silent node counts as dead.
+  private static final int BEATS = 3;
 
   private final Env env;
   private final HeartbeatBatcher transport;
@@ -45,14 +52,19 @@ public final class ReplicaHost implements AutoCloseable {
   private final StoreLiveness neighbours;
   private final QuiesceFrame.Beat beat;
   private final SendBudget budget;
+  private final TickTimer ticks;
+  private final EarlyVotes earlyVotes = new EarlyVotes();
   private final List<WalDamage> damages = new ArrayList<>();
+  private LongConsumer woken = _ -> {};
   private long trimTo;
   private long sleepersTrimmedAt;
   private boolean sleepersFlush;
   private boolean freed;
   private long replayed;
+  private int beatTicks;
+  private @Nullable Runnable periodicWork;
+  private long workTicks;
   private boolean turnPosted;
-  private boolean ticking;
   private boolean closed;
 
   private ReplicaHost(Env env, Transport transport, HostConfig config, Receiver others) {
@@ -66,7 +78,9 @@ public final class ReplicaHost implements AutoCloseable {
     budget = new SendBudget(Math.ceilDiv(config.snapshotBytesPerSecond() * millis, 1000));
     wal = Wal.openAt(env, config.directory(), config.wal(), this::replay, this::damaged);
     known = new TreeSet<>(logs.keySet());
+    ticks = new TickTimer(env, config.tick(), config.silentTicks(), dormitory::calm, this::tick);
     transport.onFrame(this::receive);
+    transport.onDisconnect(_ -> ticks.hasten());
   }
 
   /// Opens and reads the log. Blocks. `others` receives the frames that are not about replication.
@@ -104,6 +118,11 @@ public final class ReplicaHost implements AutoCloseable {
   /// Whether the removal of a damaged part is in progress.
   public boolean trimmingDamage() {
     return wal.start() < trimTo;
+  }
+
+  /// Reports each quiesced group that wakes to `observer`. On the loop.
+  public void onWake(LongConsumer observer) {
+    woken = observer;
   }
 
   /// Whether the log has records of `group`.
@@ -177,10 +196,8 @@ public final class ReplicaHost implements AutoCloseable {
     replicas.put(group, replica);
     dormitory.add(replica);
     wake(replica);
-    if (!ticking) {
-      ticking = true;
-      tickLater();
-    }
+    ticks.start();
+    ticks.hasten();
     return replica;
   }
 
@@ -212,6 +229,7 @@ public final class ReplicaHost implements AutoCloseable {
     }
     logs.remove(group);
     known.remove(group);
+    earlyVotes.take(group, (_, _) -> {});
     freed = true;
     tombstones.add(group, term, wal.end(), damages.size());
     wal.append(new LogRecord.Removed(term, false).encode(group));
@@ -223,6 +241,7 @@ public final class ReplicaHost implements AutoCloseable {
   public void close() {
     if (!closed) {
       closed = true;
+      ticks.close();
       replicas.values().forEach(Replica::close);
       wal.close();
     }
@@ -281,7 +300,9 @@ public final class ReplicaHost implements AutoCloseable {
 
   private void toReplica(long from, Frame frame) {
     var replica = replicas.get(frame.group());
-    if (replica != null) {
+    if (replica == null || !replica.started()) {
+      earlyVotes.add(from, frame);
+    } else {
       replica.receive(from, frame);
       if (frame.kind() == QuiesceFrame.SLEEP && replica.asleep()) {
         dormitory.laid(replica);
@@ -298,9 +319,13 @@ public final class ReplicaHost implements AutoCloseable {
     if (replica.asleep()) {
       replica.rise();
       dormitory.wake(replica);
+      woken.accept(replica.group());
     }
     if (replica.becomeAwake()) {
       awake.add(replica);
+      if (replica.started()) {
+        earlyVotes.take(replica.group(), replica::receive);
+      }
     }
     if (!turnPosted && !closed) {
       turnPosted = true;
@@ -312,37 +337,46 @@ public final class ReplicaHost implements AutoCloseable {
     turnPosted = false;
     int count = awake.size();
     for (int i = 0; i < count && !closed; i++) {
-      awake.remove().turn();
+      var replica = awake.remove();
+      replica.turn();
+      if (!replica.quiet()) {
+        ticks.hasten();
+      }
     }
     transport.flush();
   }
 
-  private void tickLater() {
-    env.loop()
-        .after(
-            config.tick(),
-            () -> {
-              if (!closed) {
-                tickLater();
-                tick();
-              }
-            });
-  }
-
-  private void tick() {
+  private void tick(int count) {
     budget.tick();
     if (trimmingDamage()) {
       replicas.values().forEach(replica -> replica.trimUpTo(trimTo));
     }
     if (!env.fault("host/tick-lost")) {
-      tickGroups();
+      tickGroups(count);
     }
     transport.flush();
     syncLeftovers();
+    var work = periodicWork;
+    workTicks -= count;
+    if (work != null && workTicks <= 0) {
+      periodicWork = null;
+      work.run();
+    }
   }
 
-  private void tickGroups() {
-    for (long dead : neighbours.tick(transport::connected)) {
+  /// Runs `work` once after `delay`, with a tick if ticks are frequent enough: one wake-up of the
+  /// loop then serves both. At most one work waits.
+  public void afterTicks(Duration delay, Runnable work) {
+    if (ticks.runs() && config.tick().compareTo(delay) <= 0) {
+      workTicks = delay.toNanos() / config.tick().toNanos();
+      periodicWork = work;
+    } else {
+      env.loop().after(delay, work);
+    }
+  }
+
+  private void tickGroups(int count) {
+    for (long dead : neighbours.tick(count, transport::connected)) {
       for (var replica : dormitory.sleepers(sleeper -> sleeper.leader() == dead)) {
         wake(replica);
         replica.leaderSilent();
@@ -350,16 +384,20 @@ public final class ReplicaHost implements AutoCloseable {
       rouse(replica -> replica.leads() && !replica.mayRest());
     }
     if (!env.fault("host/tick-lost")) {
-      dormitory.tick();
+      dormitory.tick(count);
     }
     trimSleepers();
     if (freed) {
       freed = false;
       trimWal();
     }
-    for (long node : dormitory.companions()) {
-      if (node != config.node()) {
-        transport.send(node, beat.encode(0));
+    beatTicks += count;
+    if (beatTicks >= Math.min(BEATS, config.silentTicks() / BEATS)) {
+      beatTicks = 0;
+      for (long node : dormitory.companions()) {
+        if (node != config.node()) {
+          transport.send(node, beat.encode(0));
+        }
       }
     }
   }

@@ -23,6 +23,10 @@ public interface StateMachine {
   /// [io.concordkv.raft.ConfigurationEntry] with the context of the state machine. `after` is the
   /// position of the last entry and the configuration in force behind it; both must be stored with
   /// the state.
+  ///
+  /// If the state is damaged, `done` runs early, with [#applied()] before the first entry that
+  /// could not be applied. The state machine has reported the damage, and gets no entries until its
+  /// state is replaced.
   void apply(List<Entry> entries, SnapshotMark after, Runnable done);
 
   /// The current or a slightly later state, for a transfer to a peer.

@@ -53,10 +53,10 @@ final class StoreLiveness {
     return reborn;
   }
 
-  /// Counts a tick. Returns the nodes that have just died: silent for too long, or disconnected and
+  /// Counts ticks. Returns the nodes that have just died: silent for too long, or disconnected and
   /// silent since.
-  List<Long> tick(LongPredicate connected) {
-    now++;
+  List<Long> tick(int count, LongPredicate connected) {
+    now += count;
     var died = new ArrayList<Long>();
     known.forEach((node, neighbour) -> {
       boolean was = neighbour.connected;

@@ -46,6 +46,16 @@ final class QuiescenceTest {
   }
 
   @Test
+  void a_new_group_elects_its_leader_before_the_first_tick() {
+    var cluster = cluster(9);
+    boolean elected =
+        cluster.simulation.runUntil(
+            () -> cluster.alive().stream().anyMatch(member -> member.replica().leads()),
+            Duration.ofMillis(10));
+    assertThat(elected).isTrue();
+  }
+
+  @Test
   void a_proposal_wakes_the_group() {
     var cluster = cluster(2);
     cluster.propose("a");

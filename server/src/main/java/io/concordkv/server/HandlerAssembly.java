@@ -34,6 +34,11 @@ import org.jspecify.annotations.Nullable;
 /// Assembles the handlers of each keyspace from the parts that all keyspaces of a server share.
 final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
   private static final long IDLE_MINUTES = 5;
+
+  /// A machine that fails closes no connection: without pings, calls would wait for it for minutes.
+  private static final long PING_SECONDS = 10;
+
+  private static final long PING_TIMEOUT_SECONDS = 3;
   private static final Pattern HEALTH = Pattern.compile("/(health|livez|readyz)\\b");
 
   private final Node node;
@@ -69,6 +74,7 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
     this.paths = paths;
     this.loop = loop;
     members = new KnownMembers(node.membership());
+    node.observeMembers(members::refresh);
     urls = new KeyspaceUrls(config.keyspaces().domain());
     channels = new NodeChannels(members, this::dial);
     proxy = new RequestProxy(channels);
@@ -184,6 +190,8 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
             .disableServiceConfigLookUp()
             .maxInboundMessageSize(Integer.MAX_VALUE)
             .maxInboundMetadataSize(NetworkLimits.GRPC_HEADER_BYTES)
+            .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
+            .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .idleTimeout(IDLE_MINUTES, TimeUnit.MINUTES);
     if (url.scheme().equals("https")) {
       var tls = config.keyspaces().tls() == null ? TlsSettings.DEFAULT : config.keyspaces().tls();

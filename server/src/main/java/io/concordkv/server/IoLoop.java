@@ -4,9 +4,11 @@ import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.Timer;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
+import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
@@ -19,9 +21,11 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.RejectedExecutionHandlers;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.time.Duration;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -33,6 +37,10 @@ import java.util.function.Consumer;
 public final class IoLoop implements Scheduler, AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
+  /// The time that tasks may take before the thread looks for requests again. Long work runs as a
+  /// chain of short tasks, and Netty would otherwise run it for a second.
+  private static final long MOST_MILLIS_OF_TASKS = 10;
+
   private final EventLoopGroup group;
   private final EventExecutor thread;
   private final boolean epoll = Epoll.isAvailable();
@@ -41,9 +49,26 @@ public final class IoLoop implements Scheduler, AutoCloseable {
   private IoLoop(Consumer<Throwable> fatal) {
     this.fatal = fatal;
     IoHandlerFactory handlers = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
-    group =
-        new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("concord-io", true), handlers);
+    group = new OneThread(handlers);
     thread = group.next();
+  }
+
+  private static final class OneThread extends MultiThreadIoEventLoopGroup {
+    OneThread(IoHandlerFactory handlers) {
+      super(1, new DefaultThreadFactory("concord-io", true), handlers);
+    }
+
+    @Override
+    protected IoEventLoop newChild(
+        Executor executor, IoHandlerFactory handlers, Object... arguments) {
+      return new SingleThreadIoEventLoop(
+          this,
+          executor,
+          handlers,
+          Integer.MAX_VALUE,
+          RejectedExecutionHandlers.reject(),
+          MOST_MILLIS_OF_TASKS);
+    }
   }
 
   /// Starts the thread. An exception that escapes a posted task goes to `fatal`, which must end the

@@ -44,6 +44,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -167,6 +168,7 @@ final class IncompleteRequestsIT {
     sendUntilRefused(message(MEBIBYTE, MEBIBYTE - 1));
   }
 
+  @Tag("long")
   @Test
   void calls_without_a_message_have_a_limit() {
     sendUntilRefused(new byte[0]);

@@ -2,6 +2,15 @@ package io.concordkv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.transport.LoopbackPorts;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
@@ -62,6 +71,60 @@ final class IoLoopTest {
     });
     await(done);
     assertThat(ran).containsExactly("sooner", "later");
+  }
+
+  /// The time until the loop accepts a connection, while each task posts the next one.
+  private Duration acceptanceDuringTasks() throws IOException {
+    var address =
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), LoopbackPorts.free(1).getFirst());
+    var accepted = new CountDownLatch(1);
+    var end = new CompletableFuture<Duration>();
+    var server =
+        new ServerBootstrap()
+            .group(loop.group())
+            .channel(loop.channel(ListenAddress.plain(address)))
+            .childHandler(
+                new ChannelInitializer<>() {
+                  @Override
+                  protected void initChannel(Channel connection) {
+                    accepted.countDown();
+                  }
+                })
+            .bind(address)
+            .syncUninterruptibly()
+            .channel();
+    try (var client = new Socket()) {
+      loop.post(() -> {
+        try {
+          client.connect(address);
+        } catch (IOException e) {
+          throw new UncheckedIOException(e);
+        }
+        chain(accepted, System.nanoTime(), end);
+      });
+      return end.orTimeout(60, TimeUnit.SECONDS).join();
+    } finally {
+      server.close().syncUninterruptibly();
+    }
+  }
+
+  private void chain(CountDownLatch accepted, long from, CompletableFuture<Duration> end) {
+    if (accepted.getCount() == 0) {
+      end.complete(Duration.ofNanos(System.nanoTime() - from));
+    } else {
+      loop.post(() -> chain(accepted, from, end));
+    }
+  }
+
+  @Test
+  void a_long_chain_of_tasks_does_not_keep_connections_waiting() throws IOException {
+    // On a busy machine, one of several attempts is fast.
+    var fastest = acceptanceDuringTasks();
+    for (int i = 0; i < 10 && fastest.toMillis() >= 300; i++) {
+      var next = acceptanceDuringTasks();
+      fastest = next.compareTo(fastest) < 0 ? next : fastest;
+    }
+    assertThat(fastest).isLessThan(Duration.ofMillis(300));
   }
 
   @Test

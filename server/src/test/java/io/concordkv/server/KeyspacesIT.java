@@ -327,6 +327,18 @@ final class KeyspacesIT {
     assertThat(urls(channel)).containsExactly("http://127.0.0.1:27090");
   }
 
+  /// Clients replace the addresses that they know by these.
+  @Test
+  void a_new_server_tells_its_url_in_each_keyspace_at_once(@TempDir Path own) {
+    try (var other = LiveServer.open(own, NodeConfig.DEFAULT, config -> config)) {
+      var to = channel(other.port(), "");
+      var request = CreateKeyspaceRequest.newBuilder().setName("first").build();
+      var _ = KeyspacesGrpc.newBlockingStub(to).create(request);
+      assertThat(urls(with(key("concord-keyspace"), "first", to)))
+          .containsExactly("http://127.0.0.1:27090");
+    }
+  }
+
   private static List<String> urls(Channel to) {
     var member =
         ClusterGrpc.newBlockingStub(to)

@@ -63,6 +63,7 @@ import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -283,13 +284,24 @@ final class ShardedKeyspaceIT {
 
   @Test
   void it_answers_as_a_sorted_map_and_as_an_etcd_keyspace() {
-    create("many", 5, Partitioning.Input.KEY);
-    create("by-tag", 3, Partitioning.Input.TAG);
+    compareKeyspaces("few-", 2);
+  }
+
+  @Tag("long")
+  @Test
+  void it_answers_as_a_sorted_map_and_as_an_etcd_keyspace_in_many_runs() {
+    compareKeyspaces("more-", 12);
+  }
+
+  private void compareKeyspaces(String prefix, int runs) {
+    create(prefix + "many", 5, Partitioning.Input.KEY);
+    create(prefix + "by-tag", 3, Partitioning.Input.TAG);
     var _ =
         KeyspacesGrpc.newBlockingStub(channel)
-            .create(CreateKeyspaceRequest.newBuilder().setName("one").build());
-    var stores = List.of(kv(in("one")), kv(in("many")), kv(in("by-tag")));
-    Gen.check(12, gen -> new ShardedComparison(gen, stores).run(40));
+            .create(CreateKeyspaceRequest.newBuilder().setName(prefix + "one").build());
+    var stores =
+        List.of(kv(in(prefix + "one")), kv(in(prefix + "many")), kv(in(prefix + "by-tag")));
+    Gen.check(runs, gen -> new ShardedComparison(gen, stores).run(40));
   }
 
   private static final class Watcher implements StreamObserver<WatchResponse> {

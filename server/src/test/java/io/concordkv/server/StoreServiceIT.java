@@ -13,6 +13,7 @@ import io.concordkv.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.v1.AlterKeyspaceRequest;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.CommitResponse;
 import io.concordkv.proto.v1.CreateKeyspaceRequest;
@@ -35,7 +36,12 @@ import io.grpc.Metadata;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -168,6 +174,93 @@ final class StoreServiceIT {
       assertThat(cut.getPairsList())
           .isEqualTo(result.getPairsList().subList(0, Math.min(limit, 400)));
       assertThat(cut.getCount()).isEqualTo(400);
+    }
+  }
+
+  /// One client writes the same number to all keys, and others change more keys of the range.
+  @Test
+  void a_range_over_all_shards_is_read_at_one_point_while_all_of_them_change() throws Exception {
+    createSharded("busy");
+    var store = StoreGrpc.newBlockingStub(channel);
+    var ended = new AtomicBoolean();
+    var commits = new AtomicInteger();
+    try (var writers = Executors.newThreadPerTaskExecutor(Thread.ofVirtual().factory())) {
+      var tasks = new ArrayList<Future<?>>();
+      tasks.add(
+          writers.submit(() -> {
+            for (int i = 0; !ended.get(); i++) {
+              var commit =
+                  CommitRequest.newBuilder().setIdempotencyKey(bytes("busy-%011d".formatted(i)));
+              for (int key = 0; key < 10; key++) {
+                var put =
+                    PutRequest.newBuilder().setKey(bytes("k/" + key)).setValue(bytes("n" + i));
+                commit.addWrites(Write.newBuilder().setKeyspace("busy").setPut(put));
+              }
+              assertThat(store.commit(commit.build()).getCommitted()).isTrue();
+              commits.incrementAndGet();
+            }
+          }));
+      for (int i = 0; i < 4; i++) {
+        var key = "k/other" + i;
+        tasks.add(
+            writers.submit(() -> {
+              while (!ended.get()) {
+                put("busy", key, "v");
+              }
+            }));
+      }
+      try {
+        while (commits.get() < 3) {
+          Thread.onSpinWait();
+        }
+        var all = ReadRequest.newBuilder().addRanges(range("busy", "k/", "k0"));
+        for (int i = 0; i < 30; i++) {
+          var pairs = read(channel, all).getResults(0).getPairsList();
+          assertThat(pairs).hasSizeGreaterThanOrEqualTo(10);
+          assertThat(pairs.subList(0, 10))
+              .extracting(pair -> pair.getValue())
+              .containsOnly(pairs.getFirst().getValue());
+        }
+      } finally {
+        ended.set(true);
+      }
+      for (var task : tasks) {
+        task.get();
+      }
+    }
+  }
+
+  @Test
+  void a_request_for_locks_reads_keys_under_them() {
+    create("read-a", "read-b");
+    for (var name : List.of("read-a", "read-b")) {
+      var settings = KeyspaceSettings.newBuilder().setTransactions(true);
+      var _ =
+          KeyspacesGrpc.newBlockingStub(channel)
+              .alter(AlterKeyspaceRequest.newBuilder().setName(name).setSettings(settings).build());
+      put(name, "k", "value of " + name);
+    }
+    var store = StoreGrpc.newBlockingStub(channel);
+    var lock = LockRequest.newBuilder().setExclusive(true).addRanges(range("read-a", "k", ""));
+    var first = store.lock(lock.build());
+    assertThat(first.getResultsList()).isEmpty();
+    var answer =
+        store.lock(
+            LockRequest.newBuilder()
+                .setExclusive(true)
+                .addRanges(range("read-b", "k", ""))
+                .addReads(range("read-b", "k", ""))
+                .addReads(range("read-a", "k", ""))
+                .build());
+    assertThat(answer.getResultsList())
+        .extracting(result -> result.getPairs(0).getValue().toStringUtf8())
+        .containsExactly("value of read-b", "value of read-a");
+    // The transaction has its locks, so an unknown keyspace must not fail the call.
+    var unknown = LockRequest.newBuilder().setExclusive(true).addRanges(range("read-b", "x", ""));
+    var locked = store.lock(unknown.addReads(range("none", "k", "")).build());
+    assertThat(locked.getResultsList()).isEmpty();
+    for (var each : List.of(first, answer, locked)) {
+      var _ = store.release(ReleaseRequest.newBuilder().setRank(each.getRank()).build());
     }
   }
 

@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,32 +24,58 @@ import org.junit.jupiter.api.io.TempDir;
 class SimSeedsTest {
   private static final Duration CHAOS = Duration.ofSeconds(20);
 
+  /// Simulated time of a run that is not a long test.
+  private static final Duration SHORT = Duration.ofSeconds(10);
+
   /// The runs of three nodes, which several tests look at.
   private static final Map<Long, SimReport> OF_THREE = new ConcurrentHashMap<>();
 
   @TestFactory
-  Stream<DynamicTest> a_cluster_of_three_passes_all_checks() {
-    return LongStream.rangeClosed(1, 8).mapToObj(seed -> keepsItsPromises(seed, 3));
+  Stream<DynamicTest> a_cluster_passes_all_checks() {
+    return Stream.concat(
+        LongStream.rangeClosed(1, 3).mapToObj(seed -> keepsItsPromises(seed, 3)),
+        Stream.of(keepsItsPromises(1, 5)));
   }
 
+  @Tag("long")
   @TestFactory
-  Stream<DynamicTest> a_cluster_of_five_passes_all_checks() {
-    return LongStream.rangeClosed(1, 6).mapToObj(seed -> keepsItsPromises(seed, 5));
+  Stream<DynamicTest> a_cluster_passes_all_checks_with_more_seeds() {
+    return Stream.concat(
+        LongStream.rangeClosed(4, 8).mapToObj(seed -> keepsItsPromises(seed, 3)),
+        LongStream.rangeClosed(2, 6).mapToObj(seed -> keepsItsPromises(seed, 5)));
   }
 
   @TestFactory
   Stream<DynamicTest> a_seed_that_once_failed_passes() throws IOException {
+    return onceFailed().filter(SimSeedsTest::isShort).map(SimSeedsTest::passes);
+  }
+
+  @Tag("long")
+  @TestFactory
+  Stream<DynamicTest> a_seed_that_once_failed_passes_in_a_longer_run() throws IOException {
+    return onceFailed().filter(setup -> !isShort(setup)).map(SimSeedsTest::passes);
+  }
+
+  private static Stream<Setup> onceFailed() throws IOException {
     return Files.readAllLines(Path.of("seeds.txt")).stream()
         .map(String::strip)
         .filter(line -> !line.isEmpty() && !line.startsWith("#"))
-        .map(SimSeedsTest::once);
+        .map(SimSeedsTest::setup);
   }
 
-  private static DynamicTest once(String line) {
+  private static boolean isShort(Setup setup) {
+    return setup.chaos().compareTo(SHORT) <= 0;
+  }
+
+  private static Setup setup(String line) {
     var words = Arrays.asList(line.split(" +", -1));
-    var setup = Setup.parse(Long.parseLong(words.getFirst()), words.subList(1, words.size()));
+    return Setup.parse(Long.parseLong(words.getFirst()), words.subList(1, words.size()));
+  }
+
+  private static DynamicTest passes(Setup setup) {
     return DynamicTest.dynamicTest(
-        line, () -> assertThat(SimRun.run(setup).violation()).as(setup.command()).isNull());
+        setup.command(),
+        () -> assertThat(SimRun.run(setup).violation()).as(setup.command()).isNull());
   }
 
   @Test
@@ -88,9 +115,17 @@ class SimSeedsTest {
     assertThat(marks).contains("raft/member-removed");
   }
 
+  @Test
+  void unlimited_damage_causes_missing_but_no_wrong_answers() {
+    var setup = setup("1 BEYOND=1 SECONDS=10");
+    assertThat(SimRun.run(setup).violation()).as(setup.command()).isNull();
+  }
+
+  @Tag("long")
   @TestFactory
-  Stream<DynamicTest> unlimited_damage_causes_missing_but_no_wrong_answers() {
-    return LongStream.rangeClosed(1, 4).mapToObj(seed -> once(seed + " BEYOND=1 SECONDS=20"));
+  Stream<DynamicTest> unlimited_damage_causes_no_wrong_answers_in_longer_runs() {
+    return LongStream.rangeClosed(1, 4)
+        .mapToObj(seed -> passes(setup(seed + " BEYOND=1 SECONDS=20")));
   }
 
   @Test

@@ -9,8 +9,10 @@ import io.concordkv.stress.KeptLoop;
 import io.concordkv.stress.Stress;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 final class InboxStressTest {
   private static void add(Inbox inbox, Lane lane, int kind) {
     inbox.add(7, lane, List.of(new Frame(lane, 1, kind, Bytes.EMPTY)), () -> {});

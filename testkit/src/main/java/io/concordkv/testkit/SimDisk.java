@@ -32,6 +32,7 @@ public final class SimDisk {
   private final TreeMap<String, Integer> handles = new TreeMap<>();
 
   private long operations;
+  private long syncs;
   private long deathAt = Long.MAX_VALUE;
   private boolean deathByPowerCut;
   private long spaceBytes = Long.MAX_VALUE;
@@ -221,6 +222,11 @@ public final class SimDisk {
     return operations;
   }
 
+  /// The number of syncs of files so far.
+  public long syncs() {
+    return syncs;
+  }
+
   /// The number of open files with `part` in their paths.
   public long openFiles(String part) {
     return handles.keySet().stream().filter(path -> path.contains(part)).count();
@@ -391,6 +397,7 @@ public final class SimDisk {
   }
 
   void sync(String path, SimInode inode) {
+    syncs++;
     var plan = astray;
     if (plan == null || !path.contains(plan.path)) {
       inode.sync();

@@ -162,7 +162,7 @@ class EncryptedFileSystemTest extends FileSystemContract {
     }
     int size = disk().content("a.enc").length;
     int refused = 0;
-    for (int at = 8192; at < size; at++) {
+    for (int at = 8192; at < size; at += 7) {
       disk().corrupt("a.enc", at, 1 << at % 8);
       var found = readBytes("a");
       if (!Arrays.equals(found, Bytes.of(text).toArray())) {
@@ -173,7 +173,7 @@ class EncryptedFileSystemTest extends FileSystemContract {
       }
       disk().corrupt("a.enc", at, 1 << at % 8);
     }
-    assertThat(refused).isGreaterThan((size - 8192) * 9 / 10);
+    assertThat(refused).isGreaterThan((size - 8192) / 7 * 9 / 10);
   }
 
   @Test

@@ -104,8 +104,11 @@ public abstract class TransportContract {
   @Test
   void a_frame_above_the_queue_limit_arrives() {
     var payload = Bytes.wrap(new byte[6 << 20]);
-    one.send(2, new Frame(Lane.BULK, 9, 2, payload));
-    loop.runUntil(() -> !received.isEmpty());
+    // Only an empty queue takes it. An earlier frame can arrive before the queue counts it as sent.
+    loop.runUntil(() -> {
+      one.send(2, new Frame(Lane.BULK, 9, 2, payload));
+      return !received.isEmpty();
+    });
     assertThat(received.getFirst().frame().payload()).isEqualTo(payload);
   }
 

@@ -1,11 +1,26 @@
 package io.concordkv.txn;
 
 import io.concordkv.base.ErrorCode;
+import java.util.List;
 
 /// The result of a [CommitAttempt].
 public sealed interface AttemptResult {
   /// The transaction has committed, in this attempt or in an earlier one.
-  record Committed() implements AttemptResult {}
+  ///
+  /// @param revisions only of an attempt without writes: the revision of each shard at a time when
+  ///   all its keys were locked. So the values of its keys at these revisions existed together.
+  ///   Empty if they are unknown
+  record Committed(List<ShardRevision> revisions) implements AttemptResult {
+    public Committed {
+      revisions = List.copyOf(revisions);
+    }
+
+    public Committed() {
+      this(List.of());
+    }
+  }
+
+  record ShardRevision(long shard, long revision) {}
 
   /// A condition is false. No attempt with this idempotency key will ever commit.
   ///

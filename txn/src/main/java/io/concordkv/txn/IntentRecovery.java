@@ -5,9 +5,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 
 /// The choice of intents whose coordinator is asked for the outcome. An intent that blocks a
-/// request is asked about after 10 ms, and every other one after 200 ms.
+/// request is asked about after 50 ms, and every other one after 200 ms. Most of them end sooner.
 final class IntentRecovery {
-  static final long BLOCKED_NANOS = 10_000_000;
+  static final long BLOCKED_NANOS = 50_000_000;
   static final long OLD_NANOS = 200_000_000;
 
   /// Time between two queries about the same transaction.

@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// 1. A request gets its locks when no other transaction has them, and no request with an earlier
 ///    rank waits for them. From then on, no other commit of these keys starts.
-/// 2. The answer follows when the commits that had started before have ended.
-/// 3. Locks end with [#release], without a sign of life for 5 s, or after 30 s. A commit of another
-///    transaction removes them after 100 ms.
+/// 2. The answer follows when the outcome of the commits that had started before is known. The
+///    shard may apply it later: the log has it before any entry of the new holder.
+/// 3. Locks end with the commit, with [#release], without a sign of life for 5 s, or after 30 s. A
+///    commit of another transaction removes them after 100 ms.
 ///
 /// If transactions wait for each other, the [DeadlockRule] decides which one ends.
 final class InteractiveLocks {
@@ -33,6 +34,10 @@ final class InteractiveLocks {
   /// Time after which a waiting transaction searches for a cycle in other shards, and between two
   /// such searches.
   static final long PROBE_NANOS = 50_000_000;
+
+  /// Time for which a transaction with locks waits in any case. The holder has often ended already,
+  /// and its message is under way.
+  static final long PATIENCE_NANOS = 20_000_000;
 
   private static final int MAX_WAITING = 1000;
 
@@ -49,6 +54,7 @@ final class InteractiveLocks {
   private static final class Waiting {
     final InteractiveLock request;
     final PartLocks locks;
+    final long sinceNanos;
     final long endNanos;
     long nextProbeNanos;
 
@@ -58,6 +64,7 @@ final class InteractiveLocks {
     Waiting(InteractiveLock request, long nowNanos) {
       this.request = request;
       locks = PartLocks.of(request.part().content());
+      sinceNanos = nowNanos;
       endNanos = nowNanos + request.waitMillis() * 1_000_000;
       nextProbeNanos = nowNanos + PROBE_NANOS;
     }
@@ -74,7 +81,8 @@ final class InteractiveLocks {
       TransactionRank rank, long gateway, Bytes key, @Nullable Long sinceNanos) {}
 
   /// @param held starts empty. Commits see it, too
-  /// @param committing whether a commit of another transaction has locked the keys
+  /// @param committing whether a commit of another transaction has locked the keys, and its outcome
+  ///   is unknown
   InteractiveLocks(
       long shard,
       DeadlockRule rule,
@@ -154,7 +162,9 @@ final class InteractiveLocks {
       if (blockers.isEmpty()) {
         held.add(request.rank(), request.request.gateway(), request.locks, nowNanos);
         request.granted = true;
-      } else if (rule == DeadlockRule.PREVENT && holdsOthers(request)) {
+      } else if (rule == DeadlockRule.PREVENT
+          && holdsOthers(request)
+          && nowNanos - request.sinceNanos >= PATIENCE_NANOS) {
         for (var blocker : blockers) {
           if (blocker.rank.precedes(request.rank())) {
             abort(request, prevented(request, blocker, nowNanos));

@@ -10,11 +10,15 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The entries that need locks in a shard, at its leader. An entry is proposed when neither an
 /// intent nor another entry excludes it. Waiting entries are served by rank. So an old transaction
 /// is not overtaken by newer ones.
+///
+/// An entry does not wait for intents whose end is in the log before it, and not for decisions,
+/// which leave no intent.
 ///
 /// Reads wait in the same queue until no intent excludes them ([ReadBarrier]).
 ///
@@ -36,6 +40,7 @@ final class LockQueue {
 
   private final TransactionState state;
   private final HeldLocks interactive;
+  private final Predicate<TransactionId> ending;
   private final Consumer<TransactionEntry> propose;
   private final BiConsumer<TransactionEntry.OfTransaction, StepResult> end;
   private final TreeMap<Place, Request> waiting = new TreeMap<>(ORDER);
@@ -73,21 +78,28 @@ final class LockQueue {
       implements Request {}
 
   /// @param interactive the locks that transactions have before their commit
+  /// @param ending whether the end of the transaction's intent comes before the next proposed entry
   /// @param propose proposes an entry, whose result arrives in [#applied]
   /// @param end receives the final result of each entry
   LockQueue(
       TransactionState state,
       HeldLocks interactive,
+      Predicate<TransactionId> ending,
       Consumer<TransactionEntry> propose,
       BiConsumer<TransactionEntry.OfTransaction, StepResult> end) {
     this.state = state;
     this.interactive = interactive;
+    this.ending = ending;
     this.propose = propose;
     this.end = end;
   }
 
   boolean isEmpty() {
     return waiting.isEmpty() && proposed.isEmpty();
+  }
+
+  boolean hasWaiting() {
+    return !waiting.isEmpty();
   }
 
   /// @param endNanos the time until which the entry may wait; `nowNanos`: it must not wait
@@ -125,7 +137,7 @@ final class LockQueue {
   /// matter: their intents come later in the log.
   private boolean isFree(Read read) {
     return state.appliedIndex() >= read.index
-        && state.holder(read.place.id(), read.content) == null;
+        && state.holder(read.place.id()::equals, read.content) == null;
   }
 
   private void admit(Entry request, long nowNanos) {
@@ -144,13 +156,17 @@ final class LockQueue {
   /// for which the request has waited long enough.
   private @Nullable TransactionId holder(Entry request, Iterable<Request> ahead, long nowNanos) {
     var self = request.place.id();
-    var holder = state.holder(self, request.content);
+    var holder = intentHolder(self, request.content);
     if (holder != null) {
       return holder;
     }
     for (var other : proposed.values()) {
-      if (other.locks.excludes(request.locks) && !other.place.id().equals(self)) {
-        return other.place.id();
+      var id = other.place.id();
+      if (other.entry instanceof TransactionEntry.Prepare
+          && !id.equals(self)
+          && !ending.test(id)
+          && other.locks.excludes(request.locks)) {
+        return id;
       }
     }
     // A decision writes in one step, so no read has to wait for it.
@@ -172,19 +188,31 @@ final class LockQueue {
     return lock == null ? null : standIn(lock.owner().rank);
   }
 
+  /// A transaction whose intent can still exist when the next proposed entry is applied.
+  private @Nullable TransactionId intentHolder(
+      TransactionId self, Operation.GuardedCommit content) {
+    return state.holder(other -> other.equals(self) || ending.test(other), content);
+  }
+
   /// An id for a read or a transaction that has no coordinator.
   private static TransactionId standIn(TransactionRank rank) {
     return new TransactionId(NO_SHARD, 0, rank.number() & Long.MAX_VALUE);
   }
 
   /// Whether a commit of another transaction has locked keys of `part`, or is about to.
-  boolean isCommitting(TransactionRank rank, TransactionPart part) {
-    if (state.holder(standIn(rank), part.content()) != null) {
+  ///
+  /// @param resolving whether the outcome of a transaction is known
+  boolean isCommitting(
+      TransactionRank rank, TransactionPart part, Predicate<TransactionId> resolving) {
+    if (state.holder(resolving, part.content()) != null) {
       return true;
     }
     var locks = PartLocks.of(part.content());
     return proposed.values().stream()
-        .anyMatch(other -> other.locks.excludes(locks) && !other.place.rank().equals(rank));
+        .anyMatch(other ->
+            other.locks.excludes(locks)
+                && !other.place.rank().equals(rank)
+                && !resolving.test(other.place.id()));
   }
 
   /// Whether a proposed entry of the transaction may create an intent.
@@ -240,7 +268,7 @@ final class LockQueue {
   List<TransactionId> holders() {
     var holders = new ArrayList<TransactionId>();
     for (var request : waiting.values()) {
-      var holder = state.holder(request.place().id(), request.content());
+      var holder = intentHolder(request.place().id(), request.content());
       if (holder != null) {
         holders.add(holder);
       }

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /// The transactions of a shard, as its leader sees them in one term. The leader is the coordinator
 /// of the transactions whose last part is here, and a participant of the others.
@@ -19,12 +20,21 @@ import java.util.Objects;
 /// It is a pure state machine. Each input may add outputs, which the caller takes with [#outputs]
 /// and performs in order. A new leadership needs a new object.
 ///
+/// The outcome of a transaction that nobody waits for is not urgent. The leader keeps it for up to
+/// [#POSTPONED_NANOS] and proposes it together with the next entry, so both need one sync.
+///
 /// Recovery: an intent without a message from its coordinator leads to a status query. A leader
 /// answers such a query only after it has applied an entry of its own term. It then knows every
 /// committed transaction of its predecessors. So *no record* means *aborted*, for ever.
 public class ShardTransactions {
   /// Maximum number of transactions that a coordinator decides at a time.
   public static final int MAX_RUNNING = 10_000;
+
+  /// Time for which an outcome waits for another entry.
+  public static final long POSTPONED_NANOS = 2_000_000;
+
+  /// Time for which outcomes are urgent after a request has waited for one.
+  private static final long URGENT_NANOS = 20_000_000;
 
   private final long shard;
   private final long term;
@@ -40,6 +50,15 @@ public class ShardTransactions {
   /// The proposed `resolve` entries. The value tells whether the coordinator waits for a
   /// confirmation.
   private final LinkedHashMap<Resolve, Boolean> resolving = new LinkedHashMap<>();
+
+  /// The last `resolving` entries, which are not proposed yet. They come before any other entry.
+  private final List<Resolve> postponed = new ArrayList<>();
+
+  /// When a request without a transaction last waited for an intent; null: it is long ago.
+  private @Nullable Long blockedNanos;
+
+  /// The value of [TransactionState#excludedChanges] at the time of the latest input.
+  private long excludedChanges;
 
   /// Whether the records of earlier leaders are taken over.
   private boolean recovered;
@@ -58,9 +77,16 @@ public class ShardTransactions {
     this.shard = shard;
     this.term = term;
     this.state = state;
-    queue = new LockQueue(state, held, this::propose, this::end);
-    locks = new InteractiveLocks(shard, deadlocks, held, queue::isCommitting, outputs::add);
-    coordinator = new TransactionCoordinator(shard, term, queue, outputs::add);
+    queue = new LockQueue(state, held, this::isEnding, this::propose, this::end);
+    locks =
+        new InteractiveLocks(
+            shard,
+            deadlocks,
+            held,
+            (rank, part) -> queue.isCommitting(rank, part, this::isResolving),
+            outputs::add);
+    coordinator = new TransactionCoordinator(shard, term, queue, this::put);
+    excludedChanges = state.excludedChanges();
     recovery = new IntentRecovery(state);
     retention = new OutcomeRetention(state);
   }
@@ -109,15 +135,21 @@ public class ShardTransactions {
         < TransactionCoordinator.votesNanos(attempt, Long.MAX_VALUE);
   }
 
-  /// A read on a replica of the shard waits for pending writes.
+  /// A read on a replica of the shard waits for pending writes. A barrier without spans only tells
+  /// that outcomes are urgent.
   public final void await(ReadBarrier barrier, long nowNanos) {
     this.nowNanos = nowNanos;
-    queue.add(barrier, nowNanos);
+    blockedNanos = nowNanos;
+    proposePostponed();
+    if (!barrier.spans().isEmpty()) {
+      queue.add(barrier, nowNanos);
+    }
   }
 
   /// Locks keys for a transaction before its commit. The answer follows as an output.
   public final void lock(InteractiveLock request, long nowNanos) {
     this.nowNanos = nowNanos;
+    proposePostponed();
     locks.add(request, nowNanos);
   }
 
@@ -199,12 +231,78 @@ public class ShardTransactions {
   private void proposeResolve(Resolve resolve, boolean confirm) {
     boolean wanted = confirm || Boolean.TRUE.equals(resolving.get(resolve));
     if (resolving.put(resolve, wanted) == null) {
-      propose(new TransactionEntry.Resolve(resolve.transaction(), resolve.committed()));
+      postponed.add(resolve);
+      if (isUrgent()) {
+        proposePostponed();
+        // Waiting entries can follow at once.
+        queue.retry(nowNanos);
+      }
+      releaseLocks(resolve);
     }
   }
 
+  /// A committed transaction no longer needs its locks. The next one gets them before the outcome
+  /// is applied.
+  private void releaseLocks(Resolve resolve) {
+    var rank = resolve.committed() ? state.rank(resolve.transaction()) : null;
+    if (rank != null) {
+      held.remove(rank);
+    }
+    locks.retry(nowNanos);
+  }
+
+  /// Whether a request may wait for the end of an intent.
+  private boolean isUrgent() {
+    return isBlocking() || !locks.isEmpty() || queue.hasWaiting();
+  }
+
+  /// Whether intents have just excluded a read or a write without a transaction. Such a request
+  /// needs a moment without an intent.
+  private boolean isBlocking() {
+    if (excludedChanges != state.excludedChanges()) {
+      excludedChanges = state.excludedChanges();
+      blockedNanos = nowNanos;
+    }
+    if (blockedNanos != null && nowNanos - blockedNanos >= URGENT_NANOS) {
+      blockedNanos = null;
+    }
+    return blockedNanos != null;
+  }
+
+  /// Whether the end of the transaction's intent comes before the next proposed entry in the log.
+  private boolean isEnding(TransactionId id) {
+    return isResolving(id) && !isBlocking();
+  }
+
+  /// Whether the outcome of the transaction is known here, and not yet applied.
+  private boolean isResolving(TransactionId id) {
+    return resolving.containsKey(new Resolve(id, true))
+        || resolving.containsKey(new Resolve(id, false));
+  }
+
+  /// Whether outcomes wait for another entry. Call [#proposePostponed] after [#POSTPONED_NANOS].
+  public final boolean hasPostponed() {
+    return !postponed.isEmpty();
+  }
+
+  /// Proposes the outcomes that wait for another entry.
+  public final void proposePostponed() {
+    for (var resolve : postponed) {
+      var entry = new TransactionEntry.Resolve(resolve.transaction(), resolve.committed());
+      outputs.add(new Propose(entry));
+    }
+    postponed.clear();
+  }
+
   private void propose(TransactionEntry entry) {
-    outputs.add(new Propose(entry));
+    put(new Propose(entry));
+  }
+
+  private void put(TransactionOutput output) {
+    if (output instanceof Propose) {
+      proposePostponed();
+    }
+    outputs.add(output);
   }
 
   /// An entry was applied here, or could not be proposed.
@@ -244,6 +342,8 @@ public class ShardTransactions {
 
   /// An intent of the transaction blocks a read or a write.
   public final void blocks(TransactionId transaction, long nowNanos) {
+    blockedNanos = nowNanos;
+    proposePostponed();
     recovery.blocks(transaction, nowNanos);
   }
 
@@ -260,6 +360,7 @@ public class ShardTransactions {
   /// Does what time requires. Call it every 10 ms while this is not idle.
   public void time(long nowNanos) {
     this.nowNanos = nowNanos;
+    proposePostponed();
     if (isReady()) {
       if (!recovered) {
         recovered = true;

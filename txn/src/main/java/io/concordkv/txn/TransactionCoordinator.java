@@ -7,6 +7,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +38,13 @@ final class TransactionCoordinator {
   /// Maximum number of transactions in one `forget` entry.
   private static final int MAX_FORGOTTEN = 1000;
 
+  /// Time for which records wait for others, so that one entry deletes many. The next decision then
+  /// takes this entry along, so that both need one sync.
+  static final long FORGET_NANOS = 100_000_000;
+
+  /// Time for which a due `forget` entry waits for a decision.
+  private static final long FORGET_ALONE_NANOS = 900_000_000;
+
   private final long shard;
   private final long term;
   private final LockQueue locks;
@@ -48,12 +56,18 @@ final class TransactionCoordinator {
   private final ArrayDeque<TransactionId> resolved = new ArrayDeque<>();
 
   private boolean forgetting;
+
+  /// When the next `forget` entry is due; 0: the time has not begun.
+  private long forgetNanos;
+
   private long number;
 
   private static final class Running {
     final CommitAttempt attempt;
     final long endNanos;
-    final TreeSet<Long> votes = new TreeSet<>();
+
+    /// The shards that have voted for the commit, with their revisions.
+    final TreeMap<Long, Long> votes = new TreeMap<>();
 
     /// The number of participants that were asked.
     int asked;
@@ -141,8 +155,8 @@ final class TransactionCoordinator {
       return;
     }
     switch (vote.result()) {
-      case StepResult.Done _ -> {
-        if (!transaction.votes.add(vote.shard())) {
+      case StepResult.Done(var revision) -> {
+        if (transaction.votes.putIfAbsent(vote.shard(), revision) != null) {
           return;
         }
         if (transaction.votes.size() == transaction.attempt.others().size()) {
@@ -192,6 +206,7 @@ final class TransactionCoordinator {
     } else {
       out.accept(new Propose(entry));
     }
+    forget(nowNanos, 0);
   }
 
   private void abort(TransactionId id, Running transaction, AttemptResult result) {
@@ -209,9 +224,9 @@ final class TransactionCoordinator {
       return;
     }
     switch (result) {
-      case StepResult.Done _ -> {
+      case StepResult.Done(var revision) -> {
         running.remove(id);
-        out.accept(new Answer(id, new AttemptResult.Committed()));
+        out.accept(new Answer(id, committed(transaction, revision)));
         resolve(id, transaction.attempt.others().stream().map(TransactionPart::shard).toList());
         send(id, nowNanos);
       }
@@ -232,6 +247,20 @@ final class TransactionCoordinator {
         out.accept(new Answer(id, new AttemptResult.Unknown()));
       }
     }
+  }
+
+  /// All participants had their locks when the decision was applied, so the revisions belong
+  /// together.
+  private AttemptResult committed(Running transaction, long revision) {
+    var attempt = transaction.attempt;
+    if (attempt.parts().stream().anyMatch(part -> !part.content().success().isEmpty())) {
+      return new AttemptResult.Committed();
+    }
+    transaction.votes.put(shard, revision);
+    return new AttemptResult.Committed(
+        transaction.votes.entrySet().stream()
+            .map(vote -> new AttemptResult.ShardRevision(vote.getKey(), vote.getValue()))
+            .toList());
   }
 
   /// Follows a committed transaction until all participants have resolved it. Does nothing if it
@@ -278,8 +307,18 @@ final class TransactionCoordinator {
         send(each.getKey(), nowNanos);
       }
     }
-    if (!forgetting && (!resolved.isEmpty() || keysUpTo > 0)) {
+    if (!resolved.isEmpty() && forgetNanos == 0) {
+      forgetNanos = nowNanos + FORGET_NANOS;
+    }
+    forget(nowNanos - FORGET_ALONE_NANOS, keysUpTo);
+  }
+
+  /// Proposes the deletion of records if it was due at `dueNanos`.
+  private void forget(long dueNanos, long keysUpTo) {
+    boolean due = !resolved.isEmpty() && forgetNanos != 0 && dueNanos - forgetNanos >= 0;
+    if (!forgetting && (due || resolved.size() >= MAX_FORGOTTEN || keysUpTo > 0)) {
       forgetting = true;
+      forgetNanos = 0;
       var oldest = resolved.stream().limit(MAX_FORGOTTEN).toList();
       out.accept(new Propose(new TransactionEntry.Forget(oldest, keysUpTo)));
     }

@@ -3,6 +3,7 @@ package io.concordkv.txn;
 import io.concordkv.mvcc.Operation;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The replicated state of a shard about transactions, as the leader has applied it.
@@ -13,10 +14,18 @@ public interface TransactionState {
   /// The index of the last applied entry.
   long appliedIndex();
 
-  /// A transaction other than `self` whose intent excludes the part; null if there is none.
-  @Nullable TransactionId holder(TransactionId self, Operation.GuardedCommit part);
+  /// A transaction whose intent excludes the part; null if there is none.
+  ///
+  /// @param ignored accepts the transactions whose intents do not count
+  @Nullable TransactionId holder(Predicate<TransactionId> ignored, Operation.GuardedCommit part);
+
+  /// The number of changes without a transaction that intents have excluded. It only grows.
+  long excludedChanges();
 
   boolean hasIntent(TransactionId transaction);
+
+  /// The rank of a transaction with an intent; null without an intent.
+  @Nullable TransactionRank rank(TransactionId transaction);
 
   /// The transactions with an intent.
   Collection<TransactionId> intents();

@@ -85,6 +85,9 @@ final class InteractiveLocksTest {
     long old = shard.lock(rank(1), true, "b");
     assertThat(shard.answers).doesNotContainKey(old);
     long young = shard.lock(rank(2), true, "a");
+    shard.pass(19);
+    assertThat(shard.answers).doesNotContainKey(young);
+    shard.pass(1);
     assertRefused(shard, young, ErrorCode.DEADLOCK, "0007-00000001", "'a'");
     // It has lost its locks.
     assertThat(shard.answers.get(old)).isEqualTo(GRANTED);
@@ -98,7 +101,18 @@ final class InteractiveLocksTest {
     long young = shard.lock(rank(5), true, "a");
     assertThat(shard.answers).doesNotContainKey(young);
     shard.lock(rank(1), false, "a");
+    shard.pass(20);
     assertRefused(shard, young, ErrorCode.DEADLOCK, "0007-00000001");
+  }
+
+  /// The answer to a commit can be earlier at a client than the end of its locks in some shard.
+  @Test
+  void a_transaction_with_locks_waits_for_one_that_ends_soon() {
+    shard.lock(rank(1), false, "a");
+    long next = shard.lock(rank(2), true, "a");
+    shard.pass(10);
+    shard.release(rank(1));
+    assertThat(shard.answers.get(next)).isEqualTo(GRANTED);
   }
 
   @Test
@@ -162,6 +176,37 @@ final class InteractiveLocksTest {
     assertThat(shard.hasProposed(later)).isFalse();
     shard.resolve(commit);
     assertThat(shard.answers.get(lock)).isEqualTo(GRANTED);
+  }
+
+  @Test
+  void the_next_transaction_gets_the_lock_before_the_outcome_of_the_last_one_is_applied() {
+    shard.lock(rank(1), false, "a");
+    var last = shard.prepare(rank(1), 0, "a");
+    shard.apply();
+    long next = shard.lock(rank(2), false, "a");
+    long later = shard.lock(rank(3), false, "a");
+    assertThat(shard.answers).doesNotContainKeys(next, later);
+
+    shard.commit(last);
+    assertThat(shard.hasIntent(last)).isTrue();
+    assertThat(shard.answers).containsEntry(next, GRANTED).doesNotContainKey(later);
+    var commit = shard.prepare(rank(2), 0, "a");
+    assertThat(shard.hasProposed(commit)).isTrue();
+    assertThat(shard.proposed)
+        .hasSize(2)
+        .first()
+        .isEqualTo(new TransactionEntry.Resolve(last, true));
+  }
+
+  @Test
+  void a_transaction_keeps_its_locks_if_its_commit_fails() {
+    shard.lock(rank(1), false, "a");
+    var failed = shard.prepare(rank(1), 0, "a");
+    shard.apply();
+    long next = shard.lock(rank(2), false, "a");
+    shard.resolve(failed);
+    assertThat(shard.answers).doesNotContainKey(next);
+    assertThat(shard.hasProposed(shard.prepare(rank(1), 0, "a"))).isTrue();
   }
 
   @Test

@@ -9,6 +9,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -22,10 +23,12 @@ final class LockedShard implements TransactionState {
   final List<TransactionEntry> proposed = new ArrayList<>();
   final List<TransactionOutput> messages = new ArrayList<>();
   private final LinkedHashMap<TransactionId, TransactionPart> intents = new LinkedHashMap<>();
+  private final LinkedHashMap<TransactionId, TransactionRank> ranks = new LinkedHashMap<>();
   private final long id;
   private long numbers;
   long nanos;
   long applied = 1;
+  long excludedChanges;
 
   LockedShard(long id, DeadlockRule rule) {
     this.id = id;
@@ -77,13 +80,13 @@ final class LockedShard implements TransactionState {
     perform();
   }
 
-  /// Asks for the vote about the deletion of `key`.
+  /// Asks for the vote about the deletion of `keys`.
   ///
   /// @param waitMillis 0: the transaction must not wait
-  TransactionId prepare(TransactionRank rank, long waitMillis, String key) {
+  TransactionId prepare(TransactionRank rank, long waitMillis, String... keys) {
     var transaction = new TransactionId(99, 1, ++numbers);
     transactions.receive(
-        new TransactionMessage.Prepare(transaction, rank, waitMillis, part(true, key)), nanos);
+        new TransactionMessage.Prepare(transaction, rank, waitMillis, part(true, keys)), nanos);
     perform();
     return transaction;
   }
@@ -100,14 +103,21 @@ final class LockedShard implements TransactionState {
     for (var entry : List.copyOf(proposed)) {
       proposed.remove(entry);
       applied++;
-      if (entry instanceof TransactionEntry.Prepare(var transaction, _, var part)) {
+      if (entry instanceof TransactionEntry.Prepare(var transaction, var rank, var part)) {
         intents.put(transaction, part);
+        ranks.put(transaction, rank);
       } else if (entry instanceof TransactionEntry.Resolve(var transaction, _)) {
         intents.remove(transaction);
       }
       transactions.applied(entry, new StepResult.Done(1), nanos);
       perform();
     }
+  }
+
+  /// Tells the shard that a transaction has committed.
+  void commit(TransactionId transaction) {
+    transactions.receive(new TransactionMessage.Resolve(transaction, true), nanos);
+    perform();
   }
 
   /// Ends the intent of a transaction.
@@ -149,10 +159,11 @@ final class LockedShard implements TransactionState {
   }
 
   @Override
-  public @Nullable TransactionId holder(TransactionId self, Operation.GuardedCommit part) {
+  public @Nullable TransactionId holder(
+      Predicate<TransactionId> ignored, Operation.GuardedCommit part) {
     var wanted = PartLocks.of(part);
     return intents.entrySet().stream()
-        .filter(intent -> !intent.getKey().equals(self))
+        .filter(intent -> !ignored.test(intent.getKey()))
         .filter(intent -> PartLocks.of(intent.getValue().content()).excludes(wanted))
         .map(intent -> intent.getKey())
         .findFirst()
@@ -160,8 +171,18 @@ final class LockedShard implements TransactionState {
   }
 
   @Override
+  public long excludedChanges() {
+    return excludedChanges;
+  }
+
+  @Override
   public boolean hasIntent(TransactionId transaction) {
     return intents.containsKey(transaction);
+  }
+
+  @Override
+  public @Nullable TransactionRank rank(TransactionId transaction) {
+    return intents.containsKey(transaction) ? ranks.get(transaction) : null;
   }
 
   @Override

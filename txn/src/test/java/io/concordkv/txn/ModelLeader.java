@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The leader of a model shard in one term, with its copy of the replicated state.
@@ -171,7 +172,7 @@ final class ModelLeader implements TransactionState {
   }
 
   private @Nullable StepResult refusal(TransactionId id, TransactionPart part, ModelEntry entry) {
-    var holder = holder(id, part.content());
+    var holder = holder(id::equals, part.content());
     if (holder != null) {
       return new StepResult.Locked(holder);
     }
@@ -216,10 +217,11 @@ final class ModelLeader implements TransactionState {
   }
 
   @Override
-  public @Nullable TransactionId holder(TransactionId self, Operation.GuardedCommit part) {
+  public @Nullable TransactionId holder(
+      Predicate<TransactionId> ignored, Operation.GuardedCommit part) {
     var wanted = locks(part);
     for (var intent : intents.entrySet()) {
-      if (!intent.getKey().equals(self) && locks(intent.getValue().content()).excludes(wanted)) {
+      if (!ignored.test(intent.getKey()) && locks(intent.getValue().content()).excludes(wanted)) {
         return intent.getKey();
       }
     }
@@ -249,8 +251,19 @@ final class ModelLeader implements TransactionState {
   }
 
   @Override
+  public long excludedChanges() {
+    return 0;
+  }
+
+  @Override
   public boolean hasIntent(TransactionId transaction) {
     return intents.containsKey(transaction);
+  }
+
+  /// The model has no locks before a commit.
+  @Override
+  public @Nullable TransactionRank rank(TransactionId transaction) {
+    return null;
   }
 
   @Override

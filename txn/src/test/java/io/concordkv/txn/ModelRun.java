@@ -21,8 +21,9 @@ final class ModelRun {
   static final int KEYS = 16;
   private static final long DURATION = 2_000 * MILLIS;
 
-  /// Time in which everything must end after the last fault.
-  private static final long REST = 8_000 * MILLIS;
+  /// Time in which everything must end after the last fault. A record can remain for 1 s after its
+  /// transaction.
+  private static final long REST = 9_500 * MILLIS;
 
   private static final int OPERATIONS = 400;
 

@@ -15,6 +15,7 @@ import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
 
 /// Encrypts and decrypts single blocks. Used by one thread at a time.
 ///
@@ -64,6 +65,9 @@ final class BlockCipher {
   final byte[] plain = new byte[BLOCK_BYTES];
 
   private byte[] buffer = new byte[0];
+
+  /// The key that the ciphers are prepared for. Owned by [CipherPool].
+  @Nullable SecretKeySpec key;
 
   /// The index of the valid seal after [#open].
   private int seal;

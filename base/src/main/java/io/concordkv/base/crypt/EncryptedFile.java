@@ -65,20 +65,14 @@ final class EncryptedFile implements StoredFile {
       opened = readHeader(); // another handle may have written it
       header = opened;
     }
-    var cipher = files.ciphers().borrow();
+    var key = opened == null ? null : opened.dataKey();
+    var cipher = files.ciphers().borrow(key);
     int total = 0;
     while (target.hasRemaining()) {
       long at = position + total;
       int within = (int) (at % BLOCK_BYTES);
       int wanted = Math.min(target.remaining(), RUN_BLOCKS * BLOCK_BYTES - within);
-      int done =
-          readRun(
-              cipher,
-              opened == null ? null : opened.dataKey(),
-              at / BLOCK_BYTES,
-              within,
-              wanted,
-              target);
+      int done = readRun(cipher, key, at / BLOCK_BYTES, within, wanted, target);
       total += done;
       if (done < wanted) {
         break;

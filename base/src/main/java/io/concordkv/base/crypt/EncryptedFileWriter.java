@@ -54,7 +54,7 @@ final class EncryptedFileWriter {
     if (number < 0) {
       return;
     }
-    var cipher = files.ciphers().borrow();
+    var cipher = files.ciphers().borrow(key());
     var block = new PartialBlock(number);
     int bytes = readStored(block);
     int length = cipher.open(key(), number, block.stored, 0, bytes, block.plain, 0);
@@ -102,7 +102,7 @@ final class EncryptedFileWriter {
   }
 
   void write(long position, ByteBuffer... sources) {
-    var cipher = files.ciphers().borrow();
+    var cipher = files.ciphers().borrow(key());
     var in = new Sources(sources);
     long at = position;
     for (long left = in.remaining(); left > 0; left = in.remaining()) {
@@ -257,7 +257,7 @@ final class EncryptedFileWriter {
     partial.keySet().removeIf(number -> number > last || (number == last && within == 0));
     if (within > 0) {
       start();
-      var cipher = files.ciphers().borrow();
+      var cipher = files.ciphers().borrow(key());
       var block = partial(cipher, last);
       if (block.length > within) {
         if (block.synced != PartialBlock.NO_SEAL) {

@@ -76,6 +76,11 @@ public final class RealEnv implements Env, AutoCloseable {
     FileLayers.put(directory, layer);
   }
 
+  /// Runs `task` first in each thread for background work that this process starts from here on.
+  public static void prepareBackgroundThreads(Runnable task) {
+    RealWorkers.prepareBackgroundThreads(task);
+  }
+
   /// Unpredictable bytes, for callers without an environment.
   public static byte[] randomBytes(int bytes) {
     var drawn = new byte[bytes];

@@ -3,6 +3,7 @@ package io.concordkv.base.env;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -12,6 +13,8 @@ import java.util.function.Supplier;
 /// lane.
 final class RealWorkers implements Workers {
   private static final Duration END_OF_WORK = Duration.ofSeconds(10);
+
+  private static volatile Runnable preparation = () -> {};
 
   private final Consumer<Throwable> fatal;
   private final ThreadPoolExecutor log;
@@ -26,6 +29,20 @@ final class RealWorkers implements Workers {
     read = pool(name + "-read", 2);
     apply = pool(name + "-apply", 1);
     background = pool(name + "-background", 2);
+    background.setThreadFactory(afterPreparation(background.getThreadFactory()));
+  }
+
+  /// Runs `task` first in each new thread for background work.
+  static void prepareBackgroundThreads(Runnable task) {
+    preparation = task;
+  }
+
+  private static ThreadFactory afterPreparation(ThreadFactory threads) {
+    return work ->
+        threads.newThread(() -> {
+          preparation.run();
+          work.run();
+        });
   }
 
   private static ThreadPoolExecutor pool(String name, int threads) {

@@ -13,6 +13,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -328,18 +329,40 @@ final class EventLoopTest {
               told.complete(thrown);
             });
     other.start();
-    var helper = new Thread(() -> help(other, Integer.MAX_VALUE));
-    helper.setUncaughtExceptionHandler((_, _) -> {});
-    helper.start();
-    helper.join();
-    assertThat(told.orTimeout(60, TimeUnit.SECONDS).join()).isInstanceOf(StackOverflowError.class);
+    // The loop's own thread may run the last tasks of a helper, which then overflows outside of a
+    // task.
+    while (!told.isDone()) {
+      overflow(other, () -> descend(100));
+    }
+    assertThat(told.join()).isInstanceOf(StackOverflowError.class);
     other.stop();
   }
 
-  private static void help(EventLoop loop, int depth) {
+  @Test
+  void a_helper_without_stack_never_leaves_the_loop_stuck() throws Exception {
+    for (int i = 0; i < 100; i++) {
+      var done = new CompletableFuture<@Nullable Throwable>();
+      var other = new EventLoop("helped-to-the-end", new MovedClock(), done::complete);
+      other.start();
+      overflow(other, () -> {});
+      other.post(() -> done.complete(null));
+      done.orTimeout(60, TimeUnit.SECONDS).join();
+      other.stop();
+    }
+  }
+
+  /// Helps the loop on a thread until its stack is full.
+  private static void overflow(EventLoop loop, Runnable task) throws InterruptedException {
+    var helper = new Thread(null, () -> help(loop, task, Integer.MAX_VALUE), "helper", 256 * 1024);
+    helper.setUncaughtExceptionHandler((_, _) -> {});
+    helper.start();
+    helper.join();
+  }
+
+  private static void help(EventLoop loop, Runnable task, int depth) {
     if (depth > 0) {
-      loop.postAndHelp(() -> descend(100), () -> true);
-      help(loop, depth - 1);
+      loop.postAndHelp(task, () -> true);
+      help(loop, task, depth - 1);
     }
   }
 

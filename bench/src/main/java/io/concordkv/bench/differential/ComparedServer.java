@@ -5,6 +5,7 @@ import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
+import io.concordkv.transport.LoopbackPorts;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -23,7 +24,6 @@ import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,8 +53,8 @@ final class ComparedServer implements AutoCloseable {
   static ComparedServer start(Path binary, Path directory) {
     try {
       Files.createDirectories(directory);
-      int client = freePort();
-      int peer = freePort();
+      int client = LoopbackPorts.free(1).getFirst();
+      int peer = LoopbackPorts.free(1).getFirst();
       var process =
           new ProcessBuilder(
                   binary.toString(),
@@ -79,12 +79,6 @@ final class ComparedServer implements AutoCloseable {
       return new ComparedServer(process, channel);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot start " + binary, e);
-    }
-  }
-
-  private static int freePort() throws IOException {
-    try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
     }
   }
 

@@ -7,6 +7,9 @@ import static io.concordkv.bench.engines.Contender.Trait.READERS;
 import static io.concordkv.bench.engines.Contender.Trait.SYNCS;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.crypt.Encryption;
+import io.concordkv.base.crypt.EncryptionKey;
+import io.concordkv.base.crypt.EncryptionKeys;
 import io.concordkv.bench.engines.Contender.Opener;
 import io.concordkv.bench.engines.Contender.Trait;
 import io.concordkv.bench.engines.Contender.Way;
@@ -60,6 +63,7 @@ final class AvailableTargets {
               READERS),
           engine("lsm"),
           engine("lsm?compression=none"),
+          encrypted("lsm"),
           engine("bplustree"),
           db("lsm"),
           db("bplustree"),
@@ -113,6 +117,20 @@ final class AvailableTargets {
     return parts[0].equals("hash")
         ? Contender.of(name, IN_MEMORY, opener, READERS)
         : Contender.of(name, IN_MEMORY, opener, ORDERED, READERS);
+  }
+
+  /// The engine `name` with all of its files encrypted.
+  private static Contender encrypted(String name) {
+    var plain = engine(name);
+    // The same key in each process, so that the data of a killed one can be read.
+    var key = EncryptionKey.of("bench", new byte[32]);
+    var keys = EncryptionKeys.parse(key.line(), "the benchmark");
+    Opener opener =
+        (directory, way) -> {
+          Encryption.use(directory, keys);
+          return plain.open(directory, way);
+        };
+    return new Contender(name + "-encrypted", plain.traits(), plain.survives(), opener);
   }
 
   /// Returns the settings of the engine `name` for its buffer and cache.

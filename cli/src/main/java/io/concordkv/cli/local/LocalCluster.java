@@ -2,6 +2,7 @@ package io.concordkv.cli.local;
 
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.text.ShellWord;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
@@ -15,9 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 
 /// Nodes in separate processes on this machine, with data, logs and the list of processes in one
@@ -209,7 +207,8 @@ final class LocalCluster {
     var endpoints = nodes.stream().map(LocalNode::address).collect(Collectors.joining(","));
     var here = Path.of("bin", "concord");
     var launcher = Path.of(System.getProperty("concord.launcher", here.toString()));
-    var concord = launcher.equals(here.toAbsolutePath()) ? here : launcher;
+    var concord =
+        ShellWord.of((launcher.equals(here.toAbsolutePath()) ? here : launcher).toString());
     System.out.println(
         """
         Now try:
@@ -236,23 +235,20 @@ final class LocalCluster {
     }
     var running = known().stream().filter(node -> node.process().isPresent()).toList();
     running.forEach(node -> node.process().ifPresent(ProcessHandle::destroy));
-    for (var node : running) {
-      node.process().ifPresent(process -> awaitEnd(node, process));
-    }
+    running.forEach(LocalCluster::awaitEnd);
     System.out.println(
         running.isEmpty() ? "No node was running." : "Stopped " + running.size() + " nodes.");
   }
 
-  private static void awaitEnd(LocalNode node, ProcessHandle process) {
-    try {
-      process.onExit().get(STOP.toSeconds(), TimeUnit.SECONDS);
-    } catch (TimeoutException e) {
-      System.out.println(node.name() + " did not stop in time and was killed");
-      process.destroyForcibly();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (ExecutionException e) {
-      throw new IllegalStateException(e);
+  private static void awaitEnd(LocalNode node) {
+    var begun = System.nanoTime();
+    while (node.process().isPresent()) {
+      if (System.nanoTime() - begun > STOP.toNanos()) {
+        System.out.println(node.name() + " did not stop in time and was killed");
+        node.process().ifPresent(ProcessHandle::destroyForcibly);
+        return;
+      }
+      pause();
     }
   }
 

@@ -1,7 +1,11 @@
 package io.concordkv.cli.local;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /// One node of a local cluster.
 ///
@@ -12,6 +16,9 @@ import java.util.Optional;
 /// @param started start time, which distinguishes the process from a later one with the same pid
 record LocalNode(String name, String host, int port, int peerPort, long pid, Instant started) {
   static final String LOOPBACK = "127.0.0.1";
+
+  /// The state follows the name of the program, which may contain anything.
+  private static final Pattern ZOMBIE = Pattern.compile("(?s)^.*\\) [ZX] ");
 
   static LocalNode planned(String name, String host, int port, int peerPort) {
     return new LocalNode(name, host, port, peerPort, 0, Instant.EPOCH);
@@ -27,7 +34,18 @@ record LocalNode(String name, String host, int port, int peerPort, long pid, Ins
         ? Optional.empty()
         : ProcessHandle.of(pid)
             .filter(ProcessHandle::isAlive)
+            .filter(process -> !isZombie(process.pid()))
             .filter(process -> startOf(process).equals(started));
+  }
+
+  /// Whether a process has ended, but its parent has not asked for the exit code. The first process
+  /// of a container may never do so.
+  private static boolean isZombie(long pid) {
+    try {
+      return ZOMBIE.matcher(Files.readString(Path.of("/proc", Long.toString(pid), "stat"))).find();
+    } catch (IOException e) {
+      return false; // it has gone, or this system has no such file
+    }
   }
 
   private static Instant startOf(ProcessHandle process) {

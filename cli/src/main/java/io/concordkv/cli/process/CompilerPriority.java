@@ -1,5 +1,6 @@
 package io.concordkv.cli.process;
 
+import io.concordkv.base.env.RealEnv;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryIteratorException;
@@ -8,10 +9,15 @@ import java.nio.file.Path;
 
 /// Lowers the priority of the JVM's optimizing compiler. Under load a new server needs some 10 s of
 /// processor time for it. On a busy machine that time would be missing for requests, which run well
-/// enough with code of the first compiler.
+/// enough with code of the first compiler. For the same reason, flushes, compactions, snapshots and
+/// other background work get a lower priority.
 final class CompilerPriority {
   /// Linux gives such a thread a tenth of the time that it gives to others, and all that is idle.
   private static final int NICE = 10;
+
+  /// Linux gives such a thread a third of the time that it gives to others. With much less, flushes
+  /// would fall behind the writes.
+  private static final int BACKGROUND_NICE = 5;
 
   private static final Path THREADS = Path.of("/proc/self/task");
 
@@ -23,6 +29,14 @@ final class CompilerPriority {
 
   static void lower() {
     setNice(OPTIMIZER, NICE);
+  }
+
+  /// Call it before the server starts its threads. Systems without `/proc` have one priority for
+  /// the whole process, which stays as it is.
+  static void lowerBackgroundWork() {
+    if (Files.isDirectory(THREADS)) {
+      RealEnv.prepareBackgroundThreads(() -> UnixCalls.setNice(0, BACKGROUND_NICE));
+    }
   }
 
   /// Sets the nice value of the threads whose names start so. Does nothing on systems without

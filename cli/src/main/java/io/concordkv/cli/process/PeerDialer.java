@@ -33,7 +33,8 @@ final class PeerDialer implements MemberDialer {
   private @Nullable PeerTransport transport;
   private long self;
   private long cluster;
-  private List<Member> last = List.of();
+  private @Nullable List<Member> last;
+  private List<Long> lastRemoved = List.of();
 
   /// @param expelled called on the loop when the other members have removed this node
   PeerDialer(
@@ -77,6 +78,9 @@ final class PeerDialer implements MemberDialer {
 
   @Override
   public void members(List<Member> members, List<Long> removed) {
+    if (members.equals(last) && removed.equals(lastRemoved)) {
+      return;
+    }
     var peers = new TreeMap<Long, InetSocketAddress>();
     var directoryIds = new TreeMap<Long, Long>();
     for (var member : members) {
@@ -91,14 +95,13 @@ final class PeerDialer implements MemberDialer {
       }
     }
     tls.members(members.stream().flatMap(member -> member.peerUrls().stream()).toList());
-    if (!members.equals(last)) {
-      LOG.info(
-          "members count={} learners={} removed={}",
-          members.size(),
-          learners(members),
-          removed.size());
-      last = members;
-    }
+    LOG.info(
+        "members count={} learners={} removed={}",
+        members.size(),
+        learners(members),
+        removed.size());
+    last = members;
+    lastRemoved = removed;
     if (transport != null) {
       var page = new Roster.Page(cluster, MembersPage.of(members));
       transport.roster(new Roster(peers, directoryIds, new TreeSet<>(removed), page));

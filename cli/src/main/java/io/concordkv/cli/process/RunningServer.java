@@ -145,7 +145,7 @@ final class RunningServer implements AutoCloseable {
     var config =
         new NodeConfig(
             options.heartbeat(),
-            Math.toIntExact(options.election().dividedBy(options.heartbeat())),
+            Math.toIntExact(options.election().toNanos() / options.heartbeat().toNanos()),
             options.snapshotEntries(),
             options.catchUpEntries(),
             base.catchUpBytes(),

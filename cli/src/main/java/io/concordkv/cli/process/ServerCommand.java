@@ -9,6 +9,7 @@ import io.concordkv.cli.gateway.GatewayCommand;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.outcome.Version;
 import java.util.List;
+import java.util.Map;
 
 /// The commands `concord server` and `concord etcd`. The latter has the defaults of etcd, which it
 /// replaces.
@@ -39,20 +40,27 @@ public record ServerCommand(String name, List<String> prefixes, String dataDir, 
       System.out.print(usage());
       return ExitCode.OK.number();
     }
-    ServerOptions options;
-    List<String> notes;
+    Start start;
     try {
-      var settings = Settings.of(arguments, System.getenv(), prefixes, fileAlone);
-      settings.warnings().forEach(warning -> System.err.println("warning: " + warning));
-      options = ServerOptions.of(settings, dataDir);
-      notes = settings.notes();
-      EncryptionSettings.use(settings);
+      start = read(arguments, System.getenv());
     } catch (ConfigException e) {
       System.err.println("Error: " + e.getMessage());
       System.err.println("Run '" + name + " --help' for all settings.");
       return ExitCode.ERROR.number();
     }
-    return ServerProcess.run(options, notes);
+    return ServerProcess.run(start.options, start.notes);
+  }
+
+  /// @param notes texts for the log
+  record Start(ServerOptions options, List<String> notes) {}
+
+  /// Reads the settings of a server and prints warnings about them.
+  Start read(List<String> arguments, Map<String, String> environment) {
+    var settings = Settings.of(arguments, environment, prefixes, fileAlone);
+    settings.warnings().forEach(warning -> System.err.println("warning: " + warning));
+    var options = ServerOptions.of(settings, dataDir);
+    EncryptionSettings.use(settings);
+    return new Start(options, settings.notes());
   }
 
   private static boolean has(List<String> arguments, String flag) {

@@ -35,14 +35,17 @@ final class ServerProcess {
       return refuse("cannot use the data directory: " + problem.get());
     }
     RunningServer server;
+    var ready = new CountDownLatch(1);
+    CompilerPriority.lowerBackgroundWork();
     try {
-      Logging.use(options.logging());
-      notes.forEach(LOG::info);
-      WalDirectory.link(Path.of(options.dataDir()), options.start().walDir());
-      if (options.start().forceNewCluster()) {
-        ForcedCluster.make(Path.of(options.dataDir()));
-      }
-      server = open(options, SystemdNotifier::ready);
+      server =
+          start(
+              options,
+              notes,
+              () -> {
+                SystemdNotifier.ready();
+                ready.countDown();
+              });
     } catch (TlsException refused) {
       return refuse(String.valueOf(refused.getMessage()));
     } catch (ConcordException | CorruptionError | FileException | UncheckedIOException refused) {
@@ -52,9 +55,21 @@ final class ServerProcess {
       return refuse(StartFailure.explain(bug, options));
     }
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server), "stop"));
-    CompilerPriority.lower();
-    waitForever();
+    tune(ready);
     return ExitCode.OK.number();
+  }
+
+  /// Prepares the logs and the data directory, and then does the same as [#open].
+  static RunningServer start(ServerOptions options, List<String> notes, Runnable ready) {
+    Logging.use(options.logging());
+    notes.forEach(LOG::info);
+    if (!options.start().walDir().isEmpty()) {
+      WalDirectory.link(Path.of(options.dataDir()), options.start().walDir());
+    }
+    if (options.start().forceNewCluster()) {
+      ForcedCluster.make(Path.of(options.dataDir()));
+    }
+    return open(options, ready);
   }
 
   /// Returns once the ports are open; `ready` runs when the server has a leader and is known to it.
@@ -124,9 +139,17 @@ final class ServerProcess {
     }
   }
 
-  /// Signals end the process; the shutdown hook does the rest.
-  private static void waitForever() {
+  /// Adjusts the process when the server is ready, because the calls load many classes. Does not
+  /// return: signals end the process, and the shutdown hook does the rest.
+  private static void tune(CountDownLatch ready) {
     try {
+      ready.await();
+      CompilerPriority.lower();
+      try {
+        IdleMemory.watch();
+      } catch (IllegalArgumentException missing) {
+        LOG.warn("an idle server keeps its memory, as this JVM lacks an option", missing);
+      }
       new CountDownLatch(1).await();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -1,21 +1,10 @@
 package io.concordkv.cli.process;
 
-import io.concordkv.cli.command.Commands;
-import io.concordkv.cli.command.Root;
-import io.concordkv.cli.command.Session;
-import io.concordkv.cli.config.ServerOptions;
-import io.concordkv.cli.config.Settings;
-import io.concordkv.cli.envfile.ClientDefaults;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.process.ServerCommand.Start;
+import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.PrintStream;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.URI;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,10 +20,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// A short run of a cluster in one process, with clients in another. The JVM records the loaded
-/// classes and the hot methods; the build creates the start-up cache from this record.
+/// A short run of a cluster in one process, with clients in others. The JVM records the loaded
+/// classes and the hot methods; the build creates the start-up cache of servers from this record.
 public final class Training {
   private static final int MEMBERS = 3;
+
+  /// So small that the restart reads most keys from tables and the rest from the log.
+  private static final int SNAPSHOT_ENTRIES = 10_000;
+
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private Training() {}
@@ -57,44 +50,27 @@ public final class Training {
 
   /// Runs three members under a realistic load, stops them, and restarts them with their data.
   private static void rehearse(Path directory) throws IOException, InterruptedException {
+    var _ = DirectoryProblem.of(directory);
     var members = members(directory);
     var endpoints =
         members.stream()
-            .map(options -> options.advertiseClient().getFirst().substring("http://".length()))
+            .map(
+                start -> start.options().advertiseClient().getFirst().substring("http://".length()))
             .toList();
-    serve(
-        members,
-        () -> {
-          load(endpoints);
-          var endpoint = "--endpoints=" + endpoints.getFirst();
-          command(endpoint, "put", "a", "1");
-          command(endpoint, "get", "a");
-          command(endpoint, "get", "--prefix", "a", "-w", "json");
-          command(endpoint, "del", "a");
-          command(endpoint, "lease", "grant", "60");
-          command(endpoint, "member", "list");
-          command(endpoint, "status", "-w", "table");
-          // Commands without that flag read the files of the installation.
-          var _ = ClientDefaults.ofProgram().endpoints(Map.of());
-        });
-    serve(
-        members,
-        () -> {
-          for (var endpoint : endpoints) {
-            health(endpoint);
-            command("--endpoints=" + endpoint, "get", "key-099");
-          }
-        });
+    serve(members, () -> client("train-load", endpoints, ""));
+    var record = System.getenv().getOrDefault("CONCORD_TRAIN_COMMANDS_OPTS", "");
+    serve(members, () -> client("train-commands", endpoints, record));
+    CompilerPriority.lower();
   }
 
   /// Starts all members, runs the work when they are ready, and stops them.
-  private static void serve(List<ServerOptions> members, Work work)
+  private static void serve(List<Start> members, Work work)
       throws IOException, InterruptedException {
     var servers = new ArrayList<RunningServer>();
     var ready = new CountDownLatch(members.size());
     try {
-      for (var options : members) {
-        servers.add(ServerProcess.open(options, ready::countDown));
+      for (var start : members) {
+        servers.add(ServerProcess.start(start.options(), start.notes(), ready::countDown));
       }
       if (ready.await(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
         work.run();
@@ -108,73 +84,52 @@ public final class Training {
     void run() throws IOException, InterruptedException;
   }
 
-  private static List<ServerOptions> members(Path directory) throws IOException {
-    var ports = freePorts(2 * MEMBERS);
+  private static List<Start> members(Path directory) throws IOException {
+    var ports = LoopbackPorts.free(2 * MEMBERS);
     var cluster =
         IntStream.range(0, MEMBERS)
             .mapToObj(i -> "n" + i + "=" + url(ports.get(MEMBERS + i)))
             .collect(Collectors.joining(","));
     return IntStream.range(0, MEMBERS)
         .mapToObj(i ->
-            ServerOptions.of(
-                Settings.of(
+            ServerCommand.server()
+                .read(
                     List.of(
                         "--name=n" + i,
                         "--data-dir=" + directory.resolve("n" + i),
+                        "--snapshot-count=" + SNAPSHOT_ENTRIES,
                         "--listen-client-urls=" + url(ports.get(i)),
                         "--advertise-client-urls=" + url(ports.get(i)),
                         "--listen-peer-urls=" + url(ports.get(MEMBERS + i)),
                         "--initial-advertise-peer-urls=" + url(ports.get(MEMBERS + i)),
                         "--initial-cluster=" + cluster),
-                    Map.of(),
-                    List.of()),
-                "data"))
+                    unsetVariables()))
         .toList();
+  }
+
+  /// The environment without the settings of servers.
+  private static Map<String, String> unsetVariables() {
+    return System.getenv().entrySet().stream()
+        .filter(variable -> !variable.getKey().startsWith("CONCORD_"))
+        .filter(variable -> !variable.getKey().startsWith("ETCD_"))
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
   private static String url(int port) {
     return "http://127.0.0.1:" + port;
   }
 
-  /// Runs the clients in another process.
-  private static void load(List<String> endpoints) throws IOException, InterruptedException {
+  /// Runs clients in another process, because the cache of servers has no classes of clients.
+  ///
+  /// @param javaOptions instead of the options that record this process
+  private static void client(String command, List<String> endpoints, String javaOptions)
+      throws IOException, InterruptedException {
     var launcher = System.getProperty("concord.launcher", "");
-    var builder =
-        new ProcessBuilder(launcher, "train-load", String.join(",", endpoints)).inheritIO();
-    // These options record this process.
-    builder.environment().remove("CONCORD_JAVA_OPTS");
+    var builder = new ProcessBuilder(launcher, command, String.join(",", endpoints)).inheritIO();
+    builder.environment().put("CONCORD_JAVA_OPTS", javaOptions);
     var clients = builder.start();
     if (!clients.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
       clients.destroyForcibly();
-    }
-  }
-
-  /// Sends the health check of a load balancer over HTTP/1.1.
-  private static void health(String endpoint) throws IOException {
-    try (var answer = URI.create("http://" + endpoint + "/health").toURL().openStream()) {
-      var _ = answer.readAllBytes();
-    }
-  }
-
-  private static void command(String... words) {
-    var nowhere = new PrintStream(OutputStream.nullOutputStream(), true);
-    var out = new Out(OutputStream.nullOutputStream());
-    try (var session = new Session(InputStream.nullInputStream(), out, nowhere, Map.of())) {
-      Commands.line(new Root(session)).execute(words);
-    }
-  }
-
-  private static List<Integer> freePorts(int count) throws IOException {
-    var sockets = new ArrayList<ServerSocket>();
-    try {
-      for (int i = 0; i < count; i++) {
-        sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-      }
-      return sockets.stream().map(ServerSocket::getLocalPort).toList();
-    } finally {
-      for (var socket : sockets) {
-        socket.close();
-      }
     }
   }
 

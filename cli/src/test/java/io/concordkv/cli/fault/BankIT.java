@@ -7,9 +7,11 @@ import io.concordkv.sim.chaos.BankRun;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A short run of `make bank`.
+@Tag("long")
 final class BankIT {
   @Test
   void money_moves_between_keyspaces_under_faults_and_none_is_lost() {

@@ -7,9 +7,11 @@ import io.concordkv.sim.chaos.Chaos;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A short run of `make chaos`.
+@Tag("long")
 final class ChaosIT {
   @Test
   void processes_stay_consistent_under_faults() {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.Eventually;
-import io.concordkv.cli.ProcessCluster;
-import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.LocalCommand;
+import io.concordkv.cli.RunningCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Watcher;
@@ -15,53 +15,35 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// SIGSTOP freezes one member of three; its kernel still accepts connections. Every command and
 /// call must use another member. The timeouts are so long that a call that waits for the frozen
 /// member fails the test.
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class FrozenMemberIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final ByteString PREFIX = ByteString.copyFromUtf8("w/");
   private static final ByteString PREFIX_END = ByteString.copyFromUtf8("w0");
 
-  private @Nullable ProcessCluster started;
-
-  @BeforeAll
-  void start() {
-    started = ProcessCluster.start("frozen-member", 3);
-  }
-
-  @AfterAll
-  void stop() {
-    if (started != null) {
-      started.close();
-    }
-  }
-
-  private ProcessCluster cluster() {
-    return Objects.requireNonNull(started);
-  }
+  @RegisterExtension static final RunningCluster NODES = new RunningCluster("frozen-member", 3);
 
   private int follower() {
-    try (var client = cluster().client(LIMIT)) {
-      Eventually.holds("there is a leader", LIMIT, () -> cluster().leader(client).isPresent());
-      return (cluster().leader(client).orElseThrow() + 1) % cluster().size();
+    try (var client = NODES.cluster().client(LIMIT)) {
+      Eventually.holds(
+          "there is a leader", LIMIT, () -> NODES.cluster().leader(client).isPresent());
+      return (NODES.cluster().leader(client).orElseThrow() + 1) % NODES.cluster().size();
     }
   }
 
   /// Lists the frozen member first, which commands then try first.
   private String endpoints(int frozen) {
     var ports = new ArrayList<String>();
-    for (int i = 0; i < cluster().size(); i++) {
-      ports.add("127.0.0.1:" + cluster().clientPort((frozen + i) % cluster().size()));
+    for (int i = 0; i < NODES.cluster().size(); i++) {
+      ports.add("127.0.0.1:" + NODES.cluster().clientPort((frozen + i) % NODES.cluster().size()));
     }
     return String.join(",", ports);
   }
@@ -80,30 +62,31 @@ final class FrozenMemberIT {
       })
   void every_command_goes_to_another_member(String line) {
     int frozen = follower();
-    cluster().server(frozen).freeze();
+    NODES.cluster().server(frozen).freeze();
     try {
       var words = new ArrayList<>(Arrays.asList(line.split(" ")));
       words.addAll(
           List.of(
               "--endpoints=" + endpoints(frozen), "--dial-timeout=50s", "--command-timeout=50s"));
-      assertThat(ServerUnderTest.run(words.toArray(new String[0])).err()).isEmpty();
+      assertThat(LocalCommand.run(words.toArray(new String[0])).err()).isEmpty();
     } finally {
-      cluster().server(frozen).thaw();
+      NODES.cluster().server(frozen).thaw();
     }
   }
 
+  @Tag("long")
   @Test
   void a_watch_returns_each_event_once_while_members_freeze_in_turn() throws Exception {
-    try (var client = cluster().client(Duration.ofSeconds(10));
+    try (var client = NODES.cluster().client(Duration.ofSeconds(10));
         var watcher = client.watch().open(all(0))) {
       var told = new ArrayList<String>();
-      for (int frozen = 0; frozen < cluster().size(); frozen++) {
-        cluster().server(frozen).freeze();
+      for (int frozen = 0; frozen < NODES.cluster().size(); frozen++) {
+        NODES.cluster().server(frozen).freeze();
         try {
           write(client, "w/" + frozen);
           collect(watcher, told, "w/" + frozen + "/last@");
         } finally {
-          cluster().server(frozen).thaw();
+          NODES.cluster().server(frozen).thaw();
         }
       }
       var history = new ArrayList<String>();

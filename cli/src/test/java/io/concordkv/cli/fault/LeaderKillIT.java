@@ -11,24 +11,37 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Kills the leader under load, repeatedly.
 final class LeaderKillIT {
   /// Use `-Dkills=100` for measurements.
-  private static final int KILLS = Integer.getInteger("kills", 5);
+  private static final int KILLS = Integer.getInteger("kills", 2);
+
+  private static final int MORE_KILLS = 5;
 
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
   @Test
   void no_acknowledged_write_is_lost_when_leaders_are_killed() {
+    killLeaders(KILLS);
+  }
+
+  @Tag("long")
+  @Test
+  void no_acknowledged_write_is_lost_when_more_leaders_are_killed() {
+    killLeaders(MORE_KILLS);
+  }
+
+  private static void killLeaders(int kills) {
     var outages = new ArrayList<Duration>();
     try (var cluster = ProcessCluster.start("leader-kill", 3);
         var client = cluster.client(Duration.ofSeconds(5))) {
       var load = new Load(cluster);
       try (load) {
         load.awaitAcknowledged(200);
-        for (var i = 0; i < KILLS; i++) {
+        for (var i = 0; i < kills; i++) {
           outages.add(killLeader(cluster, client, load));
         }
       }

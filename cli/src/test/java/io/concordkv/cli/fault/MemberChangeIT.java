@@ -16,12 +16,14 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Adds and removes members while the cluster serves.
 final class MemberChangeIT {
   private static final Duration EXIT = Duration.ofSeconds(30);
 
+  @Tag("long")
   @Test
   void member_changes_lose_no_acknowledged_write() {
     try (var cluster = ProcessCluster.start("member-change", 3, 5);
@@ -128,6 +130,7 @@ final class MemberChangeIT {
     }
   }
 
+  @Tag("long")
   @Test
   void a_member_that_lost_its_data_must_rejoin_with_a_new_id() throws IOException {
     try (var cluster = ProcessCluster.start("wiped", 3);
@@ -206,6 +209,7 @@ final class MemberChangeIT {
     return ServerUnderTest.run(words.toArray(String[]::new));
   }
 
+  @Tag("long")
   @Test
   void a_node_that_was_not_added_cannot_join() {
     try (var cluster = ProcessCluster.start("uninvited", 1, 2);

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.cli.Load;
 import io.concordkv.cli.ProcessCluster;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Kills all nodes at the same moment.
+@Tag("long")
 final class PowerOffIT {
   @Test
   void a_power_failure_loses_no_acknowledged_write() {

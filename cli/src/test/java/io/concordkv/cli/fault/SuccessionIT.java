@@ -14,9 +14,11 @@ import java.util.OptionalInt;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The state that a new leader takes over, and the choice of the leader.
+@Tag("long")
 final class SuccessionIT {
   private static final List<Integer> PRIORITIES = List.of(10, 3, 3);
 

@@ -12,10 +12,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Two members with data and a witness: the fault tolerance of three members with the disks of two.
 /// The members use gRPC.
+@Tag("long")
 final class WitnessIT {
   private static Ran concord(ProcessCluster cluster, int at, String... words) {
     var all = new ArrayList<>(List.of("--endpoints=" + cluster.endpoint(at).text()));

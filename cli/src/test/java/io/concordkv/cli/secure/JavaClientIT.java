@@ -29,6 +29,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -148,6 +149,24 @@ final class JavaClientIT {
     assertThat(values("account/")).containsExactly("5", "10");
   }
 
+  @Test
+  void example_of_a_transaction_with_a_range() {
+    client.kv().put("seats/1", "free");
+    client.kv().put("seats/2", "taken");
+    var seat =
+        client.transact(tx -> {
+          for (var pair : tx.scanPrefix("seats/")) {
+            if (pair.getValue().toStringUtf8().equals("free")) {
+              tx.put(pair.getKey().toStringUtf8(), "taken");
+              return pair.getKey().toStringUtf8();
+            }
+          }
+          return "none";
+        });
+    assertThat(seat).isEqualTo("seats/1");
+    assertThat(values("seats/")).containsExactly("taken", "taken");
+  }
+
   private static List<String> values(String prefix) {
     return client.kv().scanPrefix(prefix).stream()
         .map(pair -> pair.getValue().toStringUtf8())
@@ -175,6 +194,9 @@ final class JavaClientIT {
       for (var event : watcher.next().getEventsList()) {
         IO.println(event.getType() + " " + event.getKv().getKey().toStringUtf8());
       }
+    }
+    try (var watcher = client.watch().prefix("services/")) {
+      IO.println(watcher.next().getEvents(0).getKv().getValue().toStringUtf8());
     }
     seen.set(true);
     writer.join();
@@ -338,6 +360,55 @@ final class JavaClientIT {
     assertThat(client.kv().get("level/z").orElseThrow().getValue().toStringUtf8()).isEqualTo("2");
   }
 
+  /// In its first run, the block scans `a` and `b`, then another client changes a key of the range.
+  @ParameterizedTest
+  @CsvSource({
+    "SERIALIZABLE_SNAPSHOT, true",
+    "SERIALIZABLE, true",
+    "REPEATABLE_READS, true",
+    "READ_COMMITTED, false",
+  })
+  void a_change_in_a_scanned_range_repeats_the_block(IsolationLevel level, boolean again) {
+    for (var change :
+        List.of(
+            new KvBatch().put("range/c", "new"),
+            new KvBatch().put("range/a", "changed"),
+            new KvBatch().delete("range/b"))) {
+      client.kv().deletePrefix("range/");
+      client.kv().txn(new KvBatch().put("range/a", "1").put("range/b", "1"));
+      var runs = new AtomicInteger();
+      var seen =
+          client.transact(
+              level,
+              tx -> {
+                int count = tx.scanPrefix("range/").size();
+                if (runs.incrementAndGet() == 1) {
+                  client.kv().txn(change);
+                }
+                tx.put("range-count", Integer.toString(count));
+                return count;
+              });
+      assertThat(runs).as(change.request().toString()).hasValue(again ? 2 : 1);
+      assertThat(seen).isEqualTo(again ? values("range/").size() : 2);
+    }
+  }
+
+  @Test
+  void a_scan_in_a_transaction_shows_its_own_writes() {
+    client.kv().txn(new KvBatch().put("mine/a", "1").put("mine/b", "1").put("mine/d", "1"));
+    client.transact(tx -> {
+      tx.put("mine/c", "2");
+      tx.put("mine/b", "2");
+      tx.delete("mine/a");
+      tx.put("mines", "2");
+      assertThat(tx.scanPrefix("mine/"))
+          .extracting(pair -> pair.getKey().toStringUtf8() + pair.getValue().toStringUtf8())
+          .containsExactly("mine/b2", "mine/c2", "mine/d1");
+      return 0;
+    });
+    assertThat(values("mine/")).containsExactly("2", "2", "1");
+  }
+
   @Test
   void a_transaction_sees_its_own_writes_and_writes_nothing_after_an_exception() {
     client.kv().put("own/a", "1");
@@ -353,6 +424,7 @@ final class JavaClientIT {
     assertThat(values("own/")).containsExactly("1");
   }
 
+  @Tag("long")
   @Test
   void a_transaction_that_always_conflicts_ends_with_the_reason() {
     var runs = new AtomicInteger();

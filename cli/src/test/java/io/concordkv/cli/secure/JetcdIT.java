@@ -102,6 +102,8 @@ final class JetcdIT {
     assertThat(await(client().getKVClient().get(held)).getCount()).isEqualTo(1);
     await(client().getLockClient().unlock(held));
     assertThat(await(waiting).getKey()).isNotEqualTo(held);
+    // Other tests use this cluster and the same lock.
+    await(client().getLeaseClient().revoke(second));
   }
 
   @Test

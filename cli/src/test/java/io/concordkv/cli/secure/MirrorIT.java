@@ -3,6 +3,7 @@ package io.concordkv.cli.secure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.Eventually;
+import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.ServerUnderTest;
 import io.concordkv.client.ConcordClient;
 import java.nio.file.Path;
@@ -60,7 +61,7 @@ final class MirrorIT {
 
   @Test
   void a_wrong_destination_is_reported_at_once() {
-    var ran = ServerUnderTest.run(command(CLUSTER.servers().clientUrl(1)).toArray(String[]::new));
+    var ran = LocalCommand.run(command(CLUSTER.servers().clientUrl(1)).toArray(String[]::new));
     assertThat(ran.exit()).isNotZero();
     assertThat(ran.err()).contains("signed by an unknown authority");
   }

@@ -3,13 +3,14 @@ package io.concordkv.cli.secure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.Etcdctl;
+import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.Ran;
-import io.concordkv.cli.ServerUnderTest;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,11 +25,12 @@ final class SecureClusterIT {
         Stream.of(Stream.of(command), Stream.of("--endpoints=" + endpoint), flags.stream())
             .flatMap(each -> each)
             .toArray(String[]::new);
-    return ServerUnderTest.run(words);
+    return LocalCommand.run(words);
   }
 
   /// The last server starts with certificates of another authority. It can take part only if the
   /// running ones use them, too.
+  @Tag("long")
   @Test
   void certificates_of_a_running_cluster_can_be_replaced() {
     try (var cluster = new SecureCluster(directory, 3)) {

@@ -39,8 +39,9 @@ final class SharedCluster implements BeforeAllCallback, AfterAllCallback {
   public void beforeAll(ExtensionContext context) {
     servers =
         context
-            .getRoot()
-            .getStore(ExtensionContext.Namespace.create(SharedCluster.class))
+            .getStore(
+                ExtensionContext.StoreScope.LAUNCHER_SESSION,
+                ExtensionContext.Namespace.create(SharedCluster.class))
             .computeIfAbsent(SharedCluster.class, _ -> start(), SecureCluster.class);
     if (users) {
       enableUsers();
@@ -49,7 +50,9 @@ final class SharedCluster implements BeforeAllCallback, AfterAllCallback {
 
   private static SecureCluster start() {
     try {
-      var directory = Path.of("target", "clusters", "shared").toAbsolutePath();
+      // Several processes run tests.
+      var name = "shared-" + ProcessHandle.current().pid();
+      var directory = Path.of("target", "clusters", name).toAbsolutePath();
       ProcessCluster.delete(directory);
       var cluster = new SecureCluster(Files.createDirectories(directory), SIZE, true);
       for (int i = 0; i < SIZE; i++) {

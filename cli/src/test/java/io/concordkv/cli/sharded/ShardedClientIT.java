@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.Eventually;
 import io.concordkv.cli.ProcessCluster;
+import io.concordkv.cli.RunningCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
@@ -26,44 +27,24 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// The Java client with sharded keyspaces of three server processes. Each test has a keyspace of
 /// its own.
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class ShardedClientIT {
   private static final int SHARDS = 8;
   private static final String PASSED_ON = "concordkv_server_proxied_calls_total ";
 
-  private @Nullable ProcessCluster started;
-
-  @BeforeAll
-  void start() {
-    started = ProcessCluster.start("sharded-client", 3);
-  }
-
-  @AfterAll
-  void stop() {
-    if (started != null) {
-      started.close();
-    }
-  }
-
-  private ProcessCluster cluster() {
-    return Objects.requireNonNull(started);
-  }
+  @RegisterExtension static final RunningCluster NODES = new RunningCluster("sharded-client", 3);
 
   private ClientOptions options() {
     return ClientOptions.of(
             IntStream.range(0, 3)
-                .mapToObj(i -> "127.0.0.1:" + cluster().clientPort(i))
+                .mapToObj(i -> "127.0.0.1:" + NODES.cluster().clientPort(i))
                 .toArray(String[]::new))
         .withCallTimeout(Duration.ofSeconds(20));
   }
@@ -85,7 +66,7 @@ final class ShardedClientIT {
     return IntStream.range(0, 3)
         .mapToLong(i -> {
           try (var http = HttpClient.newHttpClient()) {
-            var url = URI.create("http://127.0.0.1:" + cluster().clientPort(i) + "/metrics");
+            var url = URI.create("http://127.0.0.1:" + NODES.cluster().clientPort(i) + "/metrics");
             return http.send(
                     HttpRequest.newBuilder(url).build(), HttpResponse.BodyHandlers.ofLines())
                 .body()
@@ -154,6 +135,7 @@ final class ShardedClientIT {
   }
 
   /// The watching client loses its member twice.
+  @Tag("long")
   @Test
   void a_watch_continues_exactly_after_a_lost_member() throws InterruptedException {
     try (var client = create("watched", 0)) {
@@ -167,7 +149,7 @@ final class ShardedClientIT {
           }
           // The next round is written while this member is away.
           if (round < 3) {
-            cluster().kill(round);
+            NODES.cluster().kill(round);
           }
           while (seen.values().stream().mapToInt(List::size).sum() < 100 * round) {
             for (var event : watcher.next().getEventsList()) {
@@ -177,8 +159,8 @@ final class ShardedClientIT {
             }
           }
           if (round < 3) {
-            cluster().restart(round);
-            cluster().server(round).awaitReady(ProcessCluster.READY);
+            NODES.cluster().restart(round);
+            NODES.cluster().server(round).awaitReady(ProcessCluster.READY);
           }
         }
         assertThat(seen).hasSize(100);

@@ -41,6 +41,9 @@ public final class OptimisticTransaction {
 
   private final Map<ByteString, RequestOp> writes = new TreeMap<>(ORDER);
 
+  /// Ranges that the block has scanned, with the revision of the scan.
+  private final Map<PrefixRange, Long> scans = new HashMap<>();
+
   /// The revision of the first read; 0: none.
   private long revision;
 
@@ -88,6 +91,44 @@ public final class OptimisticTransaction {
     fetch(Stream.of(keys).map(ByteString::copyFromUtf8).toList());
   }
 
+  /// Returns the pairs from `key` to before `end` in the order of their keys. The block runs again
+  /// if another client adds, changes or removes one of them. Each pair counts as a key of the
+  /// commit, so scan small ranges only.
+  ///
+  /// @param end a zero byte: the range has no end
+  public List<KeyValue> scan(ByteString key, ByteString end) {
+    var range = new PrefixRange(key, end);
+    var request = TxnRequest.newBuilder().addSuccess(range(range, snapshot()));
+    var answer = call(request.build());
+    var found = new TreeMap<ByteString, KeyValue>(ORDER);
+    for (var pair : answer.getResponses(0).getResponseRange().getKvsList()) {
+      reads.putIfAbsent(pair.getKey(), pair);
+    }
+    scans.putIfAbsent(range, level.readsSnapshot() ? revision : answer.getHeader().getRevision());
+    reads.forEach((each, pair) -> {
+      if (range.contains(each) && exists(pair)) {
+        found.put(each, pair);
+      }
+    });
+    writes.forEach((each, write) -> {
+      if (range.contains(each)) {
+        found.remove(each);
+        if (write.hasRequestPut()) {
+          var value = write.getRequestPut().getValue();
+          var before = reads.getOrDefault(each, KeyValue.getDefaultInstance());
+          found.put(each, before.toBuilder().setKey(each).setValue(value).build());
+        }
+      }
+    });
+    return List.copyOf(found.values());
+  }
+
+  /// As [#scan], for all keys that begin with `prefix`.
+  public List<KeyValue> scanPrefix(String prefix) {
+    var range = PrefixRange.of(prefix);
+    return scan(range.key(), range.end());
+  }
+
   public void put(ByteString key, ByteString value) {
     put(key, value, 0);
   }
@@ -130,14 +171,30 @@ public final class OptimisticTransaction {
   private void load(List<ByteString> keys) {
     var request = TxnRequest.newBuilder();
     for (var key : keys) {
-      request.addSuccess(range(key, level.readsSnapshot() ? revision : 0));
+      request.addSuccess(range(key, snapshot()));
     }
+    note(keys, call(request.build()), reads);
+  }
+
+  /// The revision for reads; 0: the latest.
+  private long snapshot() {
+    return level.readsSnapshot() ? revision : 0;
+  }
+
+  private TxnResponse call(TxnRequest request) {
     try {
-      var answer = calls.apply(request.build());
-      note(keys, answer, reads);
+      var answer = calls.apply(request);
+      begin(answer);
+      return answer;
     } catch (RuntimeException failure) {
       outdated |= revision > 0 && String.valueOf(failure.getMessage()).endsWith(COMPACTED);
       throw failure;
+    }
+  }
+
+  private void begin(TxnResponse answer) {
+    if (revision == 0) {
+      revision = answer.getHeader().getRevision();
     }
   }
 
@@ -147,10 +204,18 @@ public final class OptimisticTransaction {
         .build();
   }
 
+  private static RequestOp range(PrefixRange range, long revision) {
+    return RequestOp.newBuilder()
+        .setRequestRange(
+            RangeRequest.newBuilder()
+                .setKey(range.key())
+                .setRangeEnd(range.end())
+                .setRevision(revision))
+        .build();
+  }
+
   private void note(List<ByteString> keys, TxnResponse answer, Map<ByteString, KeyValue> into) {
-    if (revision == 0) {
-      revision = answer.getHeader().getRevision();
-    }
+    begin(answer);
     for (int i = 0; i < keys.size(); i++) {
       var found = answer.getResponses(i).getResponseRange();
       into.put(
@@ -172,7 +237,8 @@ public final class OptimisticTransaction {
       return false;
     }
     // Reads of one revision are valid without a request. Others may not fit together.
-    if (writes.isEmpty() && (level != IsolationLevel.REPEATABLE_READS || reads.size() < 2)) {
+    if (writes.isEmpty()
+        && (level != IsolationLevel.REPEATABLE_READS || reads.size() + scans.size() < 2)) {
       return true;
     }
     var request = TxnRequest.newBuilder().addAllSuccess(writes.values());
@@ -180,6 +246,9 @@ public final class OptimisticTransaction {
     if (level != IsolationLevel.READ_COMMITTED) {
       keys.addAll(reads.keySet());
       reads.forEach((key, pair) -> request.addCompare(unchanged(key, pair)));
+      scans.forEach((range, at) ->
+          request.addCompare(
+              notWrittenSince(range.key(), at).toBuilder().setRangeEnd(range.end())));
       keys.forEach(key -> request.addFailure(range(key, 0)));
     }
     if (level == IsolationLevel.SERIALIZABLE_SNAPSHOT && revision > 0) {

@@ -2,9 +2,11 @@ package io.concordkv.client.transaction;
 
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.LockRequest;
+import io.concordkv.proto.v1.RangeResult;
 import io.concordkv.proto.v1.TransactionRank;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The locks and the rank of a transaction, over all its runs. While it has locks, a thread tells
@@ -34,39 +36,53 @@ final class ClientLocks {
     return rank;
   }
 
+  /// Whether the transaction has asked for locks.
+  boolean used() {
+    return keeper != null;
+  }
+
   void rank(TransactionRank rank) {
     this.rank = rank;
   }
 
-  /// Locks keys, or fails with the reason.
-  void lock(Collection<KeyRange> ranges, boolean exclusive) {
+  /// Locks keys exclusively, or fails with the reason.
+  ///
+  /// @param reads keys to read under the locks
+  /// @return the results of `reads`; empty if they are unknown
+  List<RangeResult> lock(Collection<KeyRange> ranges, Collection<KeyRange> reads) {
     var request =
         LockRequest.newBuilder()
             .addAllRanges(ranges)
-            .setExclusive(exclusive)
+            .setExclusive(true)
+            .addAllReads(reads)
             .setPriority(priority.message());
     if (rank != null) {
       request.setRank(rank);
     }
-    rank = calls.lock(request.build()).getRank();
+    var answer = calls.lock(request.build());
+    rank = answer.getRank();
     if (keeper == null) {
       var kept = rank;
       keeper = Thread.ofVirtual().name("transaction-locks").start(() -> keep(kept));
     }
+    return answer.getResultsCount() == reads.size() ? answer.getResultsList() : List.of();
   }
 
-  /// Locks the keys that an earlier run has written. A failure only means that other transactions
+  /// Locks keys that the next run will probably write. A failure only means that other transactions
   /// may come first again.
-  void expect(Collection<KeyRange> written) {
-    if (written.isEmpty() || written.size() > MAX_EXPECTED) {
-      return;
+  ///
+  /// @param reads as for [#lock]
+  List<RangeResult> expect(Collection<KeyRange> written, Collection<KeyRange> reads) {
+    if (written.isEmpty() || written.size() + reads.size() > MAX_EXPECTED) {
+      return List.of();
     }
     try {
-      lock(written, true);
+      return lock(written, reads);
     } catch (RuntimeException failure) {
       if (!calls.isLockFailure(failure)) {
         throw failure;
       }
+      return List.of();
     }
   }
 

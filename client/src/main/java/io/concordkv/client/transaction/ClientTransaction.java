@@ -38,6 +38,9 @@ import java.util.stream.Stream;
 /// - A pair that is not newer than this revision is true at the read point, too.
 /// - Any other result moves the read point: the cluster checks that all earlier reads are still
 ///   true. Otherwise the block runs again.
+///
+/// A request for locks also reads the keys that the block will probably need ([ContendedKeys]).
+/// Such a pair counts as a read only when the block asks for it.
 public final class ClientTransaction {
   /// Maximum number of keys that [#scan] returns.
   public static final int MAX_SCANNED_KEYS = 10_000;
@@ -48,6 +51,10 @@ public final class ClientTransaction {
   private final StoreCalls calls;
   private final TransactionIsolation isolation;
   private final ClientLocks locks;
+  private final ContendedKeys contended;
+
+  /// Results of keys that the block has not asked for. They are true at the read point.
+  private final Map<KeyRange, RangeResult> early = new HashMap<>();
 
   /// The pairs that the block has read. A missing key has a default instance.
   private final Map<KeyRange, KeyValue> pairs = new HashMap<>();
@@ -68,10 +75,33 @@ public final class ClientTransaction {
   /// @param shard 0: the only one
   private record Store(String keyspace, long shard) {}
 
-  ClientTransaction(StoreCalls calls, TransactionIsolation isolation, ClientLocks locks) {
+  ClientTransaction(
+      StoreCalls calls,
+      TransactionIsolation isolation,
+      ClientLocks locks,
+      ContendedKeys contended) {
     this.calls = calls;
     this.isolation = isolation;
     this.locks = locks;
+    this.contended = contended;
+  }
+
+  /// Locks the keys of an earlier run before the block begins.
+  void repeat(Collection<KeyRange> written, Collection<KeyRange> read) {
+    var reads = isolation.checksReads() ? read : List.<KeyRange>of();
+    expect(reads, locks.expect(written, reads));
+  }
+
+  /// Takes results that were all true at one point in time. Only before the first read.
+  private void expect(Collection<KeyRange> ranges, List<RangeResult> results) {
+    var result = results.iterator();
+    for (var range : ranges) {
+      if (result.hasNext()) {
+        var next = result.next();
+        early.put(range, next);
+        know(range, next);
+      }
+    }
   }
 
   /// Returns the value of a key, or nothing if the key does not exist.
@@ -85,7 +115,7 @@ public final class ClientTransaction {
     }
     var range = single(keyspace, key);
     if (!pairs.containsKey(range)) {
-      load(List.of(range));
+      find(List.of(range));
     }
     var pair = Objects.requireNonNull(pairs.get(range));
     return pair.getModRevision() == 0 ? Optional.empty() : Optional.of(pair.getValue());
@@ -105,7 +135,10 @@ public final class ClientTransaction {
   /// @throws io.concordkv.client.ClientException.Rejected with the code `ABORTED` if another
   ///   transaction has the lock for more than 1 s. The message names it
   public Optional<ByteString> getForUpdate(String keyspace, ByteString key) {
-    locks.lock(List.of(single(keyspace, key)), true);
+    var range = List.of(single(keyspace, key));
+    boolean first = versions.isEmpty() && early.isEmpty() && isolation.checksReads();
+    var reads = first ? range : List.<KeyRange>of();
+    expect(reads, locks.lock(range, reads));
     return get(keyspace, key);
   }
 
@@ -132,6 +165,28 @@ public final class ClientTransaction {
             .map(key -> single(keyspace, key))
             .filter(range -> !pairs.containsKey(range))
             .forEach(missing::add));
+    if (!missing.isEmpty()) {
+      find(missing);
+    }
+  }
+
+  /// Finds the pairs of single keys, if possible without a request.
+  private void find(List<KeyRange> keys) {
+    if (versions.isEmpty() && early.isEmpty() && isolation.checksReads() && !locks.used()) {
+      var likely = contended.find(keys.getFirst(), System.nanoTime());
+      if (likely != null) {
+        expect(likely.read(), locks.expect(likely.written(), likely.read()));
+      }
+    }
+    var missing = new ArrayList<KeyRange>();
+    for (var key : keys) {
+      var known = early.remove(key);
+      if (known == null) {
+        missing.add(key);
+      } else {
+        note(key, known);
+      }
+    }
     if (!missing.isEmpty()) {
       load(missing);
     }
@@ -232,14 +287,24 @@ public final class ClientTransaction {
     if (!first && known && moved) {
       read(List.of(), true);
     }
+    if (moved) {
+      early.clear();
+    }
     for (int i = 0; i < ranges.size(); i++) {
       note(ranges.get(i), answer.getResults(i));
       // Only these keyspaces: the present revision of another one may be later than the read point.
-      if (moved && answer.getResults(i).getShardsCount() == 0) {
-        revisions.put(ranges.get(i).getKeyspace(), answer.getResults(i).getRevision());
+      if (moved) {
+        know(ranges.get(i), answer.getResults(i));
       }
     }
     return answer.getResultsList();
+  }
+
+  /// Remembers the revision of an etcd keyspace at the read point.
+  private void know(KeyRange range, RangeResult result) {
+    if (result.getShardsCount() == 0) {
+      revisions.put(range.getKeyspace(), result.getRevision());
+    }
   }
 
   /// @param check whether the cluster checks all earlier reads after this one
@@ -295,6 +360,11 @@ public final class ClientTransaction {
     writes.forEach(
         (keyspace, keys) -> keys.keySet().forEach(key -> written.add(single(keyspace, key))));
     return written;
+  }
+
+  /// The single keys that this run has read, in this order.
+  List<KeyRange> read() {
+    return versions.keySet().stream().filter(range -> range.getRangeEnd().isEmpty()).toList();
   }
 
   /// Whether an earlier read is no longer true, so that this run cannot succeed.

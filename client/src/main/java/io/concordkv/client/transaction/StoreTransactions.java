@@ -19,6 +19,7 @@ public final class StoreTransactions {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private final StoreCalls calls;
+  private final ContendedKeys contended = new ContendedKeys();
 
   public StoreTransactions(StoreCalls calls) {
     this.calls = calls;
@@ -43,13 +44,15 @@ public final class StoreTransactions {
     var locks = new ClientLocks(calls, priority);
     boolean committed = false;
     try {
-      // From the second run on, the transaction locks the keys that it has written before.
+      // From the second run on, the transaction first locks the keys that it has written before,
+      // and reads the others in the same request.
       var written = new LinkedHashSet<KeyRange>();
+      var read = new LinkedHashSet<KeyRange>();
       var reason = "";
       for (int run = 1; run <= MAX_RUNS; run++) {
-        locks.expect(written);
-        var transaction = new ClientTransaction(calls, isolation, locks);
+        var transaction = new ClientTransaction(calls, isolation, locks, contended);
         try {
+          transaction.repeat(written, read);
           var result = block.apply(transaction);
           if (!transaction.outdated()) {
             var commit = transaction.commit();
@@ -68,6 +71,8 @@ public final class StoreTransactions {
           reason = ". The last reason: " + failure.getMessage();
         }
         written.addAll(transaction.written());
+        read.addAll(transaction.read());
+        contended.add(written, read, System.nanoTime());
         ConflictPause.after(run);
       }
       throw conflict.apply(

@@ -133,13 +133,16 @@ final class MemoryStore implements StoreCalls {
     return response.setCommitted(true).build();
   }
 
-  /// Notes the request. Nobody else locks keys.
+  /// Notes the request, and reads. Nobody else locks keys.
   @Override
   public synchronized LockResponse lock(LockRequest request) {
     locks.add(request);
     var rank =
         request.hasRank() ? request.getRank() : TransactionRank.newBuilder().setNumber(99).build();
-    return LockResponse.newBuilder().setRank(rank).build();
+    return LockResponse.newBuilder()
+        .setRank(rank)
+        .addAllResults(request.getReadsList().stream().map(this::read).toList())
+        .build();
   }
 
   @Override

@@ -236,6 +236,82 @@ final class StoreTransactionsTest {
     assertThat(store.get("b", "copy")).isEqualTo("2");
   }
 
+  /// Adds 1 to two counters. Another client changes the first one during the run `disturbed`.
+  private void count(StoreTransactions transactions, int disturbed) {
+    var runs = new ArrayList<Integer>();
+    var _ =
+        transactions.run(
+            TransactionIsolation.SERIALIZABLE,
+            tx -> {
+              runs.add(1);
+              int a = Integer.parseInt(tx.get("a", "hot").orElse("0"));
+              int b = Integer.parseInt(tx.get("b", "hot").orElse("0"));
+              if (runs.size() == disturbed) {
+                store.put("a", "hot", Integer.toString(a + 10));
+              }
+              tx.put("a", "hot", Integer.toString(a + 1));
+              tx.put("b", "hot", Integer.toString(b + 1));
+              return 0;
+            },
+            IllegalStateException::new);
+  }
+
+  @Test
+  void a_repeated_run_reads_its_keys_in_the_request_for_locks() {
+    count(new StoreTransactions(store), 1);
+    assertThat(store.reads).hasSize(2);
+    assertThat(store.locks).hasSize(1);
+    assertThat(store.get("a", "hot") + " " + store.get("b", "hot")).isEqualTo("11 1");
+  }
+
+  @Test
+  void after_a_conflict_later_transactions_lock_and_read_the_same_keys_in_one_request() {
+    var transactions = new StoreTransactions(store);
+    count(transactions, 1);
+    int reads = store.reads.size();
+    count(transactions, 0);
+    count(transactions, 0);
+    assertThat(store.reads).hasSize(reads);
+    assertThat(store.locks).hasSize(3);
+    assertThat(store.locks.getLast().getRangesList())
+        .containsExactly(key("a", "hot"), key("b", "hot"));
+    assertThat(store.get("a", "hot") + " " + store.get("b", "hot")).isEqualTo("13 3");
+  }
+
+  /// The lock and its read may be old by the time of the next read.
+  @Test
+  void keys_that_were_read_with_a_lock_are_true_at_one_point_with_later_reads() {
+    var transactions = new StoreTransactions(store);
+    count(transactions, 1);
+    store.put("c", "k", "old");
+    var seen = new ArrayList<String>();
+    var _ =
+        transactions.run(
+            TransactionIsolation.SERIALIZABLE,
+            tx -> {
+              var a = tx.get("a", "hot").orElse("");
+              if (seen.isEmpty()) {
+                seen.add("first run");
+                store.put("b", "hot", "new");
+                store.put("c", "k", "new");
+              }
+              var c = tx.get("c", "k").orElse("");
+              seen.add(a + " " + tx.get("b", "hot").orElse("") + " " + c);
+              tx.put("a", "hot", "0");
+              return 0;
+            },
+            IllegalStateException::new);
+    assertThat(seen).containsExactly("first run", "11 new new");
+  }
+
+  @Test
+  void a_read_for_an_update_is_one_request() {
+    store.put("a", "k", "1");
+    String value = transact(tx -> tx.getForUpdate("a", "k").orElse(""));
+    assertThat(value).isEqualTo("1");
+    assertThat(store.reads).isEmpty();
+  }
+
   @Test
   void all_requests_have_the_priority() {
     var _ =

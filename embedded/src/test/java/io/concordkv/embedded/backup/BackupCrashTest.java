@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,6 +31,7 @@ final class BackupCrashTest {
                   .withArchive(Path.of("archive"))
                   .withSegmentAge(Duration.ofMillis(50)));
 
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(strings = {"lsm", "hash"})
   void a_power_cut_at_any_file_operation_leaves_a_whole_archive(String engine) {
@@ -48,6 +50,7 @@ final class BackupCrashTest {
   }
 
   /// The log is trimmed up to the last segment in the archive, so the name of that must be durable.
+  @Tag("long")
   @Test
   void a_kill_and_then_a_power_cut_leave_a_whole_archive() {
     int operations =
@@ -73,6 +76,7 @@ final class BackupCrashTest {
     assertThat(backupDies(engine, SimDisk::powerCutAtOperation)).isGreaterThan(20);
   }
 
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(strings = {"lsm", "hash"})
   void a_kill_at_any_file_operation_of_a_backup_leaves_a_whole_one_or_none(String engine) {
@@ -189,6 +193,7 @@ final class BackupCrashTest {
     assertThat(restoreDies(engine, SimDisk::powerCutAtOperation)).isGreaterThan(15);
   }
 
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(strings = {"lsm", "hash"})
   void a_kill_at_any_file_operation_of_a_restore_leaves_a_whole_store_or_none(String engine) {

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class IngestionTest {
@@ -238,6 +239,7 @@ final class IngestionTest {
     assertThat(dieEverywhere(SimDisk::powerCutAtOperation)).isGreaterThan(60);
   }
 
+  @Tag("long")
   @Test
   void a_kill_at_any_file_operation_leaves_all_of_it_or_nothing() {
     assertThat(dieEverywhere(SimDisk::killAtOperation)).isGreaterThan(60);

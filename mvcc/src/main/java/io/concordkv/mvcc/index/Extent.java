@@ -6,7 +6,8 @@ package io.concordkv.mvcc.index;
 /// @param keyBytes the total length of the keys
 /// @param valueBytes the total length of the values
 public record Extent(long keys, long keyBytes, long valueBytes) {
-  Extent minus(Extent part) {
+  /// The size without `part`, a part of this set.
+  public Extent minus(Extent part) {
     return new Extent(keys - part.keys, keyBytes - part.keyBytes, valueBytes - part.valueBytes);
   }
 }

@@ -1,6 +1,7 @@
 package io.concordkv.mvcc.index;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.mvcc.SortedKeys;
 import io.concordkv.mvcc.Span;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by one event loop. The result of [#freeze()] can be read on any thread.
 public final class LiveIndex {
+  /// Fewer keys than this are removed one by one.
+  private static final int FEW = 16;
+
   private final int capacity;
   private long epoch;
   private LivePage root;
@@ -65,6 +69,29 @@ public final class LiveIndex {
       root = root.owned(epoch);
       root.removeRange(span.key(), span.upper(), epoch);
       shrink();
+    }
+  }
+
+  /// Removes `keys`, all of which must exist. Neighbours are removed together.
+  public void removeAll(SortedKeys keys) {
+    removeAll(keys, 0, keys.size());
+  }
+
+  private void removeAll(SortedKeys keys, int from, int to) {
+    int size = to - from;
+    if (size < FEW) {
+      for (int at = from; at < to; at++) {
+        remove(keys.get(at));
+      }
+      return;
+    }
+    var span = new Span(keys.get(from), keys.get(to - 1).successor());
+    if (now().count(span) == size) {
+      removeAll(span);
+    } else {
+      int middle = (from + to) >>> 1;
+      removeAll(keys, from, middle);
+      removeAll(keys, middle, to);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.concordkv.mvcc.index;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.mvcc.SortedKeys;
 import io.concordkv.mvcc.Span;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +40,28 @@ public final class LiveView {
     }
     int slot = ((LiveLeaf) page).find(key);
     return below + (slot < 0 ? -1 - slot : slot);
+  }
+
+  /// The leaf with the key at `position`, from 0 to [#size()] - 1.
+  LiveKeys.Place place(long position) {
+    long first = 0;
+    var page = root;
+    while (page instanceof LiveBranch branch) {
+      int slot = branch.slot(position - first);
+      first += branch.before(slot);
+      page = branch.child(slot);
+    }
+    return new LiveKeys.Place((LiveLeaf) page, first);
+  }
+
+  /// The keys in `span`. Only for a frozen view.
+  public SortedKeys keys(Span span) {
+    return new LiveKeys(this, span);
+  }
+
+  /// The size of all pairs.
+  public Extent extent() {
+    return new Extent(root.count(), root.keyBytes(), root.valueBytes());
   }
 
   public long count(Span span) {

@@ -20,9 +20,12 @@ final class BatchReads {
   private final long base;
   private final Overlay overlay = new Overlay();
   private final boolean remembers;
+  private final boolean several;
 
-  /// @param remembers whether any mutation of the batch reads values
-  BatchReads(Keyspace keyspace, Loaded loaded, boolean remembers) {
+  /// @param remembers whether mutations read values that earlier ones may have written
+  /// @param several whether the batch has more than one mutation
+  BatchReads(Keyspace keyspace, Loaded loaded, boolean remembers, boolean several) {
+    this.several = several;
     this.keyspace = keyspace;
     this.loaded = loaded;
     this.remembers = remembers;
@@ -30,6 +33,12 @@ final class BatchReads {
     Check.that(
         loaded == Loaded.NOTHING || loaded.revision() == base,
         "no mutation is applied between loading and applying");
+  }
+
+  /// Whether all written versions have to be kept, because a later mutation of the batch may read
+  /// them at their own revision. A single mutation reads only the newest and earlier revisions.
+  boolean tracksVersions() {
+    return remembers && several;
   }
 
   void wrote(Bytes key, long main, Version version) {

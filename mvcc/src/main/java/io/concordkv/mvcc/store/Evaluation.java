@@ -1,15 +1,20 @@
 package io.concordkv.mvcc.store;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.Check;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.DeletedEvents;
 import io.concordkv.mvcc.Event;
+import io.concordkv.mvcc.EventParts;
 import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Revision;
+import io.concordkv.mvcc.SortedKeys;
 import io.concordkv.mvcc.index.LiveEntry;
+import io.concordkv.mvcc.index.LiveView;
 import io.concordkv.mvcc.lease.Lease;
 import io.concordkv.mvcc.store.KeyspaceFormat.Version;
 import io.concordkv.storage.engine.WriteBatch;
@@ -36,7 +41,16 @@ final class Evaluation {
   private long main;
   private List<Event> events = new ArrayList<>(1);
 
-  Evaluation(Keyspace keyspace, KeyspaceFormat format, BatchReads reads, WriteBatch batch) {
+  /// The number of keys from which a deletion writes [DeletionRows].
+  private final int computedFrom;
+
+  Evaluation(
+      Keyspace keyspace,
+      KeyspaceFormat format,
+      BatchReads reads,
+      WriteBatch batch,
+      int longDeletion) {
+    computedFrom = reads.tracksVersions() ? Integer.MAX_VALUE : longDeletion;
     this.keyspace = keyspace;
     this.format = format;
     this.reads = reads;
@@ -110,6 +124,9 @@ final class Evaluation {
   }
 
   private Result.Deleted delete(Operation.DeleteRange delete) {
+    if (keyspace.live.now().count(delete.span()) >= computedFrom) {
+      return deleteMany(delete);
+    }
     var entries = keyspace.live.now().entries(delete.span(), Arrangement.ALL);
     var previous = new ArrayList<KeyValue>();
     events = main == 0 ? new ArrayList<>(entries.size()) : events;
@@ -122,6 +139,35 @@ final class Evaluation {
     }
     keyspace.live.removeAll(delete.span());
     return new Result.Deleted(keyspace.revision(), entries.size(), previous);
+  }
+
+  /// As [#delete(Operation.DeleteRange)], in a time that does not grow with the number of keys,
+  /// unless the answer has their pairs.
+  private Result.Deleted deleteMany(Operation.DeleteRange delete) {
+    var before = keyspace.live.freeze();
+    var previous = new ArrayList<KeyValue>();
+    if (delete.previous()) {
+      before
+          .entries(delete.span(), Arrangement.ALL)
+          .forEach(entry -> previous.add(reads.pair(entry)));
+    }
+    var keys = before.keys(delete.span());
+    keyspace.live.removeAll(delete.span());
+    keyspace.leases.detachAll(delete.span());
+    write(keys, before, delete.previous() ? previous : null);
+    return new Result.Deleted(keyspace.revision(), keys.size(), previous);
+  }
+
+  /// Writes the deletion of `keys`, which are no longer in the live index.
+  private void write(SortedKeys keys, LiveView before, @Nullable List<KeyValue> previous) {
+    long revision = draw();
+    var gone = before.extent().minus(keyspace.live.now().extent());
+    Check.that(gone.keys() == keys.size(), "all keys of a deletion are live");
+    batch.putAll(new DeletionRows(format, keys, revision, events.size(), gone.keyBytes()));
+    var parts = EventParts.of(events);
+    parts.append(new DeletedEvents(keys, revision, previous));
+    events = parts;
+    keyspace.supersede(gone, revision);
   }
 
   /// Writes the deletion of an entry. The caller removes it from the live index.
@@ -228,11 +274,19 @@ final class Evaluation {
     if (keyspace.leases.get(revoke.id()) == null) {
       return new Outcome.Rejected(ErrorCode.LEASE_NOT_FOUND);
     }
-    for (var key : keyspace.leases.keys(revoke.id())) {
-      var entry = keyspace.live.find(key);
-      if (entry != null) {
-        delete(entry, null);
-        keyspace.live.remove(key);
+    var keys = keyspace.leases.keys(revoke.id());
+    if (keys.size() >= computedFrom) {
+      var before = keyspace.live.freeze();
+      var sorted = SortedKeys.of(keys);
+      keyspace.live.removeAll(sorted);
+      write(sorted, before, null);
+    } else {
+      for (var key : keys) {
+        var entry = keyspace.live.find(key);
+        if (entry != null) {
+          delete(entry, null);
+          keyspace.live.remove(key);
+        }
       }
     }
     keyspace.leases.revoke(revoke.id());

@@ -4,7 +4,9 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.mvcc.MvccOptions;
+import io.concordkv.mvcc.RevisionAuthority;
 import io.concordkv.mvcc.Span;
+import io.concordkv.mvcc.index.Extent;
 import io.concordkv.mvcc.index.LiveEntry;
 import io.concordkv.mvcc.index.LiveIndex;
 import io.concordkv.mvcc.lease.Lease;
@@ -41,6 +43,14 @@ final class Keyspace {
       int keyBytes = entry.key().length();
       long tombstone = deleted ? SupersededScan.size(keyBytes, 0) : 0;
       superseded.add(by, SupersededScan.size(keyBytes, entry.valueBytes()) + tombstone);
+    }
+  }
+
+  /// As [#supersede(LiveEntry, long, boolean)], for deleted pairs of the total size `gone`.
+  void supersede(Extent gone, long by) {
+    if (superseded != null) {
+      long versions = 2 * gone.keys() * SupersededBytes.VERSION_BYTES;
+      superseded.add(by, versions + 2 * gone.keyBytes() + gone.valueBytes());
     }
   }
 
@@ -82,7 +92,7 @@ final class Keyspace {
   }
 
   private void readKeys(View view, KeyspaceFormat format) {
-    try (var cursor = view.scan(format.dataRange(), Order.ASCENDING)) {
+    try (var cursor = view.scanOnce(format.dataRange(), Order.ASCENDING)) {
       boolean more = cursor.next();
       while (more) {
         var at = format.readDataKey(cursor.key());

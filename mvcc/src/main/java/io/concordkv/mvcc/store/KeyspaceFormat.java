@@ -114,8 +114,10 @@ final class KeyspaceFormat {
   /// Moves a cursor over the data table from a version of `key` to the newest version of the next
   /// key.
   boolean nextKey(Cursor cursor, Bytes key) {
+    var stored = cursor.key();
+    var versions = stored.slice(0, stored.length() - REVISION_BYTES);
     // Most keys have one version, and a step is cheaper than a seek.
-    return cursor.next() && (!cursor.key().startsWith(dataFrom(key)) || cursor.seek(dataPast(key)));
+    return cursor.next() && (!cursor.key().startsWith(versions) || cursor.seek(dataPast(key)));
   }
 
   Bytes version(Version version) {

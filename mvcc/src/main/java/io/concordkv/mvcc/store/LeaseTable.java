@@ -3,6 +3,7 @@ package io.concordkv.mvcc.store;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.InvariantError;
+import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.lease.Lease;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 final class LeaseTable {
   private final TreeMap<Long, Granted> leases = new TreeMap<>();
 
+  /// The number of all attached keys.
+  private long attached;
+
   private record Granted(Lease lease, TreeSet<Bytes> keys) {}
 
   void grant(Lease lease) {
@@ -21,7 +25,8 @@ final class LeaseTable {
   }
 
   void revoke(long id) {
-    leases.remove(id);
+    var granted = leases.remove(id);
+    attached -= granted == null ? 0 : granted.keys.size();
   }
 
   @Nullable Lease get(long id) {
@@ -47,6 +52,23 @@ final class LeaseTable {
     return granted == null ? List.of() : List.copyOf(granted.keys);
   }
 
+  /// Detaches all keys in `span`.
+  void detachAll(Span span) {
+    if (attached == 0) {
+      return;
+    }
+    var upper = span.upper();
+    for (var granted : leases.values()) {
+      var keys = granted.keys;
+      if (!keys.isEmpty()) {
+        var inside = upper == null ? keys.tailSet(span.key()) : keys.subSet(span.key(), upper);
+        int before = keys.size();
+        inside.clear();
+        attached -= before - keys.size();
+      }
+    }
+  }
+
   /// Moves a key from one lease to another; 0 is none.
   void move(Bytes key, long from, long to) {
     if (from == to) {
@@ -55,13 +77,14 @@ final class LeaseTable {
     if (from != 0) {
       var granted = leases.get(from);
       Check.that(granted != null && granted.keys.remove(key), "a key is attached to its lease");
+      attached--;
     }
     if (to != 0) {
       var granted = leases.get(to);
       if (granted == null) {
         throw new InvariantError("a key is attached to a lease that exists");
       }
-      granted.keys.add(Bytes.wrap(key.toArray()));
+      attached += granted.keys.add(Bytes.wrap(key.toArray())) ? 1 : 0;
     }
   }
 }

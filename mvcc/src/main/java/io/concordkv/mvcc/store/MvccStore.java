@@ -95,6 +95,11 @@ public final class MvccStore {
     return keyspace.live.now().count(span);
   }
 
+  /// Whether `delete` is a long deletion now, whose rows are computed when they are read.
+  public boolean isLong(Operation.DeleteRange delete) {
+    return count(delete.span()) >= options.longDeletion();
+  }
+
   /// The cost of `query` in the current state. A range at an old revision may cost more.
   public Footprint footprint(RangeQuery query) {
     return Footprint.of(query, keyspace.live.now());
@@ -229,8 +234,9 @@ public final class MvccStore {
   public Applied apply(List<Mutation> mutations, Loaded loaded, WriteBatch batch) {
     Check.that(!reloading, "no mutation is applied while the store reloads");
     var before = keyspace.meta();
-    var reads = new BatchReads(keyspace, loaded, Preparation.reads(mutations));
-    var evaluation = new Evaluation(keyspace, format, reads, batch);
+    var reads =
+        new BatchReads(keyspace, loaded, Preparation.reads(mutations), mutations.size() > 1);
+    var evaluation = new Evaluation(keyspace, format, reads, batch, options.longDeletion());
     var outcomes = new ArrayList<Outcome>(mutations.size());
     for (var mutation : mutations) {
       // Earlier mutations of the batch may have made the answer larger.
@@ -251,8 +257,9 @@ public final class MvccStore {
   ///
   /// @param loaded from [#prepare], for this commit
   public @Nullable Obstacle obstacle(Operation.GuardedCommit commit, Loaded loaded) {
-    var reads = new BatchReads(keyspace, loaded, false);
-    return new Evaluation(keyspace, format, reads, new WriteBatch()).obstacle(commit);
+    var reads = new BatchReads(keyspace, loaded, false, false);
+    return new Evaluation(keyspace, format, reads, new WriteBatch(), options.longDeletion())
+        .obstacle(commit);
   }
 
   /// The size of all readable versions and leases in bytes. A compaction reduces it at once. It
@@ -321,10 +328,11 @@ public final class MvccStore {
     if (step.target() != keyspace.compactRevision || keyspace.purgedRevision >= step.target()) {
       return null;
     }
+    long kept = Math.max(0, Math.max(keyspace.previousCompactRevision, keyspace.purgedRevision));
     var view = engine.view();
     return () -> {
       try (view) {
-        return Purge.find(view, format, step);
+        return Purge.find(view, format, step, kept);
       }
     };
   }

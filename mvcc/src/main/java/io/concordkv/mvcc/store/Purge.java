@@ -4,10 +4,12 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.mvcc.PurgeStep;
 import io.concordkv.mvcc.store.KeyspaceFormat.HistoryKey;
+import io.concordkv.storage.engine.Cursor;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A history row may supersede a version without a history row of its own, which an earlier purge
 /// kept as the newest one. That is the next older version of the same key.
+///
+/// No later write changes rows up to the compact revision. So the result is the same whether the
+/// rows are searched for before or after the writes that precede the step in the log.
 public final class Purge {
   final long target;
   final List<Bytes> deletions = new ArrayList<>();
@@ -35,44 +40,76 @@ public final class Purge {
     this.target = target;
   }
 
-  static Purge find(View view, KeyspaceFormat format, PurgeStep step) {
+  /// A scanned history row.
+  private record Row(Bytes key, HistoryKey at, Bytes historyKey) {
+    /// The order of the versions in the data table.
+    static final Comparator<Row> ORDER =
+        Comparator.comparing(Row::key)
+            .thenComparing(row -> row.at.main(), Comparator.reverseOrder())
+            .thenComparing(row -> row.at.sub(), Comparator.reverseOrder());
+  }
+
+  /// @param kept no version behind this revision lost its history row to an earlier purge
+  static Purge find(View view, KeyspaceFormat format, PurgeStep step, long kept) {
     var found = new Purge(step.target());
     // There are no rows at revision 0.
     var from = format.historyKey(step.main(), step.sub()).successor();
     var range = new KeyRange(from, format.historyKey(step.target() + 1, 0));
-    int rows = 0;
+    var rows = new ArrayList<Row>();
     try (var cursor = view.scan(range, Order.ASCENDING)) {
-      while (rows < step.rows() && cursor.next()) {
-        rows++;
-        var row = format.readHistoryKey(cursor.key());
-        found.last = row;
-        found.look(view, format, row, cursor.key(), cursor.value());
+      while (rows.size() < step.rows() && cursor.next()) {
+        var at = format.readHistoryKey(cursor.key());
+        found.last = at;
+        rows.add(new Row(cursor.value(), at, cursor.key()));
       }
     }
-    found.complete = rows < step.rows();
+    found.complete = rows.size() < step.rows();
+    rows.sort(Row.ORDER);
+    for (int i = 0; i < rows.size(); ) {
+      int end = i + 1;
+      while (end < rows.size() && rows.get(end).key.equals(rows.get(i).key)) {
+        end++;
+      }
+      found.look(view, format, rows.subList(i, end), kept);
+      i = end;
+    }
     return found;
   }
 
-  private void look(View view, KeyspaceFormat format, HistoryKey row, Bytes historyKey, Bytes key) {
-    var mine = format.dataKey(key, row.main(), row.sub());
-    var versions = new KeyRange(format.dataSeek(key, target), format.dataPast(key));
-    try (var cursor = view.scan(versions, Order.ASCENDING)) {
-      Check.that(cursor.next(), "the version of a history row is stored");
-      boolean newest = cursor.key().equals(mine);
-      boolean tombstone = format.readVersion(cursor.value()).tombstone();
-      boolean older = cursor.seek(mine);
-      if (older && cursor.key().equals(mine)) {
-        older = cursor.next();
-      }
-      if (older && format.readDataKey(cursor.key()).main() < target) {
-        deletions.add(cursor.key());
-      }
-      if (row.main() < target) {
-        deletions.add(historyKey);
-        if (!newest || tombstone) {
-          deletions.add(mine);
+  /// Compares the rows of one key, newest first, with its stored versions.
+  private void look(View view, KeyspaceFormat format, List<Row> rows, long kept) {
+    var key = rows.getFirst().key;
+    var range = new KeyRange(format.dataSeek(key, target), format.dataPast(key));
+    try (var versions = view.scan(range, Order.ASCENDING)) {
+      Check.that(versions.next(), "the version of a history row is stored");
+      var newest = versions.key();
+      boolean tombstone = format.readVersion(versions.value()).tombstone();
+      boolean more = true;
+      for (int i = 0; i < rows.size(); i++) {
+        var row = rows.get(i);
+        var mine = format.dataKey(key, row.at.main(), row.at.sub());
+        more = more && reach(versions, mine);
+        if (more && versions.key().equals(mine)) {
+          // Earlier steps deleted the versions between the last row and the kept version. A hot key
+          // has millions of them.
+          boolean last = i == rows.size() - 1 && row.at.main() > kept;
+          more = last ? versions.seek(format.dataSeek(key, kept)) : versions.next();
+        }
+        if (more && format.readDataKey(versions.key()).main() < target) {
+          deletions.add(versions.key());
+        }
+        if (row.at.main() < target) {
+          deletions.add(row.historyKey);
+          if (!mine.equals(newest) || tombstone) {
+            deletions.add(mine);
+          }
         }
       }
     }
+  }
+
+  /// Moves the cursor to the first version from `wanted` on, unless it is there or behind it.
+  private static boolean reach(Cursor cursor, Bytes wanted) {
+    return cursor.key().compareTo(wanted) >= 0 || cursor.seek(wanted);
   }
 }

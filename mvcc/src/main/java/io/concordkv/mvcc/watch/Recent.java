@@ -27,8 +27,13 @@ final class Recent {
     if (!complete()) {
       return;
     }
+    bytes += (long) EVENT_BYTES * revision.events().size();
+    if (!complete()) {
+      revisions.clear();
+      return;
+    }
     for (var event : revision.events()) {
-      bytes += EVENT_BYTES + event.pair().key().length() + event.pair().value().length();
+      bytes += event.pair().key().length() + event.pair().value().length();
     }
     if (complete()) {
       revisions.add(revision);

@@ -37,6 +37,10 @@ final class Watch {
   /// Whether events were sent since the last progress interval.
   boolean fed;
 
+  /// Whether the revision that is being published has too many events of the watch to send them
+  /// live.
+  boolean overrun;
+
   /// The watch's events in the revision that is being published.
   final List<Event> pending = new ArrayList<>(1);
 

@@ -1,15 +1,19 @@
 package io.concordkv.mvcc.watch;
 
+import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Timer;
 import io.concordkv.base.env.Workers;
+import io.concordkv.mvcc.DeletedEvents;
 import io.concordkv.mvcc.Event;
+import io.concordkv.mvcc.EventParts;
 import io.concordkv.mvcc.Revision;
-import io.concordkv.mvcc.store.History;
 import io.concordkv.mvcc.store.MvccStore;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /// All watches of a keyspace.
@@ -35,6 +39,13 @@ import java.util.random.RandomGenerator;
 ///
 /// Owned by one event loop.
 public final class WatchHub {
+  /// The number of watches of a single key that count as one watch of a range in a step. A worker
+  /// compares each change with all ranges, but finds keys by their hash.
+  private static final int KEYS_OF_A_RANGE = 64;
+
+  /// The number of lagging watches that get their events in one task of the loop.
+  private static final int FED_AT_ONCE = 8;
+
   private final MvccStore store;
   private final Env env;
   private final WatchOptions options;
@@ -45,19 +56,29 @@ public final class WatchHub {
   private final TreeMap<Long, Watch> lagging = new TreeMap<>();
   private long turns;
 
+  // The streams of lagging watches, except for full ones. The one that was served last is the last.
+  private final LinkedHashSet<WatchStream> behind = new LinkedHashSet<>();
+
   // The synced watches by turn, to visit them in a fixed order when the content is replaced.
   private final TreeMap<Long, Watch> syncedByTurn = new TreeMap<>();
 
   private final Recent recent;
   private final List<Watch> found = new ArrayList<>();
   private final List<Watch> touched = new ArrayList<>();
+  private final Consumer<CorruptionError> damaged;
   private boolean reading;
+
+  // The content in which a read met damage. Lagging watches wait until it is replaced.
+  private long unreadableEra = -1;
 
   // The last revision that was published to the synced watches.
   private long published;
 
-  public WatchHub(MvccStore store, Env env, WatchOptions options) {
+  /// @param damaged receives the error if the history is damaged
+  public WatchHub(
+      MvccStore store, Env env, WatchOptions options, Consumer<CorruptionError> damaged) {
     this.store = store;
+    this.damaged = damaged;
     this.env = env;
     this.options = options;
     recent = new Recent(options.recentBytes());
@@ -77,11 +98,10 @@ public final class WatchHub {
         recent.add(revision);
       }
       published = revision.number();
-      for (var event : revision.events()) {
-        touch(event, revision.number());
-      }
+      touch(revision);
       for (var watch : touched) {
-        boolean late = env.fault("watch/lag");
+        boolean late = env.fault("watch/lag") || watch.overrun;
+        watch.overrun = false;
         if (watch.state == Watch.State.SYNCED
             && (late || !sendLive(watch, revision, watch.pending))) {
           synced.remove(watch);
@@ -136,7 +156,7 @@ public final class WatchHub {
         synced.remove(watch);
         syncedByTurn.remove(watch.turn);
       }
-      case LAGGING -> lagging.remove(watch.turn);
+      case LAGGING -> caughtUp(watch);
       case COMPACTED, CLOSED -> {}
     }
     watch.state = Watch.State.CLOSED;
@@ -147,10 +167,18 @@ public final class WatchHub {
     return watch.state == Watch.State.SYNCED && watch.next <= store.revision() + 1;
   }
 
+  /// A full sink of `stream` has room again.
+  void drained(WatchStream stream) {
+    if (!stream.lagging.isEmpty()) {
+      behind.add(stream);
+      catchUp();
+    }
+  }
+
   /// Reads the next part of the history for lagging watches whose sinks are ready. One read runs at
   /// a time.
-  void catchUp() {
-    if (reading || lagging.isEmpty() || store.reloading()) {
+  private void catchUp() {
+    if (reading || lagging.isEmpty() || store.reloading() || unreadableEra == store.era()) {
       return;
     }
     var group = group();
@@ -168,19 +196,35 @@ public final class WatchHub {
     var history =
         store.history(
             group.getFirst().next, options.catchUpRevisions(), new Wanted(group), previous);
+    var events = new CatchUpEvents(group);
     env.workers()
         .run(
             Workers.Lane.READ,
-            history,
+            () -> events.read(history),
             env.loop(),
-            read -> {
-              reading = false;
-              // If the content was replaced during the read, the result may have gaps.
-              if (era == store.era()) {
-                group.forEach(watch -> feed(watch, read, frozen));
-              }
-              catchUp();
-            });
+            read -> feed(group, 0, read, frozen, era));
+  }
+
+  /// Sends the events of a read to its group, in steps between other tasks of the loop.
+  private void feed(List<Watch> group, int from, CatchUpEvents read, long frozen, long era) {
+    var damage = read.damage();
+    if (damage != null) {
+      reading = false;
+      unreadableEra = era;
+      damaged.accept(damage);
+      return;
+    }
+    int to = Math.min(group.size(), from + FED_AT_ONCE);
+    // If the content was replaced during the read, the result may have gaps.
+    if (era == store.era()) {
+      group.subList(from, to).forEach(watch -> feed(watch, read, frozen));
+      if (to < group.size()) {
+        env.loop().post(() -> feed(group, to, read, frozen, era));
+        return;
+      }
+    }
+    reading = false;
+    catchUp();
   }
 
   long revision() {
@@ -195,6 +239,38 @@ public final class WatchHub {
     long nanos = options.progressInterval().toNanos();
     return env.loop()
         .after(options.progressInterval().plusNanos(jitter.nextLong(nanos / 10 + 1)), task);
+  }
+
+  private void touch(Revision revision) {
+    if (!(revision.events() instanceof EventParts events)) {
+      revision.events().forEach(event -> touch(event, revision.number()));
+      return;
+    }
+    for (var part : events.parts()) {
+      if (part instanceof DeletedEvents deleted && deleted.size() > syncedByTurn.size()) {
+        touch(deleted, revision.number());
+      } else {
+        part.forEach(event -> touch(event, revision.number()));
+      }
+    }
+  }
+
+  /// As [#touch(Event, long)] for each event, with a search for each watch instead. A watch with
+  /// many events reads them from the history, with the help of a worker.
+  private void touch(DeletedEvents deleted, long revision) {
+    for (var watch : syncedByTurn.values()) {
+      var events = deleted.within(watch.span);
+      if (watch.next <= revision && !events.isEmpty() && watch.passes(events.getFirst())) {
+        if (watch.pending.isEmpty() && !watch.overrun) {
+          touched.add(watch);
+        }
+        if (events.size() > options.catchUpRevisions()) {
+          watch.overrun = true;
+        } else {
+          watch.pending.addAll(events);
+        }
+      }
+    }
   }
 
   private void touch(Event event, long revision) {
@@ -230,37 +306,41 @@ public final class WatchHub {
   private List<Watch> group() {
     var group = new ArrayList<Watch>();
     var tooLate = new ArrayList<Watch>();
-    long from = 0;
-    for (var watch : lagging.values()) {
-      if (group.size() == options.catchUpWatches()) {
-        break;
+    var served = new ArrayList<WatchStream>();
+    int room = options.catchUpWatches() * KEYS_OF_A_RANGE;
+    for (var streams = behind.iterator(); room > 0 && streams.hasNext(); ) {
+      var stream = streams.next();
+      if (!stream.ready() || stream.lagging.isEmpty()) {
+        streams.remove();
+        continue;
       }
-      if (watch.stream.ready()) {
+      served.add(stream);
+      for (var watch : stream.lagging.values()) {
+        if (room <= 0) {
+          break;
+        }
         if (watch.next < store.compactRevision()) {
           tooLate.add(watch);
           continue;
         }
-        from = group.isEmpty() ? watch.next : from;
+        long from = group.isEmpty() ? watch.next : group.getFirst().next;
         if (watch.next >= from && watch.next - from < options.catchUpRevisions()) {
           group.add(watch);
+          room -= watch.span.single() ? 1 : KEYS_OF_A_RANGE;
         }
       }
     }
+    served.forEach(behind::addLast);
     tooLate.forEach(this::cancelIfCompacted);
     return group;
   }
 
-  private void feed(Watch watch, History history, long frozen) {
+  private void feed(Watch watch, CatchUpEvents history, long frozen) {
     if (watch.state != Watch.State.LAGGING || !watch.stream.ready()) {
       return;
     }
-    lagging.remove(watch.turn);
-    var events = new ArrayList<Event>();
-    for (var revision : history.revisions()) {
-      if (revision.number() >= watch.next) {
-        collect(watch, revision, events);
-      }
-    }
+    caughtUp(watch);
+    var events = history.of(watch);
     if (!events.isEmpty()) {
       watch.stream.send(watch, history.through(), events);
     }
@@ -296,19 +376,11 @@ public final class WatchHub {
     return true;
   }
 
-  private static void collect(Watch watch, Revision revision, List<Event> events) {
-    for (var event : revision.events()) {
-      if (watch.span.contains(event.pair().key()) && watch.passes(event)) {
-        events.add(watch.seen(event));
-      }
-    }
-  }
-
   private boolean cancelIfCompacted(Watch watch) {
     if (watch.next >= store.compactRevision()) {
       return false;
     }
-    lagging.remove(watch.turn);
+    caughtUp(watch);
     watch.state = Watch.State.COMPACTED;
     env.reached("watch/compacted");
     watch.stream.compacted(watch, store.compactRevision());
@@ -327,5 +399,12 @@ public final class WatchHub {
     watch.next = next;
     watch.turn = turns++;
     lagging.put(watch.turn, watch);
+    watch.stream.lagging.put(watch.turn, watch);
+    behind.add(watch.stream);
+  }
+
+  private void caughtUp(Watch watch) {
+    lagging.remove(watch.turn);
+    watch.stream.lagging.remove(watch.turn);
   }
 }

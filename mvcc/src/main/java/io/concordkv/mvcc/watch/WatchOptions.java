@@ -6,8 +6,9 @@ import java.time.Duration;
 /// @param progressInterval the interval of progress notifications to an idle watch that requested
 ///   them
 /// @param maxResponseBytes larger answers are split for watches that accept fragments
-/// @param catchUpRevisions the maximum number of revisions that a lagging watch gets in one step
-/// @param catchUpWatches the maximum number of lagging watches that share one step
+/// @param catchUpRevisions the maximum number of revisions that a lagging watch gets in one step,
+///   and of events of a long deletion that a watch gets without such a step
+/// @param catchUpWatches the maximum number of lagging watches of ranges that share one step
 /// @param recentBytes limit of the events published during a step; above it the watches need
 ///   another step
 public record WatchOptions(

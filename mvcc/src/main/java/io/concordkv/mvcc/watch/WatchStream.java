@@ -27,6 +27,10 @@ public final class WatchStream implements AutoCloseable {
   private final WatchHub hub;
   private final WatchSink sink;
   private final TreeMap<Long, Watch> watches = new TreeMap<>();
+
+  /// The lagging watches by turn. Owned by the hub.
+  final TreeMap<Long, Watch> lagging = new TreeMap<>();
+
   private long nextId;
   private @Nullable Timer progressTimer;
   private boolean progressWanted;
@@ -113,7 +117,7 @@ public final class WatchStream implements AutoCloseable {
     if (progressWanted) {
       progress();
     }
-    hub.catchUp();
+    hub.drained(this);
   }
 
   @Override

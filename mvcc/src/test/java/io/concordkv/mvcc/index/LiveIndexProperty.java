@@ -3,6 +3,7 @@ package io.concordkv.mvcc.index;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.mvcc.SortedKeys;
 import io.concordkv.mvcc.Span;
 import io.concordkv.testkit.Gen;
 import java.util.ArrayList;
@@ -32,6 +33,9 @@ final class LiveIndexProperty {
               if (gen.oneIn(300)) {
                 removeAll(gen, index, model);
               }
+              if (gen.oneIn(300)) {
+                removeSome(gen, index, model);
+              }
               if (gen.oneIn(500)) {
                 frozen.add(new Frozen(index.freeze(), List.copyOf(model.values())));
               }
@@ -58,6 +62,21 @@ final class LiveIndexProperty {
             : new Span(Bytes.of("%05d".formatted(from)), Bytes.of("%05d".formatted(from + length)));
     index.removeAll(span);
     model.keySet().removeIf(span::contains);
+    assertThat(index.size()).isEqualTo(model.size());
+  }
+
+  private static void removeSome(Gen gen, LiveIndex index, NavigableMap<Bytes, LiveEntry> model) {
+    var from = Bytes.of("%05d".formatted(gen.below(8000)));
+    int every = gen.oneOf(1, 2, 50);
+    int length = gen.oneOf(1, 5, 100, 3000);
+    var some = new ArrayList<Bytes>();
+    for (var key : model.tailMap(from).keySet()) {
+      if (some.size() < length && (every == 1 || !gen.oneIn(every))) {
+        some.add(key);
+      }
+    }
+    index.removeAll(SortedKeys.of(some));
+    some.forEach(model::remove);
     assertThat(index.size()).isEqualTo(model.size());
   }
 
@@ -95,6 +114,15 @@ final class LiveIndexProperty {
       var part =
           span.isEmpty() ? new TreeMap<Bytes, LiveEntry>() : model.subMap(from, true, to, false);
       assertThat(view.count(span)).isEqualTo(part.size());
+      var keys = view.keys(span);
+      assertThat(keys.size()).isEqualTo(part.size());
+      if (!part.isEmpty()) {
+        int at = gen.below(part.size());
+        var key = List.copyOf(part.keySet()).get(at);
+        assertThat(keys.get(at)).isEqualTo(key);
+        assertThat(keys.ceiling(key)).isEqualTo(at);
+        assertThat(keys.ceiling(key.successor())).isEqualTo(at + 1);
+      }
       assertThat(view.entries(span, 10)).isEqualTo(part.values().stream().limit(10).toList());
       int limit = gen.below(part.size() + 2);
       var first = part.values().stream().limit(limit).toList();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 /// The deletion of many keys, which delays all later writes.
 final class LongDeletionTest {
-  private static final int KEYS = 5000;
+  private static final int KEYS = 6000;
   private static final int KEPT = 100;
 
   private final MapEngine engine = new MapEngine();
@@ -50,6 +50,7 @@ final class LongDeletionTest {
         .containsExactly(new Outcome.Done(new Result.Deleted(before + 1, KEYS - KEPT, List.of())));
     assertThat(store.revision()).isEqualTo(before + 1);
 
+    assertThat(batch.singleChanges()).as("rows besides the computed ones").hasSize(1);
     var rows = batch.changes().stream().map(change -> ((WriteBatch.Change.Put) change).key());
     var keys = rows.toList();
     assertThat(keys).hasSize(2 * (KEYS - KEPT) + 1);

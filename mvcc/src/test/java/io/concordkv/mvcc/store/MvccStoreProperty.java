@@ -13,6 +13,7 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Outcome;
+import io.concordkv.mvcc.PurgeStep;
 import io.concordkv.mvcc.RandomMutations;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
@@ -43,10 +44,10 @@ final class MvccStoreProperty {
     private final MapEngine twinEngine = new MapEngine();
     private final MvccOptions options = new MvccOptions(7, 3, 5, 16).withSizes(4, 2, 50);
     private final EtcdModel model = new EtcdModel();
-    private MvccStore store = MvccStore.open(engine, options);
+    private MvccStore store = MvccStore.open(engine, options.withLongDeletion(3));
     private MvccStore twin = MvccStore.open(twinEngine, options);
     private final MapEngine silentEngine = new MapEngine();
-    private final MvccStore silent = MvccStore.open(silentEngine, options);
+    private final MvccStore silent = MvccStore.open(silentEngine, options.withLongDeletion(2));
 
     Run(Gen gen) {
       this.gen = gen;
@@ -205,19 +206,33 @@ final class MvccStoreProperty {
       }
     }
 
+    /// The next purge step, with the rows that it deletes as of the previous one.
+    private @Nullable PurgeStep nextStep;
+
+    private List<Bytes> nextRows = List.of();
+
     private boolean purgeOnce() {
       var step = store.purgeStep();
       if (step == null) {
         return false;
       }
       var batch = new WriteBatch();
-      store.purged(Objects.requireNonNull(store.purge(step)).get(), batch);
+      var found = Objects.requireNonNull(store.purge(step)).get();
+      if (step.equals(nextStep)) {
+        assertThat(found.deletions).as("rows found earlier for %s", step).isEqualTo(nextRows);
+      }
+      store.purged(found, batch);
       engine.write(batch);
+      nextStep = store.purgeStep();
+      nextRows =
+          nextStep == null
+              ? List.of()
+              : Objects.requireNonNull(store.purge(nextStep)).get().deletions;
       return true;
     }
 
     private void reopen() {
-      store = MvccStore.open(engine, options);
+      store = MvccStore.open(engine, options.withLongDeletion(gen.oneOf(1, 3, 5000)));
       twin = MvccStore.open(twinEngine, options);
     }
 

@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
 /// Runs random watches on random changes, with slow clients, compactions, purges and snapshots that
 /// replace the content. [WatchedClient] compares each answer with the log.
 final class WatchHubProperty {
-  private static final MvccOptions OPTIONS = new MvccOptions(1, 1, 7, 64).withSizes(4, 2, 500);
+  private static final MvccOptions OPTIONS =
+      new MvccOptions(1, 1, 7, 64).withSizes(4, 2, 500).withLongDeletion(2);
 
   @Test
   void watches_are_ordered_unique_atomic_reliable_resumable_and_bookmarkable() {
@@ -73,7 +74,10 @@ final class WatchHubProperty {
                   60,
                   4,
                   gen.oneOf(1, 3, 64),
-                  gen.oneOf(0, 150, 1000, 8 << 20)));
+                  gen.oneOf(0, 150, 1000, 8 << 20)),
+              damage -> {
+                throw damage;
+              });
       for (int i = 0; i < 3; i++) {
         var client = new WatchedClient(model, gen.between(1, 4));
         client.stream = hub.open(client.sink);

@@ -218,14 +218,16 @@ public record NodeConfig(
     return new FlushSchedule(Math.max(1, snapshotEntries / 2), lsm.memtables().bytes());
   }
 
+  /// In nanoseconds, because the periodic work of each shard asks this, and a product of durations
+  /// is computed with decimal numbers.
   public Duration electionTimeout() {
-    return tick.multipliedBy(electionTicks);
+    return Duration.ofNanos(tick.toNanos() * electionTicks);
   }
 
   /// Time after which the outcome of a request counts as unknown: 5 seconds for the disk and two
   /// elections.
   public Duration requestTimeout() {
-    return Duration.ofSeconds(5).plus(electionTimeout().multipliedBy(2));
+    return Duration.ofSeconds(5).plus(electionTimeout()).plus(electionTimeout());
   }
 
   /// The minimum TTL of a lease in seconds: longer than an election.

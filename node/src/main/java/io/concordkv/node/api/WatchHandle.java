@@ -8,6 +8,9 @@ public interface WatchHandle extends AutoCloseable {
 
   void cancel(long watchId);
 
+  /// Runs `task` after all earlier calls took effect, and after other tasks that wait by now.
+  void after(Runnable task);
+
   void progress();
 
   /// The sink can accept more events again.

@@ -14,7 +14,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -35,33 +34,16 @@ public final class ShardMap {
   public static final long DEFAULT_SHARD = 1;
 
   /// The map of a cluster that never had another keyspace.
-  public static final ShardMap EMPTY =
-      new ShardMap(new Head(0, 2, 2), new TreeMap<>(), new TreeMap<>(), new TreeMap<>());
+  public static final ShardMap EMPTY = new ShardMap(new Head(0, 2, 2), new ShardMapIndex());
 
   private final Head head;
-  private final SortedMap<Integer, KeyspaceDescriptor> keyspaces;
-  private final SortedMap<Long, ShardDescriptor> shards;
-  private final SortedMap<Long, NodeDescriptor> nodes;
-  private final TreeMap<String, KeyspaceDescriptor> byName = new TreeMap<>();
-  private final TreeMap<Integer, List<ShardDescriptor>> byKeyspace = new TreeMap<>();
 
-  private ShardMap(
-      Head head,
-      SortedMap<Integer, KeyspaceDescriptor> keyspaces,
-      SortedMap<Long, ShardDescriptor> shards,
-      SortedMap<Long, NodeDescriptor> nodes) {
+  /// Never changed after the constructor.
+  private final ShardMapIndex index;
+
+  private ShardMap(Head head, ShardMapIndex index) {
     this.head = head;
-    this.keyspaces = keyspaces;
-    this.shards = shards;
-    this.nodes = nodes;
-    keyspaces.putIfAbsent(KeyspaceDescriptor.DEFAULT.id(), KeyspaceDescriptor.DEFAULT);
-    shards.putIfAbsent(
-        DEFAULT_SHARD,
-        ShardDescriptor.whole(DEFAULT_SHARD, KeyspaceDescriptor.DEFAULT.id(), List.of()));
-    keyspaces.values().forEach(keyspace -> byName.put(keyspace.name(), keyspace));
-    for (var shard : shards.values()) {
-      byKeyspace.computeIfAbsent(shard.keyspace(), _ -> new ArrayList<>(1)).add(shard);
-    }
+    this.index = index;
   }
 
   /// The map in stored rows, in any order.
@@ -95,55 +77,55 @@ public final class ShardMap {
 
   /// Whether a keyspace takes part in transactions over several keyspaces.
   public boolean hasTransactions() {
-    return keyspaces.values().stream().anyMatch(keyspace -> keyspace.settings().transactions());
+    return index.hasTransactions();
   }
 
   /// Whether a keyspace is divided over shards.
   public boolean hasShardedKeyspaces() {
-    return keyspaces.values().stream().anyMatch(KeyspaceDescriptor::isSharded);
+    return index.hasShardedKeyspaces();
   }
 
   /// All keyspaces, in order of id.
   public Collection<KeyspaceDescriptor> keyspaces() {
-    return Collections.unmodifiableCollection(keyspaces.values());
+    return Collections.unmodifiableCollection(index.keyspaces.values());
   }
 
   public @Nullable KeyspaceDescriptor keyspace(String name) {
-    return byName.get(name);
+    return index.byName.get(name);
   }
 
   public @Nullable KeyspaceDescriptor keyspace(int id) {
-    return keyspaces.get(id);
+    return index.keyspaces.get(id);
   }
 
   /// All shards, in order of id.
   public Collection<ShardDescriptor> shards() {
-    return Collections.unmodifiableCollection(shards.values());
+    return Collections.unmodifiableCollection(index.shards.values());
   }
 
   public @Nullable ShardDescriptor shard(long id) {
-    return shards.get(id);
+    return index.shards.get(id);
   }
 
   /// The shards of a keyspace, in order of id. An etcd keyspace has one.
   public List<ShardDescriptor> shardsOf(int keyspace) {
-    return Collections.unmodifiableList(byKeyspace.getOrDefault(keyspace, List.of()));
+    return index.byKeyspace.getOrDefault(keyspace, List.of());
   }
 
   /// Whether the shard existed once and exists no more. False for shards that this copy is too old
   /// to know.
   public boolean wasDropped(long shard) {
-    return shard < head.nextShard() && !shards.containsKey(shard);
+    return shard < head.nextShard() && !index.shards.containsKey(shard);
   }
 
   /// The nodes with labels, in order of id.
   public Collection<NodeDescriptor> nodes() {
-    return Collections.unmodifiableCollection(nodes.values());
+    return Collections.unmodifiableCollection(index.nodes.values());
   }
 
   /// The labels and the state of a node, which may have no row.
   public NodeDescriptor node(long id) {
-    var known = nodes.get(id);
+    var known = index.nodes.get(id);
     return known == null ? new NodeDescriptor(id, List.of(), false) : known;
   }
 
@@ -195,7 +177,7 @@ public final class ShardMap {
     if (!KeyspaceDescriptor.isValidName(name)) {
       throw new ConcordException(ErrorCode.BAD_KEYSPACE_NAME);
     }
-    if (byName.containsKey(name)) {
+    if (index.byName.containsKey(name)) {
       throw new ConcordException(ErrorCode.KEYSPACE_EXISTS);
     }
   }
@@ -223,8 +205,8 @@ public final class ShardMap {
   public ShardMapUpdate place(SortedMap<Long, List<Long>> placements) {
     var rows = new ArrayList<Row>();
     placements.forEach((id, placement) -> {
-      var shard = shards.get(id);
-      var keyspace = shard == null ? null : keyspaces.get(shard.keyspace());
+      var shard = index.shards.get(id);
+      var keyspace = shard == null ? null : index.keyspaces.get(shard.keyspace());
       if (shard != null && keyspace != null) {
         rows.add(ShardMapFormat.row(shard.placedOn(placement)));
         var settings = keyspace.settings();
@@ -291,13 +273,14 @@ public final class ShardMap {
     return switch (key) {
       case RowKey.OfHead() -> ErrorCode.BAD_SHARD_MAP;
       case RowKey.OfKeyspace(var id) -> {
-        if (!keyspaces.containsKey(id) && (deletes || !isNext(id, head.nextKeyspace(), rows))) {
+        if (!index.keyspaces.containsKey(id)
+            && (deletes || !isNext(id, head.nextKeyspace(), rows))) {
           yield ErrorCode.BAD_SHARD_MAP;
         } else if (deletes) {
           yield id == KeyspaceDescriptor.DEFAULT.id() ? ErrorCode.DEFAULT_KEYSPACE : null;
         }
         var name = ShardMapFormat.keyspace(id, value).name();
-        var other = byName.get(name);
+        var other = index.byName.get(name);
         boolean taken = !names.add(name) || (other != null && other.id() != id);
         yield taken ? ErrorCode.KEYSPACE_EXISTS : null;
       }
@@ -305,7 +288,7 @@ public final class ShardMap {
         if (!deletes) {
           var _ = ShardMapFormat.shard(id, value);
         }
-        boolean known = shards.containsKey(id) && id != DEFAULT_SHARD;
+        boolean known = index.shards.containsKey(id) && id != DEFAULT_SHARD;
         yield known || (!deletes && isNext(id, head.nextShard(), rows))
             ? null
             : ErrorCode.BAD_SHARD_MAP;
@@ -334,48 +317,50 @@ public final class ShardMap {
   }
 
   /// @param version null: that of the rows
-  private ShardMap changed(Collection<Row> rows, @Nullable Long version) {
+  private ShardMap changed(Collection<Row> changes, @Nullable Long version) {
     var next = head;
-    var nextKeyspaces = new TreeMap<>(keyspaces);
-    var nextShards = new TreeMap<>(shards);
-    var nextNodes = new TreeMap<>(nodes);
+    var nextIndex = new ShardMapIndex(index);
+    var changed = new ArrayList<ShardDescriptor>();
+    var removed = new ArrayList<Long>();
     int keyspaceId = head.nextKeyspace();
     long shardId = head.nextShard();
-    for (var row : rows) {
+    for (var row : changes) {
       boolean deleted = row.value().isEmpty();
       switch (ShardMapFormat.key(row.key())) {
         case RowKey.OfHead() -> next = ShardMapFormat.head(row.value());
         case RowKey.OfKeyspace(var id) -> {
           keyspaceId = Math.max(keyspaceId, id + 1);
           if (deleted) {
-            nextKeyspaces.remove(id);
+            nextIndex.removeKeyspace(id);
           } else {
-            nextKeyspaces.put(id, ShardMapFormat.keyspace(id, row.value()));
+            nextIndex.put(ShardMapFormat.keyspace(id, row.value()));
           }
         }
         case RowKey.OfShard(var id) -> {
           shardId = Math.max(shardId, id + 1);
           if (deleted) {
-            nextShards.remove(id);
+            removed.add(id);
           } else {
-            nextShards.put(id, ShardMapFormat.shard(id, row.value()));
+            changed.add(ShardMapFormat.shard(id, row.value()));
           }
         }
         case RowKey.OfNode(var id) -> {
           if (deleted) {
-            nextNodes.remove(id);
+            nextIndex.nodes.remove(id);
           } else {
-            nextNodes.put(id, ShardMapFormat.node(id, row.value()));
+            nextIndex.nodes.put(id, ShardMapFormat.node(id, row.value()));
           }
         }
       }
     }
-    var head = version == null ? next : new Head(version, keyspaceId, shardId);
-    return new ShardMap(head, nextKeyspaces, nextShards, nextNodes);
+    nextIndex.put(changed);
+    nextIndex.removeShards(removed);
+    return new ShardMap(version == null ? next : new Head(version, keyspaceId, shardId), nextIndex);
   }
 
   @Override
   public String toString() {
-    return "version %d: %s %s".formatted(version(), keyspaces.values(), shards.values());
+    return "version %d: %s %s"
+        .formatted(version(), index.keyspaces.values(), index.shards.values());
   }
 }

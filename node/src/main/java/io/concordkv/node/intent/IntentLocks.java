@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The locks of all intents of a shard. They exclude these operations of others:
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 /// | shared | leases of puts | the end of the lease |
 /// | exclusive | written keys | writes, and linearizable reads |
 final class IntentLocks {
+  /// All locks count.
+  static final Predicate<TransactionId> NONE = _ -> false;
+
   private final SpanTree<Lock> keys = new SpanTree<>();
   private final TreeMap<Long, List<TransactionId>> leases = new TreeMap<>();
   private final LongFunction<List<Bytes>> leaseKeys;
@@ -71,12 +75,14 @@ final class IntentLocks {
     };
   }
 
-  /// A transaction other than `self` whose locks exclude `mutation`; null if there is none.
-  @Nullable TransactionId holder(@Nullable TransactionId self, Mutation mutation) {
+  /// A transaction whose locks exclude `mutation`; null if there is none.
+  ///
+  /// @param ignored accepts the transactions whose locks do not count
+  @Nullable TransactionId holder(Predicate<TransactionId> ignored, Mutation mutation) {
     return switch (mutation) {
-      case Operation.Put put -> holder(self, Span.of(put.key()), true);
-      case Operation.DeleteRange delete -> holder(self, delete.span(), true);
-      case Operation.GuardedCommit commit -> holder(self, commit);
+      case Operation.Put put -> holder(ignored, Span.of(put.key()), true);
+      case Operation.DeleteRange delete -> holder(ignored, delete.span(), true);
+      case Operation.GuardedCommit commit -> holder(ignored, commit);
       case Mutation.RevokeLease(var lease) -> holderOfLease(lease);
       case Mutation.GrantLease _, Mutation.Compact _ -> null;
     };
@@ -84,25 +90,26 @@ final class IntentLocks {
 
   /// Both branches count: the conditions may depend on pending writes.
   private @Nullable TransactionId holder(
-      @Nullable TransactionId self, Operation.GuardedCommit commit) {
+      Predicate<TransactionId> ignored, Operation.GuardedCommit commit) {
     for (var compare : commit.compares()) {
-      var holder = holder(self, compare.span(), false);
+      var holder = holder(ignored, compare.span(), false);
       if (holder != null) {
         return holder;
       }
     }
-    var holder = holder(self, commit.success());
-    return holder == null ? holder(self, commit.failure()) : holder;
+    var holder = holder(ignored, commit.success());
+    return holder == null ? holder(ignored, commit.failure()) : holder;
   }
 
-  private @Nullable TransactionId holder(@Nullable TransactionId self, List<Operation> operations) {
+  private @Nullable TransactionId holder(
+      Predicate<TransactionId> ignored, List<Operation> operations) {
     for (var operation : operations) {
       var holder =
           switch (operation) {
-            case Operation.Range(var query) -> reader(self, query);
-            case Operation.Put put -> holder(self, (Mutation) put);
-            case Operation.DeleteRange delete -> holder(self, (Mutation) delete);
-            case Operation.GuardedCommit commit -> holder(self, commit);
+            case Operation.Range(var query) -> reader(ignored, query);
+            case Operation.Put put -> holder(ignored, (Mutation) put);
+            case Operation.DeleteRange delete -> holder(ignored, (Mutation) delete);
+            case Operation.GuardedCommit commit -> holder(ignored, commit);
           };
       if (holder != null) {
         return holder;
@@ -112,8 +119,8 @@ final class IntentLocks {
   }
 
   /// A read at an old revision waits for nothing: pending writes get a later one.
-  @Nullable TransactionId reader(@Nullable TransactionId self, RangeQuery query) {
-    return query.revision() > 0 ? null : holder(self, query.span(), false);
+  @Nullable TransactionId reader(Predicate<TransactionId> ignored, RangeQuery query) {
+    return query.revision() > 0 ? null : holder(ignored, query.span(), false);
   }
 
   private @Nullable TransactionId holderOfLease(long lease) {
@@ -122,7 +129,7 @@ final class IntentLocks {
       return holders.getFirst();
     }
     for (var key : leaseKeys.apply(lease)) {
-      var holder = holder(null, Span.of(key), true);
+      var holder = holder(NONE, Span.of(key), true);
       if (holder != null) {
         return holder;
       }
@@ -131,8 +138,9 @@ final class IntentLocks {
   }
 
   private @Nullable TransactionId holder(
-      @Nullable TransactionId self, Span span, boolean exclusive) {
-    var lock = keys.first(span, each -> (exclusive || each.exclusive) && !each.holder.equals(self));
+      Predicate<TransactionId> ignored, Span span, boolean exclusive) {
+    var lock =
+        keys.first(span, each -> (exclusive || each.exclusive) && !ignored.test(each.holder));
     return lock == null ? null : lock.holder;
   }
 }

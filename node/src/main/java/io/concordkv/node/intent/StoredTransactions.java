@@ -19,11 +19,14 @@ import io.concordkv.storage.engine.View;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.txn.StepResult;
 import io.concordkv.txn.TransactionId;
+import io.concordkv.txn.TransactionRank;
 import io.concordkv.txn.TransactionState;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -62,8 +65,10 @@ public final class StoredTransactions implements TransactionState {
   private final OperationRules rules;
   private final Supplier<LogPosition> applied;
   private final List<Runnable> releaseObservers = new ArrayList<>();
+  private final LinkedHashSet<Runnable> releaseTasks = new LinkedHashSet<>();
   private ReadBarriers barriers = (_, _, _) -> {};
   private TransactionTables tables;
+  private long excludedChanges;
 
   /// Whether locks have ended since the observers were told.
   private boolean released;
@@ -101,6 +106,12 @@ public final class StoredTransactions implements TransactionState {
     this.barriers = barriers;
   }
 
+  /// Tells the leader that a request waits here for the end of an intent, so that it does not
+  /// postpone the outcomes of transactions.
+  public void hasten() {
+    barriers.request(0, 0, List.of());
+  }
+
   /// The way to the leader for reads that wait here.
   public ReadBarriers barriers() {
     return barriers;
@@ -111,11 +122,23 @@ public final class StoredTransactions implements TransactionState {
     releaseObservers.add(observer);
   }
 
+  /// Runs `task` once, when locks have ended next. [#cancel] ends the wait.
+  public void onNextRelease(Runnable task) {
+    releaseTasks.add(task);
+  }
+
+  public void cancel(Runnable task) {
+    releaseTasks.remove(task);
+  }
+
   /// Tells the observers. Called when the engine has the changes of the last step.
   public void tellReleases() {
     if (released) {
       released = false;
       releaseObservers.forEach(Runnable::run);
+      var tasks = List.copyOf(releaseTasks);
+      releaseTasks.clear();
+      tasks.forEach(Runnable::run);
     }
   }
 
@@ -127,7 +150,11 @@ public final class StoredTransactions implements TransactionState {
   /// The reason why an intent excludes `change`, which is no step of a transaction; null: none. The
   /// sender may try again.
   public @Nullable ErrorCode refusal(Mutation change) {
-    return tables.holder(null, change) == null ? null : ErrorCode.LOCK_TIMEOUT;
+    if (tables.holder(IntentLocks.NONE, change) == null) {
+      return null;
+    }
+    excludedChanges++;
+    return ErrorCode.LOCK_TIMEOUT;
   }
 
   /// Whether any key is locked.
@@ -137,12 +164,12 @@ public final class StoredTransactions implements TransactionState {
 
   /// A transaction whose pending writes a linearizable read must wait for; null: none.
   public @Nullable TransactionId reader(RangeQuery query) {
-    return tables.hasIntents() ? tables.locks().reader(null, query) : null;
+    return tables.hasIntents() ? tables.locks().reader(IntentLocks.NONE, query) : null;
   }
 
   /// A transaction whose intent excludes `change`; null: none.
   public @Nullable TransactionId holder(Mutation change) {
-    return tables.holder(null, change);
+    return tables.holder(IntentLocks.NONE, change);
   }
 
   /// Decides about a step as far as that is possible without stored values.
@@ -190,7 +217,7 @@ public final class StoredTransactions implements TransactionState {
       return new StepResult.Refused(refused);
     }
     // A transaction has one part in a shard, so any intent belongs to another one.
-    var holder = tables.holder(null, part);
+    var holder = tables.holder(IntentLocks.NONE, part);
     return holder == null ? null : new StepResult.Locked(holder);
   }
 
@@ -307,13 +334,25 @@ public final class StoredTransactions implements TransactionState {
   }
 
   @Override
-  public @Nullable TransactionId holder(TransactionId self, Operation.GuardedCommit part) {
-    return tables.holder(self, part);
+  public @Nullable TransactionId holder(
+      Predicate<TransactionId> ignored, Operation.GuardedCommit part) {
+    return tables.holder(ignored, part);
+  }
+
+  @Override
+  public long excludedChanges() {
+    return excludedChanges;
   }
 
   @Override
   public boolean hasIntent(TransactionId transaction) {
     return tables.intent(transaction) != null;
+  }
+
+  @Override
+  public @Nullable TransactionRank rank(TransactionId transaction) {
+    var intent = tables.intent(transaction);
+    return intent == null ? null : intent.rank();
   }
 
   /// The intent of a transaction; null if there is none.

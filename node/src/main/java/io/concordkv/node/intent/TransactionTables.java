@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The intents, transaction records and outcomes of a shard in memory. Each change also adds its
@@ -150,8 +151,10 @@ final class TransactionTables {
     }
   }
 
-  /// A transaction other than `self` whose intent excludes `mutation`; null if there is none.
-  @Nullable TransactionId holder(@Nullable TransactionId self, Mutation mutation) {
-    return intents.isEmpty() ? null : locks.holder(self, mutation);
+  /// A transaction whose intent excludes `mutation`; null if there is none.
+  ///
+  /// @param ignored accepts the transactions whose intents do not count
+  @Nullable TransactionId holder(Predicate<TransactionId> ignored, Mutation mutation) {
+    return intents.isEmpty() ? null : locks.holder(ignored, mutation);
   }
 }

@@ -2,7 +2,7 @@ package io.concordkv.node.leases;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.env.Clock;
+import io.concordkv.base.env.Env;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.lease.Lessor;
@@ -15,41 +15,87 @@ import java.util.TreeMap;
 
 /// Revokes expired leases through the log, on the leader. A lease is proposed again only after a
 /// failure.
+///
+/// 100,000 leases may end in the same second. So the leader revokes them in small batches, and
+/// pauses after each one for as long as the batch took. Half of the time remains for requests,
+/// however slow the machine is.
 public final class LeaseExpiry {
-  /// Maximum number of concurrent revocations, so that they do not fill the log.
-  private static final int MAX_UNDER_WAY = 1000;
+  /// The number of leases that are revoked together. All members apply them in about 2 ms.
+  static final int BATCH = 100;
 
   private static final Duration RETRY = Duration.ofSeconds(3);
+  private static final Duration LEAST_PAUSE = Duration.ofMillis(1);
+  private static final Duration LONGEST_PAUSE = Duration.ofMillis(100);
 
-  private final Clock clock;
+  private final Env env;
   private final Lessor lessor;
   private final PendingWrites writes;
   private final TreeMap<Long, Long> retryNanosByLease = new TreeMap<>();
 
-  public LeaseExpiry(Clock clock, Lessor lessor, PendingWrites writes) {
-    this.clock = clock;
+  /// The unfinished revocations of the current batch.
+  private int open;
+
+  private long batch;
+  private long batchNanos;
+  private boolean pausing;
+
+  public LeaseExpiry(Env env, Lessor lessor, PendingWrites writes) {
+    this.env = env;
     this.lessor = lessor;
     this.writes = writes;
   }
 
   public void sweep() {
-    long now = clock.nanos();
+    long now = env.clock().nanos();
     if (!lessor.primary()) {
       retryNanosByLease.clear();
+      open = 0;
       return;
     }
     retryNanosByLease.values().removeIf(retry -> retry - now <= 0);
-    for (long lease : lessor.expired(2 * MAX_UNDER_WAY)) {
-      if (retryNanosByLease.size() >= MAX_UNDER_WAY) {
+    boolean late = now - batchNanos >= RETRY.toNanos();
+    if (!pausing && (open == 0 || late)) {
+      revokeNext();
+    }
+  }
+
+  private void revokeNext() {
+    batch++;
+    batchNanos = env.clock().nanos();
+    open = 0;
+    long retryNanos = batchNanos + RETRY.toNanos();
+    for (long lease : lessor.expired(BATCH + retryNanosByLease.size())) {
+      if (open == BATCH) {
         return;
       }
-      if (retryNanosByLease.putIfAbsent(lease, now + RETRY.toNanos()) == null) {
-        writes.submitAsLeader(new Command.Change(new Mutation.RevokeLease(lease)), ended(lease));
+      if (retryNanosByLease.putIfAbsent(lease, retryNanos) == null) {
+        open++;
+        writes.submitAsLeader(
+            new Command.Change(new Mutation.RevokeLease(lease)), ended(lease, batch));
       }
     }
   }
 
-  private Reply<Result> ended(long lease) {
+  private void ended(long from) {
+    if (from != batch || open == 0 || --open > 0) {
+      return;
+    }
+    pausing = true;
+    var took = Duration.ofNanos(env.clock().nanos() - batchNanos);
+    var pause = took.compareTo(LEAST_PAUSE) < 0 ? LEAST_PAUSE : took;
+    var _ =
+        env.loop()
+            .after(
+                pause.compareTo(LONGEST_PAUSE) > 0 ? LONGEST_PAUSE : pause,
+                () -> {
+                  pausing = false;
+                  if (lessor.primary()) {
+                    revokeNext();
+                  }
+                });
+  }
+
+  private Reply<Result> ended(long lease, long from) {
     return new Reply<>() {
       @Override
       public Caller caller() {
@@ -59,13 +105,21 @@ public final class LeaseExpiry {
       @Override
       public void done(Result answer) {
         retryNanosByLease.remove(lease);
+        ended(from);
       }
 
-      // Another request has revoked it, or the next sweep tries again. An alarm stays for longer.
+      // An alarm stays for longer than a sweep.
       @Override
       public void failed(ConcordException error) {
         if (error.code() != ErrorCode.CORRUPT) {
           retryNanosByLease.remove(lease);
+        }
+        if (error.code() == ErrorCode.LEASE_NOT_FOUND) {
+          // Another request has revoked it.
+          ended(from);
+        } else if (from == batch) {
+          // The next sweep starts another batch.
+          open = 0;
         }
       }
     };

@@ -24,6 +24,7 @@ public final class CorruptionRepair {
   private final Replica replica;
   private final Engine engine;
   private final Scrubber scrubber;
+  private final StateScans scans;
   private final List<Runnable> whenWhole = new ArrayList<>();
 
   /// @param checksLog whether this shard checks the log, which all shards of the node share
@@ -39,6 +40,7 @@ public final class CorruptionRepair {
     this.host = host;
     this.replica = replica;
     this.engine = engine;
+    scans = new StateScans(env, this::stateDamaged);
     scrubber =
         new Scrubber(env, upkeep, host, engine, checksLog, this::stateDamaged, this::logDamaged);
     if (replica.lacksState()) {
@@ -59,9 +61,14 @@ public final class CorruptionRepair {
     return alarms.active();
   }
 
+  /// Reads that report damage here.
+  public StateScans scans() {
+    return scans;
+  }
+
   /// A part of the state cannot be read.
   public void stateDamaged(CorruptionError damage) {
-    if (alarms.raised(DamageAlarms.Part.STATE)) {
+    if (replica.renewing()) {
       return;
     }
     if (!replica.renewState()) {

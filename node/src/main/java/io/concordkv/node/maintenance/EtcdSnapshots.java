@@ -4,7 +4,6 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.etcdfile.EtcdExport;
 import io.concordkv.node.shard.ShardStateMachine;
@@ -23,14 +22,17 @@ public final class EtcdSnapshots {
   private static final int STEP_BYTES = 1 << 20;
 
   private final Env env;
+  private final StateScans scans;
   private final ShardStateMachine shard;
   private final Replica replica;
   private final BooleanSupplier witness;
   private int open;
   private boolean closed;
 
-  public EtcdSnapshots(Env env, ShardStateMachine shard, Replica replica, BooleanSupplier witness) {
-    this.env = env;
+  public EtcdSnapshots(
+      StateScans scans, ShardStateMachine shard, Replica replica, BooleanSupplier witness) {
+    this.scans = scans;
+    env = scans.env();
     this.shard = shard;
     this.replica = replica;
     this.witness = witness;
@@ -53,9 +55,9 @@ public final class EtcdSnapshots {
       return bytes;
     }
 
-    /// Reads the next blobs, about 1 MiB; none at the end. Call it again only after `then`, which
-    /// runs on the loop.
-    public void next(Consumer<List<Bytes>> then) {
+    /// Reads the next blobs, about 1 MiB; none at the end. Call it again only after `then`. That or
+    /// `failed` runs on the loop.
+    public void next(Consumer<List<Bytes>> then, Consumer<ConcordException> failed) {
       env.loop()
           .post(() -> {
             if (closed || ended) {
@@ -63,20 +65,28 @@ public final class EtcdSnapshots {
               return;
             }
             reading = true;
-            env.workers()
-                .run(
-                    Lane.BACKGROUND,
-                    () -> export.next(STEP_BYTES),
-                    env.loop(),
-                    blobs -> {
-                      reading = false;
-                      if (ended) {
-                        release();
-                      } else {
-                        then.accept(blobs);
-                      }
-                    });
+            scans.run(
+                () -> export.next(STEP_BYTES),
+                blobs -> {
+                  if (!wasClosed()) {
+                    then.accept(blobs);
+                  }
+                },
+                why -> {
+                  if (!wasClosed()) {
+                    failed.accept(why);
+                  }
+                });
           });
+    }
+
+    /// Ends a read. Returns whether the snapshot was closed during the read.
+    private boolean wasClosed() {
+      reading = false;
+      if (ended) {
+        release();
+      }
+      return ended;
     }
 
     public void close() {
@@ -112,12 +122,14 @@ public final class EtcdSnapshots {
                   shard.notices().alarms(),
                   shard.auth().copy(),
                   shard.applied().last());
-          env.workers()
-              .run(
-                  Lane.BACKGROUND,
-                  export::open,
-                  env.loop(),
-                  bytes -> reply.done(new Stream(export, bytes)));
+          scans.run(
+              export::open,
+              bytes -> reply.done(new Stream(export, bytes)),
+              why -> {
+                open--;
+                export.close();
+                reply.failed(why);
+              });
         });
   }
 

@@ -1,8 +1,7 @@
 package io.concordkv.node.maintenance;
 
 import io.concordkv.base.ConcordException;
-import io.concordkv.base.env.Env;
-import io.concordkv.base.env.Workers.Lane;
+import io.concordkv.base.env.Clock;
 import io.concordkv.mvcc.store.MvccStore.KeyspaceHash;
 import io.concordkv.node.api.ComparisonRules;
 import io.concordkv.node.api.KnownLeader;
@@ -34,7 +33,8 @@ public final class MemberComparison {
   /// Time limit for the answers. Each needs a scan of all data.
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
-  private final Env env;
+  private final StateScans scans;
+  private final Clock clock;
   private final ComparisonRules rules;
   private final long group;
   private final long self;
@@ -68,14 +68,15 @@ public final class MemberComparison {
   }
 
   public MemberComparison(
-      Env env,
+      StateScans scans,
       ComparisonRules rules,
       long group,
       long self,
       ShardStateMachine shard,
       PendingWrites writes,
       Transport transport) {
-    this.env = env;
+    this.scans = scans;
+    clock = scans.env().clock();
     this.rules = rules;
     this.group = group;
     this.self = self;
@@ -83,7 +84,7 @@ public final class MemberComparison {
     this.writes = writes;
     this.transport = transport;
     startChecked = !rules.atStart();
-    comparedAt = env.clock().nanos();
+    comparedAt = clock.nanos();
     compactionSeenAt = comparedAt;
   }
 
@@ -107,7 +108,7 @@ public final class MemberComparison {
       return;
     }
     answerNext();
-    long now = env.clock().nanos();
+    long now = clock.nanos();
     var running = current;
     if (running != null) {
       boolean complete = running.hashes.size() == running.members.size();
@@ -188,17 +189,15 @@ public final class MemberComparison {
     try {
       var compute = shard.store().hash(revision);
       hashing = true;
-      env.workers()
-          .run(
-              Lane.BACKGROUND,
-              compute,
-              env.loop(),
-              found -> {
-                hashing = false;
-                if (!closed) {
-                  then.accept(found);
-                }
-              });
+      scans.run(
+          compute,
+          found -> {
+            hashing = false;
+            if (!closed) {
+              then.accept(found);
+            }
+          },
+          _ -> hashing = false);
     } catch (ConcordException compacted) {
       // Without an answer, the other member leaves this one out.
     }

@@ -2,8 +2,6 @@ package io.concordkv.node.maintenance;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.env.Env;
-import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.mvcc.store.MvccStore.KeyspaceHash;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.KnownLeader;
@@ -17,19 +15,19 @@ import java.util.List;
 
 /// Status and checksums for operators. On the loop.
 public final class NodeDiagnostics {
-  private final Env env;
+  private final StateScans scans;
   private final ShardStateMachine shard;
   private final Replica replica;
   private final StorageQuota quota;
   private final ResponseHeaders headers;
 
   public NodeDiagnostics(
-      Env env,
+      StateScans scans,
       ShardStateMachine shard,
       Replica replica,
       StorageQuota quota,
       ResponseHeaders headers) {
-    this.env = env;
+    this.scans = scans;
     this.shard = shard;
     this.replica = replica;
     this.quota = quota;
@@ -60,23 +58,14 @@ public final class NodeDiagnostics {
   public void hash(Reply<Answer<Integer>> reply) {
     var header = headers.latest();
     var view = shard.engine().view();
-    env.workers()
-        .run(
-            Lane.BACKGROUND,
-            () -> StateHash.of(view),
-            env.loop(),
-            hash -> reply.done(new Answer<>(header, hash)));
+    scans.run(
+        () -> StateHash.of(view), hash -> reply.done(new Answer<>(header, hash)), reply::failed);
   }
 
   /// The checksum of the keyspace up to `revision`; 0: the latest.
   public void hashKeyspace(long revision, Reply<Answer<KeyspaceHash>> reply) {
     try {
-      env.workers()
-          .run(
-              Lane.BACKGROUND,
-              shard.store().hash(revision),
-              env.loop(),
-              hash -> headers.answer(reply, hash));
+      scans.run(shard.store().hash(revision), hash -> headers.answer(reply, hash), reply::failed);
     } catch (ConcordException refused) {
       reply.failed(refused);
     }

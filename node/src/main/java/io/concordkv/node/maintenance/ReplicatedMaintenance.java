@@ -57,20 +57,32 @@ public final class ReplicatedMaintenance {
   }
 
   private void purge() {
-    var step = closed || purging ? null : shard.store().purgeStep();
-    if (step == null) {
+    if (closed || purging || shard.store().purgeStep() == null) {
       return;
     }
     purging = true;
-    // Only the leader succeeds; on other members this fails at once.
-    writes.submitAsLeader(new Command.Purge(step), this::purged, _ -> purging = false);
+    shard
+        .purges()
+        .await(() -> {
+          long began = env.clock().nanos();
+          var step = shard.store().purgeStep();
+          if (closed || step == null) {
+            purging = false;
+          } else {
+            // Only the leader succeeds; on other members this fails at once.
+            writes.submitAsLeader(
+                new Command.Purge(step), () -> purged(began), _ -> purging = false);
+          }
+        });
   }
 
-  private void purged() {
+  /// Pauses for as long as the step took, so that a busy machine has time for clients.
+  private void purged(long began) {
+    long pause = Math.max(PAUSE.toNanos(), env.clock().nanos() - began);
     var _ =
         env.loop()
             .after(
-                PAUSE,
+                Duration.ofNanos(pause),
                 () -> {
                   purging = false;
                   purge();

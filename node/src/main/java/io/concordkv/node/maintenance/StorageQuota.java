@@ -2,8 +2,6 @@ package io.concordkv.node.maintenance;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.env.Env;
-import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.store.SupersededScan;
 import io.concordkv.node.api.Reply;
@@ -20,7 +18,7 @@ import io.concordkv.node.shard.SpaceCost;
 ///
 /// The quota limits the readable data, not the files. So a compaction makes room at once.
 public final class StorageQuota implements ChangeGuard {
-  private final Env env;
+  private final StateScans scans;
   private final ShardStateMachine shard;
   private final PendingWrites writes;
   private final Alarm alarm;
@@ -33,8 +31,8 @@ public final class StorageQuota implements ChangeGuard {
   /// @param self the id of this member
   /// @param quotaBytes 0: no quota
   public StorageQuota(
-      Env env, long self, long quotaBytes, ShardStateMachine shard, PendingWrites writes) {
-    this.env = env;
+      StateScans scans, long self, long quotaBytes, ShardStateMachine shard, PendingWrites writes) {
+    this.scans = scans;
     this.quotaBytes = quotaBytes;
     this.shard = shard;
     this.writes = writes;
@@ -48,6 +46,7 @@ public final class StorageQuota implements ChangeGuard {
       reply.failed(new ConcordException(refusal));
       return false;
     }
+    countNewContent();
     long cost = quotaBytes == 0 ? 0 : SpaceCost.of(change);
     if (cost == 0 || shard.store().bytes() + cost < quotaBytes) {
       return true;
@@ -101,10 +100,7 @@ public final class StorageQuota implements ChangeGuard {
     if (quotaBytes == 0 || closed || shard.store().reloading()) {
       return;
     }
-    if (countedEra != shard.store().era()) {
-      countedEra = shard.store().era();
-      count();
-    }
+    countNewContent();
     long bytes = usedBytes();
     if (bytes > seenBytes && bytes >= quotaBytes && !raising && !shard.notices().contains(alarm)) {
       raise(() -> {});
@@ -116,8 +112,13 @@ public final class StorageQuota implements ChangeGuard {
     closed = true;
   }
 
-  private void count() {
-    step(shard.store().count());
+  /// Starts to count superseded versions before the first change of an opened or replaced store.
+  private void countNewContent() {
+    var store = shard.store();
+    if (quotaBytes > 0 && !closed && !store.reloading() && countedEra != store.era()) {
+      countedEra = store.era();
+      step(store.count());
+    }
   }
 
   /// The loop decides about each step, so that a closing node does not wait for the scan.
@@ -126,18 +127,16 @@ public final class StorageQuota implements ChangeGuard {
       scan.close();
       return;
     }
-    env.workers()
-        .run(
-            Lane.BACKGROUND,
-            scan::step,
-            env.loop(),
-            complete -> {
-              if (complete) {
-                shard.store().counted(scan);
-              } else {
-                step(scan);
-              }
-            });
+    scans.run(
+        scan::step,
+        complete -> {
+          if (complete) {
+            shard.store().counted(scan);
+          } else {
+            step(scan);
+          }
+        },
+        _ -> scan.close());
   }
 
   private void raise(Runnable then) {

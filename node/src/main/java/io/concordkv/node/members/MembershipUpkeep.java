@@ -65,15 +65,11 @@ public final class MembershipUpkeep {
   }
 
   public void sweep() {
+    release.sweep();
     if (isDefault) {
       publication.sweep();
     } else {
       reconciler.sweep();
     }
-  }
-
-  /// Releases removed members.
-  public void release() {
-    release.sweep();
   }
 }

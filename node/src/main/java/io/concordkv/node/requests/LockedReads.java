@@ -78,6 +78,7 @@ final class LockedReads {
       var each = new Waiting(locked, spans, request, read);
       waiting.add(each);
       request.whenCancelled(() -> fail(each, ErrorCode.CANCELED));
+      transactions.hasten();
       startTimer();
     }
   }

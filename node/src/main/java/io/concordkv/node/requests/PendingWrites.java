@@ -94,6 +94,9 @@ public final class PendingWrites {
     /// Whether its result may be in a snapshot that was installed here.
     boolean skipped;
 
+    /// Whether it was applied here and only its result is missing.
+    boolean executed;
+
     Waiter(
         long sequence,
         Bytes command,
@@ -293,12 +296,23 @@ public final class PendingWrites {
     return request.node() == self && request.incarnation() == incarnation;
   }
 
+  /// The command was applied, and its result follows.
+  public void executed(RequestId request) {
+    var waiter = isOwn(request) ? waiters.get(request.sequence()) : null;
+    if (waiter != null) {
+      waiter.executed = true;
+    }
+  }
+
   public void applied(RequestId request, Outcome outcome) {
     if (outcome instanceof Outcome.Rejected(var code)
         && code == ErrorCode.LOCK_TIMEOUT
         && awaits(request)) {
       locked.add(request.sequence());
       Objects.requireNonNull(waiters.get(request.sequence())).term = LeaderForwarding.NOT_SENT;
+      if (transactions != null) {
+        transactions.hasten();
+      }
       return;
     }
     var waiter = isOwn(request) ? remove(request.sequence()) : null;
@@ -372,7 +386,8 @@ public final class PendingWrites {
     long applied = appliedTerm.getAsLong();
     var lost =
         waiters.values().stream()
-            .filter(waiter -> waiter.term > 0 && waiter.term < applied && !waiter.skipped)
+            .filter(waiter ->
+                waiter.term > 0 && waiter.term < applied && !waiter.skipped && !waiter.executed)
             .filter(waiter -> !EnvelopeCodec.aboutMembers(waiter.command))
             .toList();
     lost.forEach(waiter -> refused(waiter, ErrorCode.NOT_LEADER));

@@ -83,6 +83,11 @@ public final class WatchStreams {
     }
 
     @Override
+    public void after(Runnable task) {
+      loop.post(task);
+    }
+
+    @Override
     public void progress() {
       post(WatchStream::progress);
     }

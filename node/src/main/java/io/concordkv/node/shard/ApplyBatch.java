@@ -37,6 +37,9 @@ final class ApplyBatch {
   /// Indexes of the changes whose answers are too large to build.
   final BitSet unanswered = new BitSet();
 
+  /// The answer to the only change, if it is a long deletion with its pairs.
+  @Nullable DeletedPairs deleted;
+
   final List<MembershipEntry> membershipEntries = new ArrayList<>();
 
   /// The requests of changes that an alarm or a transaction excludes, or that their callers may not
@@ -160,19 +163,26 @@ final class ApplyBatch {
     return switch (mutation) {
       case Operation.DeleteRange delete -> !delete.span().single();
       case Operation.GuardedCommit commit ->
-          commit.success().stream().anyMatch(ApplyBatch::mayDeleteMany)
-              || commit.failure().stream().anyMatch(ApplyBatch::mayDeleteMany);
+          mayDeleteMany(commit.success()) || mayDeleteMany(commit.failure());
       case Mutation.RevokeLease _ -> true;
       case Operation.Put _, Mutation.GrantLease _, Mutation.Compact _ -> false;
     };
   }
 
-  private static boolean mayDeleteMany(Operation operation) {
-    return switch (operation) {
-      case Operation.DeleteRange delete -> !delete.span().single();
-      case Operation.GuardedCommit commit -> mayChangeMany(commit);
-      case Operation.Put _, Operation.Range _ -> false;
-    };
+  // A loop, since a stream for each transaction costs 1 % of its processor time.
+  private static boolean mayDeleteMany(List<Operation> operations) {
+    for (var operation : operations) {
+      boolean many =
+          switch (operation) {
+            case Operation.DeleteRange delete -> !delete.span().single();
+            case Operation.GuardedCommit commit -> mayChangeMany(commit);
+            case Operation.Put _, Operation.Range _ -> false;
+          };
+      if (many) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private void add(Entry entry, @Nullable Decoded command) {

@@ -4,6 +4,9 @@ import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Outcome;
+import io.concordkv.mvcc.Result;
+import io.concordkv.mvcc.lease.Lease;
+import io.concordkv.mvcc.lease.Lessor;
 import io.concordkv.node.command.Command;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.Order;
@@ -67,5 +70,17 @@ public final class LeaseTimes {
   /// The remaining seconds by lease.
   public SortedMap<Long, Long> all() {
     return Collections.unmodifiableSortedMap(secondsByLease);
+  }
+
+  /// Updates the timers of the leader after an applied change.
+  static void track(Lessor lessor, Mutation mutation, Outcome outcome) {
+    if (!(outcome instanceof Outcome.Done(var result)) || !lessor.primary()) {
+      return;
+    }
+    if (result instanceof Result.Granted(_, var id, var ttlSeconds)) {
+      lessor.granted(new Lease(id, ttlSeconds));
+    } else if (mutation instanceof Mutation.RevokeLease(var id)) {
+      lessor.revoked(id);
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.concordkv.node.shard;
 
+import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.node.command.RequestId;
@@ -15,6 +16,10 @@ public interface ShardListener {
   /// A change of the keyspace was applied: `request` can be answered.
   void applied(RequestId request, Outcome outcome);
 
+  /// The change of `request` was applied, and its answer follows later. The request must not be
+  /// repeated.
+  default void executed(RequestId request) {}
+
   /// A step of a transaction was applied.
   void applied(RequestId request, StepResult result);
 
@@ -22,6 +27,11 @@ public interface ShardListener {
   ///
   /// @param refused the reason of a refusal; null: it took effect
   void settled(RequestId request, @Nullable ErrorCode refused);
+
+  /// A part of the state cannot be read. Throws the error if no peer can replace the state.
+  default void damaged(CorruptionError damage) {
+    throw damage;
+  }
 
   /// Members, alarms or the shard map changed, or a snapshot replaced the state.
   void membersChanged();

@@ -5,11 +5,8 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Workers.Lane;
-import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.Outcome;
-import io.concordkv.mvcc.Result;
-import io.concordkv.mvcc.lease.Lease;
 import io.concordkv.mvcc.lease.Lessor;
 import io.concordkv.mvcc.store.ChangeOnly;
 import io.concordkv.mvcc.store.Loaded;
@@ -65,6 +62,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   private final Env env;
   private final LsmEngine engine;
   private final MvccStore store;
+  private final PurgeSearch purges;
   private final WatchHub watches;
   private final Lessor lessor;
   private final int snapshotChunkBytes;
@@ -125,7 +123,8 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     rules = new OperationRules(auth, store::leaseKeys);
     transactions = new StoredTransactions(store, notices::refusal, rules, () -> applied.last());
     transactions.load(engine.view()).get().run();
-    watches = new WatchHub(store, env, watch);
+    purges = new PurgeSearch(env, store);
+    watches = new WatchHub(store, env, watch, listener::damaged);
     lessor = new Lessor(env.clock());
     flushPoints = new FlushPoints(applied);
   }
@@ -138,6 +137,10 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
 
   public MvccStore store() {
     return store;
+  }
+
+  public PurgeSearch purges() {
+    return purges;
   }
 
   public WatchHub watches() {
@@ -250,12 +253,18 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     applying = true;
     entries = committed;
     place = 0;
-    whenApplied =
-        () -> {
-          Check.that(applied.equals(after), "what was applied is what was to be");
-          done.run();
-        };
+    whenApplied = done;
     resume();
+  }
+
+  /// Ends the application before a batch that needs damaged data.
+  private void interrupt(CorruptionError damage) {
+    if (!closed) {
+      listener.damaged(damage);
+      place = entries.size();
+      busy = false;
+      resume();
+    }
   }
 
   /// Applies one batch after another. Most finish at once, hence a loop instead of recursion.
@@ -279,10 +288,9 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   }
 
   private void start(ApplyBatch run) {
-    var step = run.purge;
-    var find = step == null ? null : store.purge(step);
-    if (find != null) {
-      env.workers().run(Lane.APPLY, find, env.loop(), found -> finish(run, Loaded.NOTHING, found));
+    var purge = run.purge;
+    if (purge != null
+        && purges.find(purge, rows -> finish(run, Loaded.NOTHING, rows), this::interrupt)) {
       return;
     }
     run.refuse(notices::refusal);
@@ -294,7 +302,8 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     switch (store.prepare(run.plan == null ? run.changes : run.plan.reads())) {
       case Prepared.Ready(var loaded) -> finish(run, loaded, null);
       case Prepared.ToLoad(var load) ->
-          env.workers().run(Lane.APPLY, load, env.loop(), loaded -> finish(run, loaded, null));
+          StateReads.run(
+              env, Lane.APPLY, load, loaded -> finish(run, loaded, null), this::interrupt);
     }
   }
 
@@ -307,6 +316,9 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
       if (!awaited || !store.answers(change)) {
         run.changes.set(i, ChangeOnly.of(change));
         run.unanswered.set(i, awaited);
+      } else if (run.heavy) {
+        run.deleted = DeletedPairs.of(change, store);
+        run.changes.set(i, run.deleted == null ? change : ChangeOnly.of(change));
       }
     }
   }
@@ -331,6 +343,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     boolean rotates = run.heavy ? flushSchedule.add(batch.bytes()) : run.rotates;
     engine.write(batch);
     applied = run.after;
+    purges.start();
     if (rotates) {
       engine.rotateMemtable();
       addFlushPoint();
@@ -369,8 +382,12 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
       if (run.unanswered.get(i) && outcome instanceof Outcome.Done) {
         outcome = new Outcome.Unanswered();
       }
-      follow(run.changes.get(i), outcome);
-      listener.applied(run.requests.get(i), outcome);
+      LeaseTimes.track(lessor, run.changes.get(i), outcome);
+      if (run.deleted == null) {
+        listener.applied(run.requests.get(i), outcome);
+      } else {
+        run.deleted.answer(env, run.requests.get(i), outcome, listener);
+      }
     }
     run.refused.forEach((request, why) -> listener.applied(request, new Outcome.Rejected(why)));
     for (int i = 0; i < run.membershipEntries.size(); i++) {
@@ -409,18 +426,6 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   private void addFlushPoint() {
     flushSchedule.reset();
     flushPoints.add(applied, engine.durableMark());
-  }
-
-  /// Updates the lease timers after an applied change.
-  private void follow(Mutation mutation, Outcome outcome) {
-    if (!(outcome instanceof Outcome.Done(var result))) {
-      return;
-    }
-    if (result instanceof Result.Granted(_, var id, var ttlSeconds) && lessor.primary()) {
-      lessor.granted(new Lease(id, ttlSeconds));
-    } else if (mutation instanceof Mutation.RevokeLease(var id) && lessor.primary()) {
-      lessor.revoked(id);
-    }
   }
 
   @Override
@@ -482,6 +487,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
 
   public void close() {
     closed = true;
+    purges.close();
     engine.close();
   }
 }

@@ -15,13 +15,14 @@ import java.util.Objects;
 /// Limits the commits that this node executes at a time for its clients. The others wait, so that a
 /// cluster with too much work executes the important ones first.
 ///
+/// A commit should wait here and not in front of a busy processor, where priorities do not count.
+/// So the number of places follows the load ([ConcurrencyLimit]). A commit that waits for locks
+/// needs no place.
+///
 /// The classes `HIGH`, `NORMAL` and `LOW` share the free places 8 : 4 : 1. A commit that has waited
 /// for 2 s rises by one class. So each class makes progress. Commits of the cluster itself never
 /// wait.
 final class CommitAdmission {
-  /// Maximum number of commits in execution.
-  static final int PLACES = 128;
-
   static final int MAX_WAITING = 10_000;
   static final long RISE_NANOS = 2_000_000_000;
 
@@ -30,6 +31,7 @@ final class CommitAdmission {
   private final Clock clock;
   private final Execution execution;
   private final Map<Priority, Queue> queues = new EnumMap<>(Priority.class);
+  private final ConcurrencyLimit places = new ConcurrencyLimit();
   private int executing;
   private int waiting;
   private boolean admitting;
@@ -37,7 +39,8 @@ final class CommitAdmission {
 
   /// Executes a commit, and ends `reply` once.
   interface Execution {
-    void start(CommitRequest request, Reply<CommitOutcome> reply);
+    /// @param waits the commit only waits for locks now
+    void start(CommitRequest request, Reply<CommitOutcome> reply, Runnable waits);
   }
 
   private static final class Queue {
@@ -72,7 +75,7 @@ final class CommitAdmission {
   void enter(CommitRequest request, Reply<CommitOutcome> reply) {
     var rank = request.rank();
     var queue = queues.get(rank == null ? request.priority() : rank.priority());
-    if (queue == null || (executing < PLACES && waiting == 0)) {
+    if (queue == null || (executing < places.current() && waiting == 0)) {
       execute(request, reply);
     } else if (waiting >= MAX_WAITING) {
       reply.failed(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));
@@ -86,20 +89,37 @@ final class CommitAdmission {
 
   private void execute(CommitRequest request, Reply<CommitOutcome> reply) {
     executing++;
+    var place = new Place();
     execution.start(
         request,
         new RequestStep<>(
             reply,
             outcome -> {
-              executing--;
+              place.leave();
               reply.done(outcome);
               admit();
             },
             failure -> {
-              executing--;
+              place.leave();
               reply.failed(failure);
               admit();
-            }));
+            }),
+        () -> {
+          place.leave();
+          admit();
+        });
+  }
+
+  private final class Place {
+    private boolean left;
+
+    void leave() {
+      if (!left) {
+        left = true;
+        executing--;
+        places.ended(waiting > 0, clock.nanos());
+      }
+    }
   }
 
   /// Gives the free places to waiting commits.
@@ -108,7 +128,7 @@ final class CommitAdmission {
       return;
     }
     admitting = true;
-    while (executing < PLACES && waiting > 0) {
+    while (executing < places.current() && waiting > 0) {
       var next = next();
       long leftMillis = (next.endNanos - clock.nanos()) / 1_000_000;
       if (next.reply.cancelled()) {

@@ -6,10 +6,12 @@ import io.concordkv.base.env.Clock;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.txn.AttemptResult;
+import io.concordkv.txn.AttemptResult.ShardRevision;
 import io.concordkv.txn.CommitAttempt;
 import io.concordkv.txn.TransactionRank;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -61,12 +63,16 @@ final class CommitGateway {
     final CommitRequest request;
     final TransactionRank rank;
     final Reply<CommitOutcome> reply;
+    final Runnable waits;
     final long endNanos;
     boolean resent;
     int attempts;
 
     /// The current attempt; null during a pause.
     @Nullable PartPlan plan;
+
+    /// The revisions that belong to the result of the current attempt.
+    List<ShardRevision> revisions = List.of();
 
     /// The node with the current attempt.
     long coordinator;
@@ -75,10 +81,15 @@ final class CommitGateway {
     long nextNanos;
 
     Pending(
-        CommitRequest request, TransactionRank rank, Reply<CommitOutcome> reply, long endNanos) {
+        CommitRequest request,
+        TransactionRank rank,
+        Reply<CommitOutcome> reply,
+        Runnable waits,
+        long endNanos) {
       this.request = request;
       this.rank = rank;
       this.reply = reply;
+      this.waits = waits;
       this.endNanos = endNanos;
       resent = request.resent();
     }
@@ -113,14 +124,16 @@ final class CommitGateway {
     return pending.isEmpty();
   }
 
-  void commit(CommitRequest request, Reply<CommitOutcome> reply) {
+  /// @param waits runs when the first attempt has ended without a result, perhaps several times.
+  ///   Later ones mostly wait for locks
+  void commit(CommitRequest request, Reply<CommitOutcome> reply, Runnable waits) {
     if (closed) {
       reply.failed(new ConcordException(ErrorCode.STOPPED));
     } else if (pending.size() >= MAX_COMMITS) {
       reply.failed(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));
     } else {
       long end = clock.nanos() + request.timeoutMillis() * 1_000_000;
-      attempt(new Pending(request, rank(request), reply, end));
+      attempt(new Pending(request, rank(request), reply, waits, end));
     }
   }
 
@@ -142,6 +155,10 @@ final class CommitGateway {
     }
     boolean waits = commit.attempts++ > 0;
     commit.plan = plan;
+    commit.revisions = List.of();
+    if (waits) {
+      commit.waits.run();
+    }
     long limitNanos = attemptNanos(commit, waits);
     commit.nextNanos = clock.nanos() + limitNanos;
     long current = ++number;
@@ -162,6 +179,14 @@ final class CommitGateway {
     return Math.clamp(left, SHORTEST_NANOS, waits ? LATER_NANOS : FIRST_NANOS);
   }
 
+  /// An attempt without writes has had all its locks at these revisions.
+  void locked(long attempt, List<ShardRevision> revisions) {
+    var commit = pending.get(attempt);
+    if (commit != null) {
+      commit.revisions = revisions;
+    }
+  }
+
   /// An attempt has ended. Only the result of the current one counts.
   void ended(long attempt, AttemptResult result) {
     var commit = pending.get(attempt);
@@ -172,7 +197,9 @@ final class CommitGateway {
     switch (result) {
       case AttemptResult.Committed _ -> {
         pending.remove(attempt);
-        commit.reply.done(new CommitOutcome.Committed(commit.rank));
+        var revisions = new TreeMap<Long, Long>();
+        commit.revisions.forEach(each -> revisions.put(each.shard(), each.revision()));
+        commit.reply.done(new CommitOutcome.Committed(commit.rank, revisions));
       }
       case AttemptResult.Failed(var shard, var condition) -> {
         pending.remove(attempt);
@@ -186,6 +213,10 @@ final class CommitGateway {
         if (commit.isOutdated()) {
           pending.remove(attempt);
           commit.reply.done(new CommitOutcome.Failed(commit.rank, 0, -1));
+        } else if (commit.attempts == 1) {
+          // The next attempt waits in the queues for locks.
+          pending.remove(attempt);
+          attempt(commit);
         } else {
           pause(commit);
         }

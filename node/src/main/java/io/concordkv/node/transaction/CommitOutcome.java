@@ -1,6 +1,9 @@
 package io.concordkv.node.transaction;
 
 import io.concordkv.txn.TransactionRank;
+import java.util.Collections;
+import java.util.Map;
+import java.util.TreeMap;
 
 /// The final outcome of a commit. Later attempts of the same transaction pass its `rank` on, so
 /// that they keep their place in the queues for locks.
@@ -8,7 +11,19 @@ public sealed interface CommitOutcome {
   TransactionRank rank();
 
   /// All writes take effect. Later linearizable reads see them in every keyspace.
-  record Committed(TransactionRank rank) implements CommitOutcome {}
+  ///
+  /// @param revisions only of a commit without writes: for each shard a revision. The values of all
+  ///   compared keys at these revisions existed together, at one point in time during the commit.
+  ///   Empty if they are unknown
+  record Committed(TransactionRank rank, Map<Long, Long> revisions) implements CommitOutcome {
+    public Committed {
+      revisions = Collections.unmodifiableMap(new TreeMap<>(revisions));
+    }
+
+    public Committed(TransactionRank rank) {
+      this(rank, Collections.emptySortedMap());
+    }
+  }
 
   /// A condition was false, so nothing was written.
   ///

@@ -19,6 +19,7 @@ import io.concordkv.txn.TransactionId;
 import io.concordkv.txn.TransactionMessage;
 import io.concordkv.txn.TransactionOutput;
 import io.concordkv.txn.TransactionPart;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,6 +34,8 @@ final class LedShard {
 
   private static final int MAX_LIMITS = 1000;
 
+  private static final Duration POSTPONED = Duration.ofNanos(ShardTransactions.POSTPONED_NANOS);
+
   private final LocalShard shard;
   private final long term;
   private final Env env;
@@ -45,6 +48,9 @@ final class LedShard {
 
   /// The time limits of attempts that are about to arrive.
   private final LinkedHashMap<Long, Long> limits = new LinkedHashMap<>();
+
+  /// Whether a timer will propose the postponed outcomes.
+  private boolean postponed;
 
   private boolean performing;
   private boolean ended;
@@ -210,6 +216,18 @@ final class LedShard {
       outputs.forEach(this::perform);
     }
     performing = false;
+    if (transactions.hasPostponed() && !postponed) {
+      postponed = true;
+      var _ = env.loop().after(POSTPONED, this::proposePostponed);
+    }
+  }
+
+  private void proposePostponed() {
+    postponed = false;
+    if (isCurrent()) {
+      transactions.proposePostponed();
+      perform();
+    }
   }
 
   private void perform(TransactionOutput output) {

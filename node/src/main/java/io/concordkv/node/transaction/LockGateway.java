@@ -39,6 +39,7 @@ final class LockGateway {
   private final long self;
   private final Supplier<ShardMap> map;
   private final Leaders leaders;
+  private final LocalOutcomes outcomes;
   private final ShardRouters routers = new ShardRouters();
   private final TreeMap<TransactionRank, Open> transactions = new TreeMap<>();
   private final LinkedHashMap<Long, Pending> pending = new LinkedHashMap<>();
@@ -99,11 +100,17 @@ final class LockGateway {
   }
 
   LockGateway(
-      Clock clock, long self, RandomGenerator random, Supplier<ShardMap> map, Leaders leaders) {
+      Clock clock,
+      long self,
+      RandomGenerator random,
+      Supplier<ShardMap> map,
+      Leaders leaders,
+      LocalOutcomes outcomes) {
     this.clock = clock;
     this.self = self;
     this.map = map;
     this.leaders = leaders;
+    this.outcomes = outcomes;
     // Late answers to an earlier process match no request of this one.
     number = random.nextLong();
   }
@@ -193,7 +200,7 @@ final class LockGateway {
           ask(request);
         } else {
           finish(request);
-          request.reply.done(request.rank);
+          outcomes.await(request.parts, () -> request.reply.done(request.rank));
         }
       }
       case LockAnswer.Moved _ -> {
@@ -279,6 +286,7 @@ final class LockGateway {
   /// Ends all requests, because this node stops.
   void close() {
     closed = true;
+    outcomes.close();
     List.copyOf(transactions.values()).forEach(each -> end(each, ErrorCode.STOPPED));
   }
 }

@@ -106,14 +106,15 @@ final class ShardPart {
   /// Whether a shard without a key of the range satisfies the condition. It compares a key whose
   /// numbers are all zero, as etcd does. Only then do the shards together decide as one would.
   private static boolean holdsWithoutKeys(Compare compare) {
-    if (compare.target() == Compare.Target.VALUE || compare.target() == Compare.Target.COUNT) {
+    if (compare.target() == Compare.Target.VALUE) {
       return false;
     }
+    boolean number = compare.target() != Compare.Target.COUNT;
     return switch (compare.result()) {
-      case EQUAL -> compare.number() == 0;
-      case GREATER -> compare.number() < 0;
-      case LESS -> compare.number() > 0;
-      case NOT_EQUAL -> compare.number() != 0;
+      case EQUAL -> number && compare.number() == 0;
+      case GREATER -> number && compare.number() < 0;
+      case LESS -> number && compare.number() > 0;
+      case NOT_EQUAL -> number && compare.number() != 0;
       case ANY -> true;
     };
   }

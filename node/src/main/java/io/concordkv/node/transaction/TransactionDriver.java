@@ -14,6 +14,7 @@ import io.concordkv.node.transaction.TransactionFrames.Envelope;
 import io.concordkv.node.transaction.TransactionFrames.ForShard;
 import io.concordkv.node.transaction.TransactionFrames.OfLocks;
 import io.concordkv.node.transaction.TransactionFrames.Result;
+import io.concordkv.node.transaction.TransactionFrames.Revisions;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import io.concordkv.txn.AttemptResult;
@@ -120,7 +121,8 @@ public final class TransactionDriver implements Transactions {
             routes.forget(shard);
           }
         };
-    locks = new LockGateway(env.clock(), self, env.random("locks"), map, leaders);
+    var outcomes = new LocalOutcomes(env.loop(), shards);
+    locks = new LockGateway(env.clock(), self, env.random("locks"), map, leaders, outcomes);
   }
 
   @Override
@@ -133,8 +135,8 @@ public final class TransactionDriver implements Transactions {
   }
 
   private void committed(CommitOutcome outcome, Reply<CommitOutcome> reply) {
-    if (outcome instanceof CommitOutcome.Committed(var rank)) {
-      locks.release(rank);
+    if (outcome instanceof CommitOutcome.Committed committed) {
+      locks.release(committed.rank());
     }
     reply.done(outcome);
   }
@@ -199,6 +201,10 @@ public final class TransactionDriver implements Transactions {
     if (closed) {
       return;
     }
+    if (envelope.content() instanceof Revisions(var number, var revisions)) {
+      gateway.locked(number, revisions);
+      return;
+    }
     if (envelope.content() instanceof Result(var number, var result)) {
       routes.learn(shard, envelope.sender());
       gateway.ended(number, result);
@@ -220,15 +226,19 @@ public final class TransactionDriver implements Transactions {
       }
       case AttemptLimit(var number, var millis) -> leader.limit(number, millis);
       case Attempt(var number, var attempt) ->
-          leader.begin(
-              number,
-              attempt,
-              result -> send(envelope.sender(), shard, new Result(number, result)));
+          leader.begin(number, attempt, result -> answer(envelope.sender(), shard, number, result));
       case Barrier(var barrier) -> leader.await(barrier);
       case OfLocks(var message) -> leader.receive(message);
-      case Result _ -> {}
+      case Result _, Revisions _ -> {}
     }
     startTimer();
+  }
+
+  private void answer(long gateway, long shard, long number, AttemptResult result) {
+    if (result instanceof AttemptResult.Committed(var revisions) && !revisions.isEmpty()) {
+      send(gateway, shard, new Revisions(number, revisions));
+    }
+    send(gateway, shard, new Result(number, result));
   }
 
   /// Handles a message about locks if it is for the gateway of a client.

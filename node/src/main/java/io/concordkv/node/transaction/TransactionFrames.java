@@ -9,11 +9,13 @@ import io.concordkv.node.command.TransactionCodec;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Lane;
 import io.concordkv.txn.AttemptResult;
+import io.concordkv.txn.AttemptResult.ShardRevision;
 import io.concordkv.txn.CommitAttempt;
 import io.concordkv.txn.ReadBarrier;
 import io.concordkv.txn.StepResult;
 import io.concordkv.txn.TransactionMessage;
 import io.concordkv.txn.TransactionPart;
+import java.util.List;
 
 /// The frames of transactions between nodes. The format is docs/formats/node-frames.md.
 final class TransactionFrames {
@@ -27,6 +29,7 @@ final class TransactionFrames {
   private static final int RESULT = 91;
   private static final int BARRIER = 92;
   private static final int ATTEMPT_LIMIT = 99;
+  private static final int REVISIONS = 100;
 
   private TransactionFrames() {}
 
@@ -45,6 +48,9 @@ final class TransactionFrames {
   /// The time limit of the next attempt with this number. Without it, the usual one applies.
   record AttemptLimit(long number, long millis) implements Content {}
 
+  /// The revisions that the next result with this number has. An earlier release ignores them.
+  record Revisions(long number, List<ShardRevision> revisions) implements Content {}
+
   /// The result for the gateway.
   record Result(long number, AttemptResult result) implements Content {}
 
@@ -54,7 +60,7 @@ final class TransactionFrames {
   record OfLocks(LockMessage message) implements Content {}
 
   static boolean has(int kind) {
-    return kind >= PREPARE && kind <= ATTEMPT_LIMIT;
+    return kind >= PREPARE && kind <= REVISIONS;
   }
 
   static Frame encode(long shard, Envelope envelope) {
@@ -69,6 +75,11 @@ final class TransactionFrames {
           case AttemptLimit(var number, var millis) -> {
             out.u64(number).varint(millis);
             yield ATTEMPT_LIMIT;
+          }
+          case Revisions(var number, var revisions) -> {
+            out.u64(number)
+                .list(revisions, (to, each) -> to.u64(each.shard()).varint(each.revision()));
+            yield REVISIONS;
           }
           case Result(var number, var result) -> {
             write(out.u64(number), result);
@@ -91,6 +102,9 @@ final class TransactionFrames {
         switch (frame.kind()) {
           case ATTEMPT -> new Attempt(in.u64(), readAttempt(in));
           case ATTEMPT_LIMIT -> new AttemptLimit(in.u64(), in.varint());
+          case REVISIONS ->
+              new Revisions(
+                  in.u64(), in.list(each -> new ShardRevision(each.u64(), each.varint())));
           case RESULT -> new Result(in.u64(), readAttemptResult(in));
           case BARRIER -> new Barrier(readBarrier(in));
           default ->

@@ -168,6 +168,20 @@ final class StoredTransactionsTest {
   }
 
   @Test
+  void a_transaction_releases_only_its_own_locks_and_only_once() {
+    prepare(ONE, part(List.of(missing("read")), put("one", "1")));
+    prepare(TWO, part(List.of(missing("read")), put("two", "1")));
+    resolve(ONE, true);
+    resolve(ONE, true);
+    assertThat(shard.change(put("one", "2"))).isNull();
+    assertThat(shard.change(put("read", "2"))).isEqualTo(ErrorCode.LOCK_TIMEOUT);
+    assertThat(shard.change(put("two", "2"))).isEqualTo(ErrorCode.LOCK_TIMEOUT);
+    resolve(TWO, false);
+    assertThat(shard.change(put("read", "2"))).isNull();
+    assertThat(shard.change(put("two", "2"))).isNull();
+  }
+
+  @Test
   void a_part_writes_a_key_once() {
     var all = new Operation.DeleteRange(Span.prefix(Bytes.of("a")), false);
     var twice = new StepResult.Refused(ErrorCode.DUPLICATE_KEY);

@@ -26,9 +26,9 @@ final class CommitAdmissionTest {
   private final CommitAdmission admission =
       new CommitAdmission(
           simulation.env("n").clock(),
-          (request, reply) -> executing.add(new Executing(request, reply)));
+          (request, reply, waits) -> executing.add(new Executing(request, reply, waits)));
 
-  private record Executing(CommitRequest request, Reply<CommitOutcome> reply) {
+  private record Executing(CommitRequest request, Reply<CommitOutcome> reply, Runnable waits) {
     void end() {
       reply.done(new CommitOutcome.Committed(new TransactionRank(request.priority(), 0, 0, 0)));
     }
@@ -53,18 +53,29 @@ final class CommitAdmissionTest {
 
   @Test
   void commits_are_executed_at_once_while_there_are_places() {
-    enter(Priority.LOW, CommitAdmission.PLACES);
-    assertThat(executing).hasSize(CommitAdmission.PLACES);
+    enter(Priority.LOW, ConcurrencyLimit.FIRST);
+    assertThat(executing).hasSize(ConcurrencyLimit.FIRST);
     assertThat(admission.isIdle()).isTrue();
     enter(Priority.HIGH, 1);
-    assertThat(executing).hasSize(CommitAdmission.PLACES);
+    assertThat(executing).hasSize(ConcurrencyLimit.FIRST);
     executing.getFirst().end();
-    assertThat(executing).hasSize(CommitAdmission.PLACES + 1);
+    assertThat(executing).hasSize(ConcurrencyLimit.FIRST + 1);
+  }
+
+  @Test
+  void a_commit_that_waits_for_locks_needs_no_place() {
+    enter(Priority.LOW, ConcurrencyLimit.FIRST + 2);
+    var first = executing.getFirst();
+    first.waits.run();
+    assertThat(executing).hasSize(ConcurrencyLimit.FIRST + 1);
+    first.waits.run();
+    first.end();
+    assertThat(executing).hasSize(ConcurrencyLimit.FIRST + 1);
   }
 
   @Test
   void the_classes_share_free_places_8_to_4_to_1() {
-    enter(Priority.NORMAL, CommitAdmission.PLACES);
+    enter(Priority.NORMAL, ConcurrencyLimit.FIRST);
     CLASSES.forEach(priority -> enter(priority, 100));
     var first = List.copyOf(executing);
     executing.clear();
@@ -76,14 +87,14 @@ final class CommitAdmissionTest {
 
   @Test
   void a_commit_of_the_cluster_never_waits() {
-    enter(Priority.LOW, CommitAdmission.PLACES + 1);
+    enter(Priority.LOW, ConcurrencyLimit.FIRST + 1);
     enter(Priority.SYSTEM, 1);
     assertThat(executing.getLast().request.priority()).isEqualTo(Priority.SYSTEM);
   }
 
   @Test
   void a_commit_rises_by_one_class_every_2_s() {
-    enter(Priority.NORMAL, CommitAdmission.PLACES);
+    enter(Priority.NORMAL, ConcurrencyLimit.FIRST);
     enter(Priority.LOW, 1);
     pass(Duration.ofSeconds(2));
     pass(Duration.ofSeconds(2));
@@ -95,7 +106,7 @@ final class CommitAdmissionTest {
   @Test
   void a_wait_counts_for_the_time_limit() {
     var failures = new ArrayList<ErrorCode>();
-    enter(Priority.LOW, CommitAdmission.PLACES);
+    enter(Priority.LOW, ConcurrencyLimit.FIRST);
     admission.enter(
         request(Priority.HIGH), Reply.from(_ -> {}, failure -> failures.add(failure.code())));
     enter(Priority.HIGH, 1);
@@ -123,7 +134,9 @@ final class CommitAdmissionTest {
       executing.removeFirst().end();
     }
     assertThat(3 * p99(high)).isLessThan(p99(low));
-    // A share of 1/13 would be 2,300.
+    // The server itself has few of them, and works at its full rate. A share of 1/13 would be
+    // 2,300.
+    assertThat(executing).hasSizeLessThanOrEqualTo(ConcurrencyLimit.FIRST);
     assertThat(low).hasSizeGreaterThan(2000);
   }
 

@@ -20,6 +20,9 @@ final class Election {
   private static final int HURRIES = 6;
   private static final int HURRY_TICKS = 3;
 
+  /// The term in which the founders of a group start. Its leaders have later ones.
+  private static final long FIRST_TERM = 1;
+
   private final MemberState self;
   private final Suspicion suspicion;
   private final RandomGenerator random;
@@ -77,15 +80,25 @@ final class Election {
     }
   }
 
-  /// Shortens the first election: the member asks as soon as a quorum is connected. A member with a
-  /// lower priority leaves that to the others.
-  void reached(LongPredicate members) {
+  /// Shortens the first election: the member asks soon after a quorum is connected. One voter asks
+  /// at the next tick, and the others wait a little, so that two members rarely ask at once. It is
+  /// the one that is to begin `alone`, or else the connected one with the lowest id. A member with
+  /// a lower priority leaves both to the others. Returns whether to ask at once: the group is new.
+  boolean reached(LongPredicate members, boolean alone) {
     if (first
         && self.config.priority() == RaftConfig.HIGHEST_PRIORITY
         && self.quorum.result(voter -> reach(voter, members)) == VoteResult.WON) {
       first = false;
       hurry();
+      if (hurries > 0
+          && (alone
+              || self.configuration.voters().stream()
+                  .noneMatch(voter -> voter < self.id() && members.test(voter)))) {
+        timeoutTicks = elapsedTicks + 1;
+      }
+      return alone && hurries > 0 && self.term == FIRST_TERM && self.vote == 0 && mayCampaign();
     }
+    return false;
   }
 
   private Ballot reach(long voter, LongPredicate members) {

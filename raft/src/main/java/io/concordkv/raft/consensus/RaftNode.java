@@ -177,9 +177,11 @@ public final class RaftNode {
   /// Reports which members are connected. A member that has heard no leader since its start then
   /// requests votes as soon as a quorum is connected, without waiting for its timeout. Members that
   /// hear a leader refuse the vote.
-  public void connected(LongPredicate members) {
-    if (self.role == Role.FOLLOWER && self.leader == 0) {
-      election.reached(members);
+  ///
+  /// @param alone no other member begins the first election: in a new group, this one does at once
+  public void connected(LongPredicate members, boolean alone) {
+    if (self.role == Role.FOLLOWER && self.leader == 0 && election.reached(members, alone)) {
+      campaign(true, false);
     }
   }
 
@@ -226,7 +228,7 @@ public final class RaftNode {
     return readies.next();
   }
 
-  /// Reports that everything in `ready` and all earlier Readys is durable.
+  /// Everything in `ready` and all earlier Readys is durable.
   public void persisted(Ready ready) {
     readies.persisted(ready);
     if (self.role == Role.CANDIDATE && readies.ownVoteIsDurable()) {
@@ -257,7 +259,7 @@ public final class RaftNode {
     self.neededIndex = Math.max(self.neededIndex, index);
   }
 
-  /// Reports that messages to `member` were dropped.
+  /// Messages to `member` were dropped.
   public void reportUnreachable(long member) {
     if (leadership != null) {
       leadership.unreachable(member);
@@ -276,7 +278,7 @@ public final class RaftNode {
     log.trim(index);
   }
 
-  /// The entry at `index`, durable or not; null if the log does not contain it. For the simulator's
+  /// The entry at `index`, durable or not; null if the log lacks it. For the simulator's
   /// invariants.
   public @Nullable Entry entry(long index) {
     return index > log.startIndex() && index <= log.lastIndex() ? log.entry(index) : null;

@@ -1,4 +1,5 @@
-/// The steps in which writes wait: log, disk, quorum, application.
+/// The ticks of Raft, what arrives too early, and the steps in which writes wait: log, disk,
+/// quorum, application.
 @NullMarked
 package io.concordkv.replica.timing;
 

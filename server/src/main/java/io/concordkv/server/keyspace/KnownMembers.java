@@ -22,7 +22,6 @@ public final class KnownMembers {
 
   public KnownMembers(ClusterMembership membership) {
     this.membership = membership;
-    refresh();
   }
 
   /// Reads the local table of members again.

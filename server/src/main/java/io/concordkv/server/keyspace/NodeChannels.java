@@ -9,28 +9,37 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// The connections of this node to the client addresses of other nodes. Any thread may call it.
 ///
 /// A connection opens with its first call, and closes when it is idle.
 public final class NodeChannels implements AutoCloseable {
-  private final KnownMembers members;
+  private final LongFunction<@Nullable NetworkUrl> addresses;
   private final Function<NetworkUrl, ManagedChannel> dial;
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
   /// @param dial creates a channel to an address
   public NodeChannels(KnownMembers members, Function<NetworkUrl, ManagedChannel> dial) {
-    this.members = members;
+    this(members::url, dial);
+  }
+
+  /// @param addresses returns the address of a node; null: unknown
+  NodeChannels(
+      LongFunction<@Nullable NetworkUrl> addresses, Function<NetworkUrl, ManagedChannel> dial) {
+    this.addresses = addresses;
     this.dial = dial;
   }
 
   /// Returns the channel to one of `nodes`: to a connected one, or else to one that has not failed,
   /// or else to any. Null: no address is known.
+  ///
+  /// If all have failed, the next calls dial them again.
   @Nullable Channel to(List<Long> nodes) {
     var known = new ArrayList<ManagedChannel>();
     for (long node : nodes) {
-      var url = members.url(node);
+      var url = addresses.apply(node);
       if (url != null) {
         known.add(channels.computeIfAbsent(url.toString(), _ -> dial.apply(url)));
       }
@@ -42,10 +51,14 @@ public final class NodeChannels implements AutoCloseable {
         }
       }
     }
-    return known.stream()
-        .filter(channel -> channel.getState(false) == ConnectivityState.CONNECTING)
-        .findFirst()
-        .orElse(known.isEmpty() ? null : known.getFirst());
+    for (var channel : known) {
+      if (channel.getState(false) == ConnectivityState.CONNECTING) {
+        return channel;
+      }
+    }
+    // gRPC would refuse calls until the end of its back-off, which grows to 2 minutes.
+    known.forEach(ManagedChannel::enterIdle);
+    return known.isEmpty() ? null : known.getFirst();
   }
 
   @Override

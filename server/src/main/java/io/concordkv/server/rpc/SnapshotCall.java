@@ -82,7 +82,7 @@ final class SnapshotCall extends ServerCall.Listener<Received<SnapshotRequest>>
     snapshot = opened;
     left = opened.bytes();
     call.sendHeaders(new Metadata());
-    opened.next(this::send);
+    opened.next(this::send, this::failed);
   }
 
   @Override
@@ -107,7 +107,7 @@ final class SnapshotCall extends ServerCall.Listener<Received<SnapshotRequest>>
     if (blobs.isEmpty()) {
       end(Status.OK);
     } else if (call.isReady()) {
-      snapshot.next(this::send);
+      snapshot.next(this::send, this::failed);
     } else {
       waiting = true;
     }
@@ -117,7 +117,7 @@ final class SnapshotCall extends ServerCall.Listener<Received<SnapshotRequest>>
   public synchronized void onReady() {
     if (waiting && !ended && snapshot != null) {
       waiting = false;
-      snapshot.next(this::send);
+      snapshot.next(this::send, this::failed);
     }
   }
 

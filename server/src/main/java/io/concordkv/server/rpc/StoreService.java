@@ -21,6 +21,7 @@ import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.store.KeyspaceCalls;
+import io.concordkv.server.store.LockedRead;
 import io.concordkv.server.store.PointRead;
 import io.concordkv.server.store.StoreGateway;
 import io.concordkv.server.wire.Limits;
@@ -110,7 +111,24 @@ final class StoreService {
   }
 
   private void lock(LockRequest request, UnaryCall<LockResponse> call) {
-    gateway.lock(request, calls(call), timeoutMillis(), call::reply);
+    // The locks remain if the read fails, so this must not fail the call.
+    var reading =
+        new LockedRead(
+            gateway,
+            failed ->
+                new KeyspaceCalls(
+                    gateway.methods(), keyspace, call.headers(), call.attributes(), failed),
+            request.getReadsList(),
+            limits.txnOperations(),
+            call::answer);
+    gateway.lock(
+        request,
+        calls(call),
+        timeoutMillis(),
+        call.handle(rank -> {
+          call.whenCancelled(reading::end);
+          reading.start(rank);
+        }));
   }
 
   private void release(ReleaseRequest request, UnaryCall<ReleaseResponse> call) {

@@ -4,6 +4,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.watch.WatchAnswer;
 import io.concordkv.mvcc.watch.WatchSink;
 import io.concordkv.node.EtcdStore;
+import io.concordkv.node.api.Header;
 import io.concordkv.node.api.WatchHandle;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
@@ -27,9 +28,15 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
 
   private static final int LEAST_READY_BYTES = 32 << 10;
 
+  /// New watches that may delay other calls. A client may create ten thousand at a time.
+  private static final int CREATED_AT_ONCE = 16;
+
   private final EtcdStore store;
   private final UnsentAnswers unsent;
   private final WatchHandle handle;
+  private final WatchAnswerQueue answers = new WatchAnswerQueue(this::send, this::resume);
+
+  private int created;
 
   private WatchCall(
       ServerCall<Received<WatchRequest>, WatchResponse> call,
@@ -57,7 +64,13 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
   @Override
   protected void received(WatchRequest request) {
     switch (request.getRequestUnionCase()) {
-      case CREATE_REQUEST -> handle.create(WatchMessages.create(request.getCreateRequest()));
+      case CREATE_REQUEST -> {
+        handle.create(WatchMessages.create(request.getCreateRequest()));
+        if (++created % CREATED_AT_ONCE == 0) {
+          handle.after(this::next);
+          return;
+        }
+      }
       case CANCEL_REQUEST -> handle.cancel(request.getCancelRequest().getWatchId());
       case PROGRESS_REQUEST -> handle.progress();
       case REQUESTUNION_NOT_SET -> {
@@ -86,12 +99,19 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
 
   @Override
   public boolean ready() {
-    return call().isReady() && !unsent.full(call(), handle::drained);
+    return answers.isEmpty() && call().isReady() && !unsent.full(call(), handle::drained);
   }
 
   @Override
   public void send(WatchAnswer answer) {
-    var header = store.header(answer.revision());
+    answers.add(store.header(answer.revision()), answer);
+  }
+
+  private void resume() {
+    handle.drained();
+  }
+
+  private void send(Header header, WatchAnswer answer) {
     var message = WatchMessages.answer(Headers.of(header), answer);
     if (send(message) && !call().isReady()) {
       unsent.add(call(), message.getSerializedSize());

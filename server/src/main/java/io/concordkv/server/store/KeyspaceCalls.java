@@ -11,6 +11,7 @@ import io.concordkv.server.local.OneAnswer;
 import io.concordkv.server.wire.Statuses;
 import io.grpc.Attributes;
 import io.grpc.Context;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -85,6 +86,12 @@ public final class KeyspaceCalls {
         shard == ShardQueries.ONLY ? keyspace : ShardName.of(keyspace, shard),
         found -> context.run(() -> start(found, keyspace, method, request, done)),
         error -> refuse(keyspace, error));
+  }
+
+  /// Whether the client proves no user of the keyspace, not even by a certificate.
+  boolean isAnonymous(String keyspace) {
+    return connection.get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null
+        && headers(keyspace).keys().isEmpty();
   }
 
   /// Ends all calls, because a keyspace cannot serve the request.

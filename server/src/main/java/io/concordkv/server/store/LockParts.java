@@ -74,7 +74,7 @@ final class LockParts {
   }
 
   private static Compare shared(Span span) {
-    return new Compare(span, Compare.Target.VERSION, Compare.Result.ANY, 0, Bytes.EMPTY);
+    return new Compare(span, Compare.Target.COUNT, Compare.Result.ANY, 0, Bytes.EMPTY);
   }
 
   private static Operation exclusive(Span span) {

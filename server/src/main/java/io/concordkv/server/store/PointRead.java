@@ -26,7 +26,18 @@ import java.util.stream.Stream;
 /// 2. If there was more than one call, a second one checks that the results are still true. Then
 ///    all of them were true at the end of step 1. Otherwise the read starts again.
 /// 3. The second call also checks the earlier reads of the client.
+///
+/// Step 2 also notices an outdated result of step 1. So the first step reads single keys from the
+/// nearest replica, which saves a quorum round. A missing key could have been created and deleted
+/// since that state, which the check cannot notice. Missing keys and ranges therefore need the
+/// newest state in both steps.
+///
+/// Other clients may change a large range all the time. So after two failures, the read locks all
+/// ranges for a moment ([StoreGateway#pointInTime]), and reads the revisions of that moment.
 public final class PointRead {
+  /// Number of failures after which the read locks the ranges.
+  private static final int OPTIMISTIC_ROUNDS = 2;
+
   /// Maximum number of times that the read starts.
   private static final int MAX_ROUNDS = 5;
 
@@ -46,8 +57,18 @@ public final class PointRead {
   /// By the name of the keyspace.
   private final Map<String, ShardRouter> routers = new HashMap<>();
 
+  /// The revisions of one point in time, by shard. Empty: the read takes the newest ones.
+  private Map<Long, Long> revisions = Map.of();
+
   private List<RangeReading> readings = List.of();
+
+  /// The number of starts with the newest state.
   private int round;
+
+  /// Whether the current results can come from an older state.
+  private boolean older;
+
+  private boolean first = true;
 
   /// The number of calls of step 1.
   private int callCount;
@@ -112,16 +133,38 @@ public final class PointRead {
     return calls.keyspace(range.getKeyspace());
   }
 
+  /// The revision to read; 0: the newest.
+  private long revision(String keyspace, long shard) {
+    if (revisions.isEmpty()) {
+      return 0;
+    }
+    long id =
+        shard == ShardQueries.ONLY
+            ? Objects.requireNonNull(routers.get(keyspace)).all().getFirst().id()
+            : shard;
+    return revisions.getOrDefault(id, 0L);
+  }
+
+  private ShardQueries queries() {
+    return new ShardQueries(operations, this::revision);
+  }
+
   private void read() {
-    round++;
     callCount = 0;
     readings =
         request.getRangesList().stream()
             .map(range ->
                 new RangeReading(range, keyspace(range), shards(range), request.getLimit()))
             .toList();
-    var queries = new ShardQueries(operations);
+    var queries = queries();
     readings.forEach(reading -> reading.ask(queries));
+    older = first && queries.calls() > 1 && readings.stream().allMatch(RangeReading::isSingle);
+    first = false;
+    if (older) {
+      queries.acceptOlderState();
+    } else {
+      round++;
+    }
     send(queries);
   }
 
@@ -131,14 +174,16 @@ public final class PointRead {
   }
 
   private void received(List<RangeResponse> answers) {
-    var next = new ShardQueries(operations);
+    var next = queries();
     int from = 0;
     for (var reading : readings) {
       int to = from + reading.asked();
       reading.receive(answers.subList(from, to), next);
       from = to;
     }
-    if (next.isEmpty()) {
+    if (older && readings.stream().anyMatch(RangeReading::isEmpty)) {
+      read();
+    } else if (next.isEmpty()) {
       check();
     } else {
       send(next);
@@ -146,7 +191,7 @@ public final class PointRead {
   }
 
   private void check() {
-    var queries = new ShardQueries(operations);
+    var queries = queries();
     var versions = new ArrayList<ReadVersion>();
     for (var earlier : request.getValidateList()) {
       if (earlier.getShardsCount() == 0 && shards(earlier.getRange()).size() > 1) {
@@ -157,7 +202,7 @@ public final class PointRead {
       ask(earlier, queries, versions);
     }
     int earlier = versions.size();
-    if (callCount > 1) {
+    if (callCount > 1 && revisions.isEmpty()) {
       readings.forEach(reading -> ask(reading.version(), queries, versions));
     }
     queries.send(calls, now -> checked(versions, now, earlier));
@@ -180,11 +225,32 @@ public final class PointRead {
               .addAllResults(readings.stream().map(RangeReading::result).toList())
               .setUnchanged(allUnchanged(versions, now, 0, earlier))
               .build());
+    } else if (round == OPTIMISTIC_ROUNDS) {
+      lock();
     } else if (round < MAX_ROUNDS) {
       read();
     } else {
       failed.accept(ALWAYS_CHANGED);
     }
+  }
+
+  /// Finds a point in time at which other clients change nothing. If that is impossible, because a
+  /// keyspace takes no part in transactions, the read tries again without locks.
+  private void lock() {
+    var ranges =
+        Stream.concat(
+                request.getRangesList().stream(),
+                request.getValidateList().stream().map(ReadVersion::getRange))
+            .distinct()
+            .toList();
+    gateway.pointInTime(
+        ranges,
+        calls,
+        found -> {
+          revisions = found;
+          read();
+        },
+        _ -> read());
   }
 
   private static boolean allUnchanged(

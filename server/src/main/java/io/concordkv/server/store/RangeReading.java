@@ -55,6 +55,16 @@ final class RangeReading {
     this.parts = shards.stream().map(Part::new).toList();
   }
 
+  /// Whether the range is a single key.
+  boolean isSingle() {
+    return range.getRangeEnd().isEmpty();
+  }
+
+  /// Whether no key was found.
+  boolean isEmpty() {
+    return merged.isEmpty();
+  }
+
   /// Adds the requests of the first round.
   void ask(ShardQueries queries) {
     long share = parts.size() == 1 ? limit : 2 * (limit / parts.size()) + SPARE_KEYS;

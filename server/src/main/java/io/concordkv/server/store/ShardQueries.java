@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /// Range requests to shards, which are sent in as few calls as possible. All requests in one call
-/// see the same revision.
+/// see the same revision. A single request is a call of `Range`, which costs less than `Txn`.
 final class ShardQueries {
   /// Stands for the only shard of a keyspace.
   static final long ONLY = 0;
@@ -23,18 +23,32 @@ final class ShardQueries {
 
   private record Call(Shard shard, List<Integer> places) {}
 
+  /// The revisions to read.
+  interface Revisions {
+    /// @return 0: the newest
+    long of(String keyspace, long shard);
+  }
+
   private final int operations;
+  private final Revisions revisions;
   private final List<RangeRequest> requests = new ArrayList<>();
   private final LinkedHashMap<Shard, List<Integer>> places = new LinkedHashMap<>();
 
   /// @param operations maximum number of requests in one call
-  ShardQueries(int operations) {
+  ShardQueries(int operations, Revisions revisions) {
     this.operations = operations;
+    this.revisions = revisions;
   }
 
   void add(String keyspace, long shard, RangeRequest request) {
     places.computeIfAbsent(new Shard(keyspace, shard), _ -> new ArrayList<>()).add(requests.size());
-    requests.add(request);
+    long revision = revisions.of(keyspace, shard);
+    requests.add(revision == 0 ? request : request.toBuilder().setRevision(revision).build());
+  }
+
+  /// The answers may miss the latest changes.
+  void acceptOlderState() {
+    requests.replaceAll(request -> request.toBuilder().setSerializable(true).build());
   }
 
   boolean isEmpty() {
@@ -50,6 +64,19 @@ final class ShardQueries {
       all.accept(List.of());
     }
     for (var part : parts) {
+      if (part.places().size() == 1) {
+        int place = part.places().getFirst();
+        calls.call(
+            part.shard().keyspace(),
+            part.shard().id(),
+            KVGrpc.getRangeMethod(),
+            requests.get(place),
+            answer -> {
+              answers[place] = answer(place, answer);
+              received(answers, missing, all);
+            });
+        continue;
+      }
       var txn = TxnRequest.newBuilder();
       for (int place : part.places()) {
         txn.addSuccess(RequestOp.newBuilder().setRequestRange(requests.get(place)));
@@ -61,12 +88,28 @@ final class ShardQueries {
           txn.build(),
           answer -> {
             for (int i = 0; i < part.places().size(); i++) {
-              answers[part.places().get(i)] = answer.getResponses(i).getResponseRange();
+              int place = part.places().get(i);
+              answers[place] = answer(place, answer.getResponses(i).getResponseRange());
             }
-            if (missing.decrementAndGet() == 0) {
-              all.accept(Arrays.stream(answers).map(Objects::requireNonNull).toList());
-            }
+            received(answers, missing, all);
           });
+    }
+  }
+
+  /// The header of a read at an old revision has the newest one.
+  private RangeResponse answer(int place, RangeResponse answer) {
+    long revision = requests.get(place).getRevision();
+    return revision == 0
+        ? answer
+        : answer.toBuilder()
+            .setHeader(answer.getHeader().toBuilder().setRevision(revision))
+            .build();
+  }
+
+  private static void received(
+      RangeResponse[] answers, AtomicInteger missing, Consumer<List<RangeResponse>> all) {
+    if (missing.decrementAndGet() == 0) {
+      all.accept(Arrays.stream(answers).map(Objects::requireNonNull).toList());
     }
   }
 

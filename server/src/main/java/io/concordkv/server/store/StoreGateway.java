@@ -1,5 +1,6 @@
 package io.concordkv.server.store;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.api.Reply;
@@ -9,9 +10,9 @@ import io.concordkv.node.transaction.Transactions;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.CommitResponse;
 import io.concordkv.proto.v1.IdentifyRequest;
+import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.ListTransactionsResponse;
 import io.concordkv.proto.v1.LockRequest;
-import io.concordkv.proto.v1.LockResponse;
 import io.concordkv.proto.v1.OpenTransaction;
 import io.concordkv.proto.v1.ReleaseRequest;
 import io.concordkv.proto.v1.StoreGrpc;
@@ -20,6 +21,8 @@ import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceShards;
 import io.concordkv.server.wire.ByteStrings;
 import io.concordkv.txn.TransactionRank;
+import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +39,12 @@ public final class StoreGateway {
     <T> Reply<T> of(Function<T, A> map);
   }
 
+  /// Time limit for the locks of a read.
+  private static final long LOCK_MILLIS = 5000;
+
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  private final OpenKeyspaces open = new OpenKeyspaces();
   private final Transactions transactions;
   private final HostedKeyspaces keyspaces;
   private final KeyspaceMethods methods;
@@ -109,22 +118,70 @@ public final class StoreGateway {
   /// Locks keys for a transaction. `calls` ends with the user's call.
   ///
   /// @param timeoutMillis the time until the client needs the answer
+  /// @param reply gets the rank of the transaction
   /// @throws ConcordException if the request is invalid or exceeds a limit
   public void lock(
-      LockRequest request, KeyspaceCalls calls, long timeoutMillis, Replies<LockResponse> replies) {
+      LockRequest request, KeyspaceCalls calls, long timeoutMillis, Reply<TransactionRank> reply) {
     var parts = new LockParts(request, calls::keyspace);
     identify(
         parts.keyspaces(),
         calls,
         users -> {
-          Reply<TransactionRank> reply =
-              replies.of(rank -> LockResponse.newBuilder().setRank(Ranks.message(rank)).build());
           try {
             transactions.lock(parts.toNode(keyspaces::id, users, timeoutMillis), reply);
           } catch (ConcordException e) {
             reply.failed(e);
           }
         });
+  }
+
+  /// Finds revisions at which all ranges are true at one point in time, also while other clients
+  /// change them. A commit without writes locks the ranges in all shards. While it has all locks,
+  /// no range changes, and each shard tells its revision.
+  ///
+  /// @param found gets the revisions by shard; none if the coordinator runs an earlier release
+  void pointInTime(
+      List<KeyRange> ranges,
+      KeyspaceCalls calls,
+      Consumer<Map<Long, Long>> found,
+      Consumer<ConcordException> refused) {
+    LockParts parts;
+    try {
+      parts = new LockParts(LockRequest.newBuilder().addAllRanges(ranges).build(), calls::keyspace);
+    } catch (ConcordException e) {
+      refused.accept(e);
+      return;
+    }
+    identify(
+        parts.keyspaces(),
+        calls,
+        users -> {
+          try {
+            transactions.commit(
+                new io.concordkv.node.transaction.CommitRequest(
+                    parts.toNode(keyspaces::id, users, LOCK_MILLIS).parts(),
+                    io.concordkv.txn.Priority.HIGH,
+                    null,
+                    newKey(),
+                    false,
+                    LOCK_MILLIS),
+                Reply.from(
+                    outcome ->
+                        found.accept(
+                            outcome instanceof CommitOutcome.Committed committed
+                                ? committed.revisions()
+                                : Map.of()),
+                    refused));
+          } catch (ConcordException e) {
+            refused.accept(e);
+          }
+        });
+  }
+
+  private static Bytes newKey() {
+    var key = new byte[io.concordkv.node.transaction.CommitRequest.KEY_BYTES];
+    RANDOM.nextBytes(key);
+    return Bytes.wrap(key);
   }
 
   /// Ends the locks of a transaction.
@@ -144,19 +201,30 @@ public final class StoreGateway {
   }
 
   /// Asks all keyspaces at once for the user of their part.
-  private static void identify(
+  private void identify(
       List<String> names, KeyspaceCalls calls, Consumer<Map<String, Principal>> all) {
     var users = new HashMap<String, Principal>();
-    if (names.isEmpty()) {
+    var unknown = new ArrayList<String>();
+    for (var name : names) {
+      if (open.contains(name, System.nanoTime()) && calls.isAnonymous(name)) {
+        users.put(name, Principal.NOBODY);
+      } else {
+        unknown.add(name);
+      }
+    }
+    if (unknown.isEmpty()) {
       all.accept(users);
     }
-    for (var name : names) {
+    for (var name : unknown) {
       calls.call(
           name,
           ShardQueries.ONLY,
           StoreGrpc.getIdentifyMethod(),
           IdentifyRequest.getDefaultInstance(),
           user -> {
+            if (user.getUser().isEmpty()) {
+              open.add(name, System.nanoTime());
+            }
             boolean complete;
             synchronized (users) {
               users.put(

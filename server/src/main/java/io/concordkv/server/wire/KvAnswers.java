@@ -32,11 +32,14 @@ public final class KvAnswers {
   }
 
   private static boolean isLarge(List<KeyValue> pairs) {
+    if (pairs.size() > LARGE_PAIRS) {
+      return true;
+    }
     long bytes = 0;
     for (var pair : pairs) {
       bytes += pair.value().length();
     }
-    return pairs.size() > LARGE_PAIRS || bytes > LARGE_BYTES;
+    return bytes > LARGE_BYTES;
   }
 
   public static RangeResponse range(ResponseHeader header, Result.Ranged result) {

@@ -39,7 +39,7 @@ final class RecordedEtcdIT {
   private static final boolean SOME = !CHOSEN.isEmpty();
 
   /// Concurrent scenarios. They spend most of their time waiting, for example for leases to expire.
-  private static final int AT_ONCE = 4;
+  private static final int AT_ONCE = 12;
 
   private final Differences differences = Differences.read(RECORDED.resolve("differences.txt"));
 

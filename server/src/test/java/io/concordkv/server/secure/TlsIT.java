@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -191,6 +192,7 @@ final class TlsIT {
   }
 
   /// A client that never sends its first message, and one that sends half of it.
+  @Tag("long")
   @Test
   void a_silent_client_is_disconnected() throws IOException {
     var sockets = new ArrayList<Socket>();

@@ -5,10 +5,7 @@ import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
 import io.concordkv.proto.etcdserverpb.Member;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import io.concordkv.transport.LoopbackPorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,7 +43,7 @@ final class RealCluster implements AutoCloseable {
         links[from][to] = new PeerLink();
       }
     }
-    var ports = freePorts(2 * size);
+    var ports = LoopbackPorts.free(2 * size);
     var initial = new ArrayList<String>();
     for (int i = 0; i < size; i++) {
       int to = i;
@@ -78,27 +75,6 @@ final class RealCluster implements AutoCloseable {
   /// Returns the address of a node for its peers, which is the address of its proxy.
   String peerUrl(int index) {
     return "http://127.0.0.1:" + proxies.get(index).port();
-  }
-
-  /// Finds free loopback ports. Another process may take them later.
-  private static List<Integer> freePorts(int count) {
-    var open = new ArrayList<ServerSocket>();
-    try {
-      for (int i = 0; i < count; i++) {
-        open.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-      }
-      return open.stream().map(ServerSocket::getLocalPort).toList();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    } finally {
-      for (var socket : open) {
-        try {
-          socket.close();
-        } catch (IOException gone) {
-          // The socket is no longer in use.
-        }
-      }
-    }
   }
 
   /// Returns the link from the member `id` to node `to`; null if the id is not a member's. Until

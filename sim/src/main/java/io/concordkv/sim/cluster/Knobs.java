@@ -69,7 +69,8 @@ final class Knobs {
         .withSizes(
             oneOf("pageKeys", 4, 5, 8, 64),
             oneOf("copiedKeys", 0, 2, 10, 256),
-            oneOf("historyBytes", 1, 100, 1000, 4 << 20));
+            oneOf("historyBytes", 1, 100, 1000, 4 << 20))
+        .withLongDeletion(oneOf("longDeletion", 1, 3, 10, 5000));
   }
 
   private WatchOptions watches() {

@@ -92,8 +92,12 @@ public record AuthState(
   }
 
   /// Whether `spans` together contain all keys of `span`. A gap can only begin at the start of the
-  /// span or behind one of `spans`.
+  /// span or behind one of `spans`. A span whose end is not above its key counts as the keys
+  /// between them, as in etcd.
   private static boolean covers(List<Span> spans, Span span) {
+    if (span.isEmpty()) {
+      return covers(spans, new Span(span.end(), span.key().successor()));
+    }
     var starts = new ArrayList<Bytes>();
     starts.add(span.key());
     for (var each : spans) {

@@ -98,7 +98,9 @@ final class PlannedTransaction {
         .keySet()
         .forEach(key -> byShard.computeIfAbsent(key.shard(), _ -> new ArrayList<>()).add(key));
     var parts = new ArrayList<CommitRequest.Part>();
-    byShard.forEach((shard, keys) -> parts.add(part(keyspaces.getOrDefault(shard, 0), keys)));
+    // A node with an old shard map does not know all keyspaces, and refuses the commit.
+    byShard.forEach(
+        (shard, keys) -> parts.add(part(keyspaces.getOrDefault(shard, -shard.intValue()), keys)));
     var priority = locks == null ? Priority.NORMAL : locks.priority;
     var rank = locks == null ? null : locks.rank;
     var request =

@@ -133,6 +133,18 @@ class UserCheckTest {
         .isEqualTo(ErrorCode.PERMISSION_DENIED);
   }
 
+  @Test
+  void a_span_without_keys_needs_the_keys_between_its_bounds() {
+    enable();
+    revoke();
+    var by = new Principal("alice", log.replay().auth().revision());
+    permit("b", "d");
+    assertThat(log.replay().auth().refusal(by, new Span(Bytes.of("c"), Bytes.of("b")), true))
+        .isNull();
+    assertThat(log.replay().auth().refusal(by, new Span(Bytes.of("c"), Bytes.of("a")), true))
+        .isEqualTo(ErrorCode.PERMISSION_DENIED);
+  }
+
   private void permit(String from, String to) {
     var span = new Span(Bytes.of(from), Bytes.of(to));
     change(new AuthChange.GrantPermission("r", new Permission(Permission.WRITE, span)));

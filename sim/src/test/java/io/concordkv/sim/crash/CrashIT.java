@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,6 +21,7 @@ final class CrashIT {
 
   @TempDir Path directory;
 
+  @Tag("long")
   @Test
   void a_killed_process_loses_no_acknowledged_data() {
     long acknowledged = 0;

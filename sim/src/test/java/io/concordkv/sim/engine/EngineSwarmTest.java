@@ -8,6 +8,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
@@ -28,7 +29,13 @@ class EngineSwarmTest implements SwarmContract {
 
   @TestFactory
   Stream<DynamicTest> an_engine_passes_all_checks() {
-    return LongStream.concat(LongStream.rangeClosed(1, 60), LongStream.of(DAMAGED_CHECKPOINT))
+    return LongStream.rangeClosed(1, 15).mapToObj(this::passes);
+  }
+
+  @Tag("long")
+  @TestFactory
+  Stream<DynamicTest> an_engine_passes_all_checks_with_more_seeds() {
+    return LongStream.concat(LongStream.rangeClosed(16, 60), LongStream.of(DAMAGED_CHECKPOINT))
         .mapToObj(this::passes);
   }
 
@@ -45,6 +52,7 @@ class EngineSwarmTest implements SwarmContract {
     assertThat(troubles).containsExactly(EngineFault.values());
   }
 
+  @Tag("long")
   @Test
   void seeds_have_faults_and_complete_work() {
     int crashes = 0;

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
@@ -18,8 +19,7 @@ class MutantPatchesTest {
   private static final Path MUTANTS = ROOT.resolve("sim/mutants");
 
   @TestFactory
-  List<DynamicTest> a_patch_applies_and_compiles() {
-    var forge = new Forge();
+  List<DynamicTest> a_patch_applies() {
     return Patch.all(MUTANTS).stream()
         .map(patch ->
             DynamicTest.dynamicTest(
@@ -30,6 +30,20 @@ class MutantPatchesTest {
                     assertThat(mutated.get(file.className()))
                         .isNotEqualTo(Files.readString(ROOT.resolve(file.path())));
                   }
+                }))
+        .toList();
+  }
+
+  @Tag("long")
+  @TestFactory
+  List<DynamicTest> a_patch_compiles() {
+    var forge = new Forge();
+    return Patch.all(MUTANTS).stream()
+        .map(patch ->
+            DynamicTest.dynamicTest(
+                patch.name(),
+                () -> {
+                  var mutated = patch.mutated(ROOT);
                   assertThat(forge.compile(mutated)).containsKeys(classNames(mutated));
                 }))
         .toList();

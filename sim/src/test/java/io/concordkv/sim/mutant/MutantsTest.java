@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
@@ -16,9 +17,19 @@ class MutantsTest {
 
   @TestFactory
   Stream<DynamicTest> the_simulator_notices_a_planted_bug() {
+    return noticed("M4");
+  }
+
+  @Tag("long")
+  @TestFactory
+  Stream<DynamicTest> the_simulator_notices_more_planted_bugs() {
+    return noticed("R1", "R26", "M6");
+  }
+
+  private static Stream<DynamicTest> noticed(String... rows) {
     var forge = new Forge();
     return Patch.all(ROOT.resolve("sim/mutants")).stream()
-        .filter(patch -> Stream.of("R1", "R26", "M4", "M6").anyMatch(patch.row()::equals))
+        .filter(patch -> Stream.of(rows).anyMatch(patch.row()::equals))
         .map(patch ->
             DynamicTest.dynamicTest(
                 patch.name(),
@@ -29,6 +40,7 @@ class MutantsTest {
                 }));
   }
 
+  @Tag("long")
   @Test
   void a_run_without_a_planted_bug_has_the_same_trace() {
     var here = new SeedRun().apply(7L, 5L);

@@ -13,6 +13,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
@@ -37,10 +38,17 @@ class StoreSwarmTest implements SwarmContract {
 
   @TestFactory
   Stream<DynamicTest> a_store_passes_all_checks() {
-    return LongStream.concat(LongStream.rangeClosed(1, 24), LongStream.of(NO_ROOM_TO_OPEN))
+    return LongStream.rangeClosed(1, 8).mapToObj(this::passes);
+  }
+
+  @Tag("long")
+  @TestFactory
+  Stream<DynamicTest> a_store_passes_all_checks_with_more_seeds() {
+    return LongStream.concat(LongStream.rangeClosed(9, 24), LongStream.of(NO_ROOM_TO_OPEN))
         .mapToObj(this::passes);
   }
 
+  @Tag("long")
   @TestFactory
   Stream<DynamicTest> a_seed_that_once_showed_a_defect_passes() throws IOException {
     return Files.readAllLines(BANK).stream()
@@ -61,6 +69,7 @@ class StoreSwarmTest implements SwarmContract {
     assertThat(troubles).containsExactly(StoreFault.values());
   }
 
+  @Tag("long")
   @Test
   void seeds_have_faults_and_complete_work() {
     int crashes = 0;

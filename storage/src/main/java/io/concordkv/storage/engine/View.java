@@ -23,6 +23,11 @@ public interface View extends AutoCloseable {
   /// The pairs of `range` in `order`. The cursor must be closed before the view.
   Cursor scan(KeyRange range, Order order);
 
+  /// As [#scan], for a long scan whose data is not read again soon: it stays out of caches.
+  default Cursor scanOnce(KeyRange range, Order order) {
+    return scan(range, order);
+  }
+
   /// The number of pairs in `range`. Scans the range unless the engine has a faster way.
   default long count(KeyRange range) {
     long count = 0;

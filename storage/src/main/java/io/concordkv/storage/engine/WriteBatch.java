@@ -24,6 +24,7 @@ public final class WriteBatch {
   }
 
   private final List<Change> changes = new ArrayList<>();
+  private final List<ComputedPairs> computed = new ArrayList<>(0);
   private long bytes;
   private long mark;
   private boolean hasRanges;
@@ -53,6 +54,16 @@ public final class WriteBatch {
     return this;
   }
 
+  /// Puts all `pairs`, after all other changes of the batch. The engine `lsm` keeps them as they
+  /// are until it writes a table. The other engines write them one by one.
+  public WriteBatch putAll(ComputedPairs pairs) {
+    if (pairs.size() > 0) {
+      computed.add(pairs);
+      bytes += pairs.bytes();
+    }
+    return this;
+  }
+
   /// Sets the mark of the batch, a number that rises from batch to batch (the applied index of a
   /// replica). [Engine#durableMark()] returns the highest durable mark. 0, the default, leaves the
   /// engine's mark unchanged.
@@ -65,8 +76,28 @@ public final class WriteBatch {
     return mark;
   }
 
+  /// All changes. Those of [#putAll] are expanded.
   public List<Change> changes() {
+    if (computed.isEmpty()) {
+      return changes;
+    }
+    var all = new ArrayList<>(changes);
+    for (var pairs : computed) {
+      for (long at = 0; at < pairs.size(); at++) {
+        all.add(new Change.Put(pairs.key(at), pairs.value(at)));
+      }
+    }
+    return all;
+  }
+
+  /// The changes without those of [#putAll].
+  public List<Change> singleChanges() {
     return changes;
+  }
+
+  /// The pairs of [#putAll], in the order of the calls.
+  public List<ComputedPairs> computedPairs() {
+    return computed;
   }
 
   /// Whether it deletes a range.
@@ -79,12 +110,12 @@ public final class WriteBatch {
   @SuppressWarnings("unchecked") // without ranges, all of them are of one key
   public List<Change.Single> singles(View content) {
     if (!hasRanges) {
-      return (List<Change.Single>) (List<?>) changes;
+      return (List<Change.Single>) (List<?>) changes();
     }
     var singles = new ArrayList<Change.Single>();
     var put = new TreeSet<Bytes>();
     var deleted = new BatchRanges();
-    for (var change : changes) {
+    for (var change : changes()) {
       switch (change) {
         case Change.Put single -> {
           singles.add(single);
@@ -109,6 +140,6 @@ public final class WriteBatch {
   }
 
   public boolean isEmpty() {
-    return changes.isEmpty() && mark == 0;
+    return changes.isEmpty() && computed.isEmpty() && mark == 0;
   }
 }

@@ -5,7 +5,6 @@ import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.Crc32c;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /// File names and fixed parts of the log's files; see docs/formats/wal.md.
@@ -19,6 +18,8 @@ final class WalFormat {
   /// The offset in a group at which its checksummed part begins.
   static final int GROUP_CHECKED_FROM = 8;
 
+  private static final int NAME_DIGITS = 20;
+
   static final String SEGMENT_SUFFIX = ".seg";
   static final String SPARE_PREFIX = "spare";
   static final String DAMAGED_PREFIX = "damaged-";
@@ -27,7 +28,9 @@ final class WalFormat {
   private WalFormat() {}
 
   static String segmentPath(String directory, long first) {
-    return directory + "/" + String.format(Locale.ROOT, "%020d", first) + SEGMENT_SUFFIX;
+    // A formatter would load the number formats of the locale at each start.
+    var digits = Long.toString(first);
+    return directory + "/" + "0".repeat(NAME_DIGITS - digits.length()) + digits + SEGMENT_SUFFIX;
   }
 
   /// The header of a segment.

@@ -6,11 +6,13 @@ import io.concordkv.storage.EncryptedFiles;
 import io.concordkv.storage.engine.EveryByteTest.Written;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /// Changes bytes of encrypted files: each read is exact or refused.
 @ExtendWith(EncryptedFiles.class)
+@Tag("long")
 class EncryptedEveryByteTest {
   @Test
   void a_changed_byte_of_an_encrypted_file_of_lsm_is_refused_or_harmless() {

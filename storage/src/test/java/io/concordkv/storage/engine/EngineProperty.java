@@ -14,6 +14,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Runs one history of operations on a tree map and on all engines with different settings. All
@@ -72,6 +73,12 @@ class EngineProperty {
 
   @Test
   void all_engines_agree_with_a_tree_map() {
+    Gen.check(3, gen -> new Run(gen).run());
+  }
+
+  @Tag("long")
+  @Test
+  void all_engines_agree_with_a_tree_map_in_many_runs() {
     Gen.check(12, gen -> new Run(gen).run());
   }
 

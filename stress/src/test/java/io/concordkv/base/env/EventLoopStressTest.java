@@ -9,9 +9,11 @@ import java.time.Instant;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Tasks increment a plain integer: two concurrent tasks would lose an increment.
+@Tag("long")
 final class EventLoopStressTest {
   private static final class Still implements Clock {
     @Override

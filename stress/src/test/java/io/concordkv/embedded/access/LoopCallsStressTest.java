@@ -10,8 +10,10 @@ import io.concordkv.stress.Stress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 final class LoopCallsStressTest {
   private static void askInVain(LoopCalls calls, KeptLoop loop) {
     try {

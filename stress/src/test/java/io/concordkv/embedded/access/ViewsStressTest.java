@@ -13,12 +13,14 @@ import java.util.TreeMap;
 import org.jetbrains.lincheck.datastructures.IntGen;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Param;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// One thread writes to an engine in memory and publishes a view after each write. Others retain
 /// the latest view while they read. Each read must see one consistent view, although the engine
 /// reuses the memory of closed ones.
+@Tag("long")
 final class ViewsStressTest {
   /// Required by the API; engines in memory do not use it.
   private static final SimEnv ENV = new Simulation(1).env("n1");

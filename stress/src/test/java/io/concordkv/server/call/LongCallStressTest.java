@@ -10,8 +10,10 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 final class LongCallStressTest {
   /// Checks the rules of gRPC: one end, and no message after it.
   private static final class Strict extends ServerCall<Received<String>, String> {

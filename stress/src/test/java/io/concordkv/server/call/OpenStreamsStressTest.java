@@ -7,8 +7,10 @@ import io.concordkv.base.Check;
 import io.concordkv.stress.Stress;
 import io.grpc.Status;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 final class OpenStreamsStressTest {
   private static final class Watched implements OpenStreams.Stream {
     final AtomicInteger ends = new AtomicInteger();

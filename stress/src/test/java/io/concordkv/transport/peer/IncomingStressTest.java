@@ -16,8 +16,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 final class IncomingStressTest {
   private static final Bytes FRAME =
       FrameCodec.encode(new Frame(Lane.DATA, 1, 1, Bytes.of("some")));

@@ -11,8 +11,10 @@ import io.concordkv.transport.FrameCodec;
 import io.concordkv.transport.Lane;
 import java.util.ArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 final class SendQueueStressTest {
   private static final Frame FRAME = new Frame(Lane.DATA, 1, 1, Bytes.of("some"));
 

@@ -6,13 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.concordkv.base.Bytes;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Lane;
+import io.concordkv.transport.LoopbackPorts;
 import io.concordkv.transport.Transport;
 import io.concordkv.transport.TransportContract;
-import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,11 +67,8 @@ public abstract class PeerTransportContract extends TransportContract {
   }
 
   protected static InetSocketAddress freeAddress() {
-    try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return new InetSocketAddress(InetAddress.getLoopbackAddress(), socket.getLocalPort());
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
-    }
+    return new InetSocketAddress(
+        InetAddress.getLoopbackAddress(), LoopbackPorts.free(1).getFirst());
   }
 
   protected static InetSocketAddress anyPort() {

@@ -63,12 +63,17 @@ final class LsmView implements View {
 
   @Override
   public Cursor scan(KeyRange range, Order order) {
-    return new MergeCursor(new MergingIterator(runs(range), order), range, order, null);
+    return new MergeCursor(new MergingIterator(runs(range, true), order), range, order, null);
+  }
+
+  @Override
+  public Cursor scanOnce(KeyRange range, Order order) {
+    return new MergeCursor(new MergingIterator(runs(range, false), order), range, order, null);
   }
 
   /// A scan that closes the view at its end.
   Cursor scanAndClose(KeyRange range, Order order) {
-    return new MergeCursor(new MergingIterator(runs(range), order), range, order, this);
+    return new MergeCursor(new MergingIterator(runs(range, true), order), range, order, this);
   }
 
   @Override
@@ -79,7 +84,8 @@ final class LsmView implements View {
     }
   }
 
-  private List<Run> runs(KeyRange range) {
+  /// @param caching whether loaded blocks stay in the cache
+  private List<Run> runs(KeyRange range, boolean caching) {
     var runs = new ArrayList<Run>();
     for (int i = 0; i < memtables.length; i++) {
       var memtable = memtables[i];
@@ -89,13 +95,13 @@ final class LsmView implements View {
     }
     for (var table : levels.level(0)) {
       if (table.span().overlaps(range)) {
-        runs.add(table.run(true, range));
+        runs.add(table.run(caching, range));
       }
     }
     for (int level = 1; level < Levels.COUNT; level++) {
       var tables = levels.level(level);
       if (!tables.isEmpty()) {
-        runs.add(new LevelRun(tables, levels.deletions(level), true, range));
+        runs.add(new LevelRun(tables, levels.deletions(level), caching, range));
       }
     }
     return runs;

@@ -26,6 +26,10 @@ public final class Memtable {
 
   private final int words;
   private MemtableRanges ranges = MemtableRanges.NONE;
+
+  /// Replaced by each addition. A reader may see later pairs and skips them.
+  private ComputedLayers layers = ComputedLayers.NONE;
+
   private long mark;
   private long sequence;
 
@@ -59,13 +63,16 @@ public final class Memtable {
   /// deletion covers all lower numbers, so the changes behind it get the next number.
   public long write(WriteBatch batch, long sequence) {
     long at = sequence;
-    var changes = batch.changes();
+    var changes = batch.singleChanges();
     for (int i = 0; i < changes.size(); i++) {
       switch (changes.get(i)) {
         case WriteBatch.Change.Put(var key, var value) -> put(key, value, at);
         case WriteBatch.Change.Delete(var key) -> put(key, null, at);
         case WriteBatch.Change.DeleteRange(var range) -> ranges = ranges.with(range, ++at);
       }
+    }
+    for (var pairs : batch.computedPairs()) {
+      layers = layers.with(pairs, at);
     }
     wrote(at, batch.mark() == 0 ? mark : batch.mark());
     return at;
@@ -79,6 +86,12 @@ public final class Memtable {
 
   /// As [VersionedMap#find]; `hash` is [BloomFilter#hash] of the key.
   public @Nullable KeyVersion find(Bytes key, long hash, long sequence) {
+    var seen = layers;
+    var single = findSingle(key, hash, sequence);
+    return seen.isEmpty() ? single : seen.newer(single, key, sequence);
+  }
+
+  private @Nullable KeyVersion findSingle(Bytes key, long hash, long sequence) {
     var all = filter;
     if (all == null) {
       return null;
@@ -98,12 +111,16 @@ public final class Memtable {
 
   /// As [VersionedMap#walk].
   public Run walk(long sequence) {
-    return map.walk(sequence);
+    return layered(sequence);
+  }
+
+  private VersionedRun layered(long sequence) {
+    return layers.over(map.walk(sequence), sequence);
   }
 
   /// As [#walk(long)], for a reader that sees the deleted ranges `seen`.
   public Run run(long sequence, MemtableRanges seen) {
-    return seen.isEmpty() ? map.walk(sequence) : new RangedRun(map.walk(sequence), seen);
+    return seen.isEmpty() ? layered(sequence) : new RangedRun(layered(sequence), seen);
   }
 
   /// The ranges deleted so far. A view keeps the object of its creation time.
@@ -112,7 +129,7 @@ public final class Memtable {
   }
 
   public boolean isEmpty() {
-    return map.keys() == 0 && ranges.isEmpty();
+    return map.keys() == 0 && ranges.isEmpty() && layers.isEmpty();
   }
 
   public boolean isFull(long maxBytes) {
@@ -121,7 +138,7 @@ public final class Memtable {
 
   /// The approximate change of the number of keys. Assumes that deleted keys existed.
   public long growth() {
-    return 2 * map.live() - map.keys();
+    return 2 * live() - keys();
   }
 
   /// The mark of the newest batch in this or an earlier memtable.
@@ -136,15 +153,15 @@ public final class Memtable {
 
   /// The number of keys, including deleted ones.
   public long keys() {
-    return map.keys();
+    return map.keys() + layers.pairs();
   }
 
   /// The number of keys without a deletion as newest version.
   public long live() {
-    return map.live();
+    return map.live() + layers.pairs();
   }
 
-  /// The approximate memory size in bytes.
+  /// The approximate memory size in bytes. Computed pairs need none.
   public long bytes() {
     return map.bytes() + ranges.bytes() + (filter == null ? 0 : 8L * words);
   }

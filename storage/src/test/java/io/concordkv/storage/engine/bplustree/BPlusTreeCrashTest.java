@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.storage.engine.CrashPoints;
 import io.concordkv.testkit.SimDisk;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// After an end at any file operation, the engine has the content after one of the batches, at
@@ -18,6 +19,7 @@ class BPlusTreeCrashTest {
     assertThat(operations).isGreaterThan(200);
   }
 
+  @Tag("long")
   @Test
   void a_kill_at_any_file_operation_loses_nothing_durable() {
     int operations =

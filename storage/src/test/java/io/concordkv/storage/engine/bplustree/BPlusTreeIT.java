@@ -9,10 +9,12 @@ import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import java.nio.file.Path;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The engine on a real file system; its process is killed while it writes.
+@Tag("long")
 final class BPlusTreeIT {
   private static final int KILLS = 6;
   private static final int CHECKPOINTS = 15;

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class CompactionsTest {
@@ -103,6 +104,7 @@ final class CompactionsTest {
         .isZero();
   }
 
+  @Tag("long")
   @Test
   void a_long_merge_far_below_does_not_hold_up_level_0() {
     for (var strategy : List.of("compaction=tiered tier-runs=2", "level1-bytes=1MiB")) {

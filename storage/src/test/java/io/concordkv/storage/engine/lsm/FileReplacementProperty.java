@@ -10,6 +10,7 @@ import io.concordkv.testkit.PowerCut;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -17,7 +18,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// damaged or had other options, while their disks lose power. Afterwards their files equal those
 /// of the sender after each flush point.
 final class FileReplacementProperty {
-  private static final int SEEDS = 5;
+  private static final int SEEDS = 2;
+  private static final int MORE_SEEDS = 5;
   private static final int JOINERS = 3;
 
   /// The files of the sender at a flush point.
@@ -33,9 +35,27 @@ final class FileReplacementProperty {
         TinyOptions.SEPARATED_TIERED_SETTINGS
       })
   void a_store_that_installs_files_of_another_one_writes_equal_files(String settings) {
+    compareFiles(settings, SEEDS);
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        TinyOptions.PLAIN_SETTINGS,
+        TinyOptions.COMPRESSED_SETTINGS,
+        TinyOptions.TIERED_SETTINGS,
+        TinyOptions.SEPARATED_SETTINGS,
+        TinyOptions.SEPARATED_TIERED_SETTINGS
+      })
+  void more_stores_that_install_files_of_another_one_write_equal_files(String settings) {
+    compareFiles(settings, MORE_SEEDS);
+  }
+
+  private static void compareFiles(String settings, int seeds) {
     int compared = 0;
     int shared = 0;
-    for (long seed = 1; seed <= SEEDS; seed++) {
+    for (long seed = 1; seed <= seeds; seed++) {
       var history = new History(seed);
       var donor = new Donor(seed, settings, history);
       donor.play();
@@ -46,8 +66,8 @@ final class FileReplacementProperty {
         shared += run.shared;
       }
     }
-    assertThat(compared).isGreaterThan(SEEDS * JOINERS * 5);
-    assertThat(shared).isGreaterThan(SEEDS);
+    assertThat(compared).isGreaterThan(seeds * JOINERS * 5);
+    assertThat(shared).isGreaterThan(seeds);
   }
 
   private static final class Donor extends DeterministicRun {

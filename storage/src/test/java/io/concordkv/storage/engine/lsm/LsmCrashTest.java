@@ -6,6 +6,7 @@ import io.concordkv.storage.engine.CrashPoints;
 import io.concordkv.storage.engine.ScriptedEngine.Death;
 import io.concordkv.storage.engine.lsm.options.LsmOptions;
 import io.concordkv.testkit.SimDisk;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// After a crash at any file operation, the content is that after one of the batches, with all
@@ -18,17 +19,20 @@ class LsmCrashTest {
     assertThat(dieEverywhere(SimDisk::powerCutAtOperation, TinyOptions.PLAIN)).isGreaterThan(200);
   }
 
+  @Tag("long")
   @Test
   void a_power_cut_at_any_file_operation_loses_nothing_durable_in_tiers() {
     assertThat(dieEverywhere(SimDisk::powerCutAtOperation, TinyOptions.TIERED)).isGreaterThan(200);
   }
 
+  @Tag("long")
   @Test
   void a_power_cut_at_any_file_operation_loses_no_value_in_a_file_of_its_own() {
     assertThat(dieEverywhere(SimDisk::powerCutAtOperation, TinyOptions.SEPARATED))
         .isGreaterThan(200);
   }
 
+  @Tag("long")
   @Test
   void a_kill_at_any_file_operation_loses_nothing_durable() {
     assertThat(dieEverywhere(SimDisk::killAtOperation, TinyOptions.PLAIN)).isGreaterThan(200);

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 
 /// Ten thousand small steps on each engine in memory, with settings that change its structure all
@@ -45,10 +46,20 @@ final class MemoryProperty {
 
   @TestFactory
   List<DynamicTest> the_structure_is_sound_after_every_step() {
+    return checkEachKind(1);
+  }
+
+  @Tag("long")
+  @TestFactory
+  List<DynamicTest> the_structure_is_sound_after_every_step_of_more_runs() {
+    return checkEachKind(4);
+  }
+
+  private static List<DynamicTest> checkEachKind(int runs) {
     return KINDS.stream()
         .map(kind ->
             DynamicTest.dynamicTest(
-                kind.toString(), () -> Gen.check(4, gen -> new Run(gen, kind).run())))
+                kind.toString(), () -> Gen.check(runs, gen -> new Run(gen, kind).run())))
         .toList();
   }
 

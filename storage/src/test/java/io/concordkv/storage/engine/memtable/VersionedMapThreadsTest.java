@@ -12,6 +12,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -55,6 +56,7 @@ final class VersionedMapThreadsTest {
   }
 
   /// Each write inserts a key directly before the one that is searched.
+  @Tag("long")
   @ParameterizedTest
   @EnumSource
   void a_reader_finds_a_key_behind_new_ones(MemtableKind kind) {

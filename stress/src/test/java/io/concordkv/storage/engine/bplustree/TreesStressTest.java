@@ -8,8 +8,10 @@ import io.concordkv.base.Check;
 import io.concordkv.storage.engine.memtable.Memtable;
 import io.concordkv.stress.KeptEnv;
 import io.concordkv.stress.Stress;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 final class TreesStressTest {
   /// The cache is too small for a page, so that each read detects an overwritten page in the file.
   private static final BPlusTreeOptions OPTIONS = new BPlusTreeOptions(4096, 1, 1, 1 << 20, 1, 0);

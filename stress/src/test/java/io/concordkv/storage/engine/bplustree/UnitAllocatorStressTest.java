@@ -7,8 +7,10 @@ import io.concordkv.base.Check;
 import io.concordkv.storage.engine.bplustree.page.PageCache;
 import io.concordkv.storage.engine.bplustree.page.PageFormat;
 import io.concordkv.stress.Stress;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 final class UnitAllocatorStressTest {
   @Test
   void a_unit_has_one_owner_and_is_freed_with_the_last_tree_that_uses_it() {

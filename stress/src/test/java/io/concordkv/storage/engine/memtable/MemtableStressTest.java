@@ -12,12 +12,14 @@ import java.util.TreeMap;
 import org.jetbrains.lincheck.datastructures.IntGen;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Param;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// One thread writes a memtable and publishes the sequence number after each write. Readers use the
 /// published number. So each read must see one version between its start and its end.
+@Tag("long")
 final class MemtableStressTest {
   /// Number of further keys after the written ones. It leaves room for two keys in a leaf, so some
   /// puts split it.

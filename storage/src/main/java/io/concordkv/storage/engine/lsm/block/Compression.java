@@ -27,9 +27,6 @@ public enum Compression {
   /// A block of 128 KiB with one repeated byte compresses to four bytes.
   ZSTD(3, 1 << 17);
 
-  private static final LZ4SafeDecompressor LZ4_UNPACKER =
-      LZ4Factory.fastestInstance().safeDecompressor();
-
   /// A decompressor has buffers larger than a block and serves one thread at a time. One spare
   /// instance is kept for reuse.
   private static final AtomicReference<@Nullable ZstdJavaDecompressor> ZSTD_SPARE =
@@ -81,7 +78,7 @@ public enum Compression {
   int unpack(byte[] source, int offset, int length, byte[] target) {
     return switch (this) {
       case NONE -> throw new IllegalStateException("what is stored as it is is not unpacked");
-      case LZ4 -> LZ4_UNPACKER.decompress(source, offset, length, target, 0, target.length);
+      case LZ4 -> Lz4Unpacker.INSTANCE.decompress(source, offset, length, target, 0, target.length);
       case SNAPPY ->
           new SnappyJavaDecompressor().decompress(source, offset, length, target, 0, target.length);
       case ZSTD ->
@@ -117,6 +114,11 @@ public enum Compression {
         return compressor.compress(source, offset, length, target, at, target.length - at);
       }
     };
+  }
+
+  /// Loaded with the first compressed block, because it extracts a native library.
+  private static final class Lz4Unpacker {
+    static final LZ4SafeDecompressor INSTANCE = LZ4Factory.fastestInstance().safeDecompressor();
   }
 
   private static final class Lz4Packer implements Packer {

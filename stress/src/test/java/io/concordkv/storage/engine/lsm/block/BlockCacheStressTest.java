@@ -5,8 +5,10 @@ import static io.concordkv.stress.Stress.together;
 
 import io.concordkv.base.Check;
 import io.concordkv.stress.Stress;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 final class BlockCacheStressTest {
   private static final int PLACES = 3;
 

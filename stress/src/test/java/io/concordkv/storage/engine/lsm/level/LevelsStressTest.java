@@ -9,8 +9,10 @@ import io.concordkv.stress.KeptEnv;
 import io.concordkv.stress.Stress;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 final class LevelsStressTest {
   private static final LsmOptions OPTIONS = LsmOptions.of(Map.of("block-cache-bytes", "0"));
 

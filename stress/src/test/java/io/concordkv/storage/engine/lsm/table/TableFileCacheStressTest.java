@@ -7,8 +7,10 @@ import io.concordkv.base.Check;
 import io.concordkv.stress.Stress;
 import io.concordkv.stress.WatchedFiles;
 import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 final class TableFileCacheStressTest {
   private static void read(TableFile table) {
     int read = table.read(file -> file.read(0, ByteBuffer.allocate(0)));

@@ -11,8 +11,10 @@ import io.concordkv.storage.engine.run.ValueReference;
 import io.concordkv.stress.Stress;
 import io.concordkv.stress.WatchedFiles;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 final class ValueFilesStressTest {
   private static final String DIRECTORY = "values";
   private static final Bytes VALUE = Bytes.of("a value");

@@ -1,4 +1,4 @@
-package io.concordkv.cli.process;
+package io.concordkv.cli.maintenance;
 
 import io.concordkv.cli.config.AuditSettings;
 import io.concordkv.cli.config.ConfigException;
@@ -39,7 +39,8 @@ public final class AuditCommand {
     }
     var directory = Path.of(words.get(1));
     if (!Files.isDirectory(directory)) {
-      System.err.println("Error: " + DirectoryProblem.missing(directory));
+      var problem = Files.exists(directory) ? "is a file, not a directory" : "does not exist";
+      System.err.println("Error: " + directory + " " + problem);
       return ExitCode.IO.number();
     }
     try {

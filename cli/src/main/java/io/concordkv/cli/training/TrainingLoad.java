@@ -1,4 +1,4 @@
-package io.concordkv.cli.process;
+package io.concordkv.cli.training;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.outcome.ExitCode;

@@ -8,20 +8,25 @@ import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/// A server process with a client, shared by all tests of a class.
-final class OneNode implements BeforeAllCallback, AfterAllCallback {
+/// Server processes with a client that all tests of a class share.
+public final class RunningCluster implements BeforeAllCallback, AfterAllCallback {
   private final String name;
+  private final int size;
+  private final String[] flags;
   private @Nullable ProcessCluster cluster;
   private @Nullable ConcordClient client;
 
   /// @param name name of the directory with its files
-  OneNode(String name) {
+  /// @param size number of servers
+  public RunningCluster(String name, int size, String... flags) {
     this.name = name;
+    this.size = size;
+    this.flags = flags.clone();
   }
 
   @Override
   public void beforeAll(ExtensionContext context) {
-    var started = ProcessCluster.start(name, 1);
+    var started = ProcessCluster.start(name, size, flags);
     cluster = started;
     client = started.client(Duration.ofSeconds(10));
   }
@@ -36,11 +41,12 @@ final class OneNode implements BeforeAllCallback, AfterAllCallback {
     }
   }
 
-  ProcessCluster cluster() {
+  public ProcessCluster cluster() {
     return Objects.requireNonNull(cluster);
   }
 
-  ConcordClient client() {
+  /// Returns a client of all servers.
+  public ConcordClient client() {
     return Objects.requireNonNull(client);
   }
 }

@@ -1,23 +1,23 @@
-package io.concordkv.mvcc.store;
+package io.concordkv.mvcc;
 
 import io.concordkv.base.Check;
 
 /// Allocates revisions. The mutation being applied takes the next one, so revisions are dense, as
 /// in etcd.
-final class RevisionAuthority {
+public final class RevisionAuthority {
   private long last;
 
-  RevisionAuthority(long last) {
+  public RevisionAuthority(long last) {
     Check.that(last >= 1, "an empty keyspace is at revision 1");
     this.last = last;
   }
 
   /// The newest allocated revision.
-  long last() {
+  public long last() {
     return last;
   }
 
-  long next() {
+  public long next() {
     return ++last;
   }
 }

@@ -1,0 +1,52 @@
+package io.concordkv.bench;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.IntConsumer;
+
+/// Clients that each run one operation after the other, and the times that the operations took.
+///
+/// @param nanos sorted
+record ClosedLoop(List<Long> nanos, double seconds) {
+  /// Runs `operation` with the number of the client, for `seconds`.
+  static ClosedLoop run(int clients, double seconds, IntConsumer operation) {
+    var nanos = new ConcurrentLinkedQueue<Long>();
+    var threads = new ArrayList<Thread>();
+    long start = System.nanoTime();
+    long end = start + (long) (seconds * 1e9);
+    for (int i = 0; i < clients; i++) {
+      int client = i;
+      threads.add(
+          Thread.startVirtualThread(() -> {
+            for (long from = System.nanoTime(); from - end < 0; from = System.nanoTime()) {
+              operation.accept(client);
+              nanos.add(System.nanoTime() - from);
+            }
+          }));
+    }
+    try {
+      for (var thread : threads) {
+        thread.join();
+      }
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+    return new ClosedLoop(nanos.stream().sorted().toList(), (System.nanoTime() - start) / 1e9);
+  }
+
+  /// Operations a second.
+  double rate() {
+    return nanos.size() / seconds;
+  }
+
+  /// The time within which a share of the operations ended, in milliseconds.
+  ///
+  /// @param share 0 to 1
+  double millis(double share) {
+    if (nanos.isEmpty()) {
+      throw new IllegalStateException("no operation has ended");
+    }
+    return nanos.get((int) Math.min(nanos.size() - 1, share * nanos.size())) / 1e6;
+  }
+}

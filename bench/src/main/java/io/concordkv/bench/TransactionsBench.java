@@ -1,0 +1,179 @@
+package io.concordkv.bench;
+
+import io.concordkv.proto.v1.Priority;
+import io.grpc.StatusRuntimeException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/// Measures transactions over two keyspaces on three nodes, and prints each figure beside its goal.
+///
+/// Environment variables: SECONDS_PER (5 seconds for each figure), PREPARE (15 seconds of load
+/// before, so that the JVM compiles the hot code), BENCH_DIR.
+public final class TransactionsBench {
+  private static final String[] ONE = {"orders", "orders"};
+  private static final String[] TWO = TransactionCalls.KEYSPACES.toArray(String[]::new);
+  private static final int DEADLOCKS = 20;
+
+  private final TransactionCalls calls;
+  private final double seconds;
+
+  private TransactionsBench(TransactionCalls calls, double seconds) {
+    this.calls = calls;
+    this.seconds = seconds;
+  }
+
+  public static void main(String[] arguments) {
+    var environment = System.getenv();
+    var root = Path.of(System.getProperty("concord.root", ".")).toAbsolutePath();
+    var directory = environment.getOrDefault("BENCH_DIR", root + "/bench/target/clusters");
+    double seconds = Double.parseDouble(environment.getOrDefault("SECONDS_PER", "5"));
+    double prepare = Double.parseDouble(environment.getOrDefault("PREPARE", "15"));
+    try (var cluster =
+            Cluster.start(
+                "concordkv",
+                root.resolve("bin/etcd"),
+                Path.of(directory, "transactions"),
+                Access.OPEN);
+        var channels = cluster.connect(600)) {
+      var calls = new TransactionCalls(channels);
+      calls.createKeyspaces();
+      new TransactionsBench(calls, seconds).run(prepare);
+    }
+    System.exit(0);
+  }
+
+  private void run(double prepare) {
+    var _ =
+        ClosedLoop.run(
+            16,
+            prepare,
+            client -> {
+              calls.put(client);
+              calls.commit(client, Priority.NORMAL, ONE);
+              calls.commit(client, Priority.NORMAL, TWO);
+              calls.increment(client);
+            });
+    idle();
+    parallel();
+    hot();
+    deadlock();
+    overload();
+  }
+
+  private void idle() {
+    var put = ClosedLoop.run(1, seconds, calls::put);
+    var commit = ClosedLoop.run(1, seconds, client -> calls.commit(client, Priority.NORMAL, TWO));
+    print(
+        "two idle shards",
+        "at most 2.5 times a put",
+        "%.2f times (p50 %.2f ms, a put %.2f ms)"
+            .formatted(commit.millis(0.5) / put.millis(0.5), commit.millis(0.5), put.millis(0.5)));
+  }
+
+  private void parallel() {
+    var one = ClosedLoop.run(100, seconds, client -> calls.commit(client, Priority.NORMAL, ONE));
+    var two = ClosedLoop.run(100, seconds, client -> calls.commit(client, Priority.NORMAL, TWO));
+    print(
+        "100 clients, no conflicts",
+        "at least 25 % of one shard",
+        "%.0f %% (%,.0f/s, one shard %,.0f/s)"
+            .formatted(100 * two.rate() / one.rate(), two.rate(), one.rate()));
+  }
+
+  private void hot() {
+    for (int clients : List.of(1, 8, 32)) {
+      var hot = ClosedLoop.run(clients, seconds, calls::increment);
+      print(
+          "one hot pair, clients: " + clients,
+          "at least 200/s, within 2 s",
+          "%,.0f/s, slowest %,.0f ms".formatted(hot.rate(), hot.millis(1)));
+    }
+  }
+
+  /// Two clients lock a, b and b, a.
+  private void deadlock() {
+    var a = List.of(TransactionCalls.key("orders", "a"));
+    var b = List.of(TransactionCalls.key("shipping", "b"));
+    double slowest = 0;
+    var reason = "";
+    for (int i = 0; i < DEADLOCKS; i++) {
+      var first = calls.lock(0, null, a, List.of()).getRank();
+      var second = calls.lock(1, null, b, List.of()).getRank();
+      var failures = new ConcurrentLinkedQueue<StatusRuntimeException>();
+      long start = System.nanoTime();
+      var ends = new ConcurrentLinkedQueue<Long>();
+      var other =
+          Thread.startVirtualThread(
+              () -> lock(() -> calls.lock(0, first, b, List.of()), failures, ends));
+      lock(() -> calls.lock(1, second, a, List.of()), failures, ends);
+      try {
+        other.join();
+      } catch (InterruptedException e) {
+        throw new IllegalStateException(e);
+      }
+      if (failures.size() != 1) {
+        throw new IllegalStateException("one of two must end, not " + failures.size());
+      }
+      slowest = Math.max(slowest, (ends.element() - start) / 1e6);
+      reason = String.valueOf(failures.element().getStatus().getDescription());
+      calls.release(0, first, second);
+    }
+    print(
+        "deadlock a, b and b, a",
+        "one ends within 100 ms",
+        "slowest of %d %.0f ms".formatted(DEADLOCKS, slowest));
+    IO.println("  " + reason);
+  }
+
+  private static void lock(
+      Runnable request,
+      ConcurrentLinkedQueue<StatusRuntimeException> failures,
+      ConcurrentLinkedQueue<Long> ends) {
+    try {
+      request.run();
+    } catch (StatusRuntimeException refused) {
+      ends.add(System.nanoTime());
+      failures.add(refused);
+    }
+  }
+
+  private void overload() {
+    // The first commits all arrive at once.
+    overload(new ConcurrentLinkedQueue<>(), new ConcurrentLinkedQueue<>());
+    var high = new ConcurrentLinkedQueue<Long>();
+    var low = new ConcurrentLinkedQueue<Long>();
+    var all = overload(high, low);
+    var highs = new ClosedLoop(high.stream().sorted().toList(), all.seconds());
+    var lows = new ClosedLoop(low.stream().sorted().toList(), all.seconds());
+    print(
+        "600 clients, p99 of HIGH and LOW",
+        "at most 0.33",
+        "%.2f (%,.0f and %,.0f ms; LOW: %,.0f/s of %,.0f/s)"
+            .formatted(
+                highs.millis(0.99) / lows.millis(0.99),
+                highs.millis(0.99),
+                lows.millis(0.99),
+                lows.rate(),
+                all.rate()));
+  }
+
+  /// Half of the clients have a high priority.
+  private ClosedLoop overload(Queue<Long> high, Queue<Long> low) {
+    return ClosedLoop.run(
+        600,
+        2 * seconds,
+        client -> {
+          boolean first = client % 2 == 0;
+          long from = System.nanoTime();
+          calls.commit(client, first ? Priority.HIGH : Priority.LOW, TWO);
+          (first ? high : low).add(System.nanoTime() - from);
+        });
+  }
+
+  private static void print(String what, String goal, String text) {
+    System.out.printf(Locale.ROOT, "%-34s %-28s %s%n", what, goal, text);
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.bench.stalls;
+
+import org.jspecify.annotations.NullMarked;

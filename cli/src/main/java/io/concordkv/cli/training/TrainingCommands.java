@@ -1,0 +1,58 @@
+package io.concordkv.cli.training;
+
+import io.concordkv.cli.command.Root;
+import io.concordkv.cli.command.Session;
+import io.concordkv.cli.envfile.ClientDefaults;
+import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.print.Out;
+import io.concordkv.cli.shell.SharedCommands;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.util.List;
+import java.util.Map;
+
+/// The commands of a training run, in a process of their own. The build creates the start-up cache
+/// of all commands except servers from its record.
+public final class TrainingCommands {
+  private TrainingCommands() {}
+
+  /// Runs common commands with the servers at `endpoints`.
+  public static int run(List<String> endpoints) {
+    var endpoint = "--endpoints=" + endpoints.getFirst();
+    command(endpoint, "put", "a", "1");
+    command(endpoint, "get", "a");
+    command(endpoint, "get", "--prefix", "a", "-w", "json");
+    command(endpoint, "del", "a");
+    command(endpoint, "lease", "grant", "60");
+    command(endpoint, "member", "list");
+    command(endpoint, "status", "-w", "table");
+    // Commands without that flag read the files of the installation.
+    var _ = ClientDefaults.ofProgram().endpoints(Map.of());
+    for (var each : endpoints) {
+      health(each);
+      command("--endpoints=" + each, "get", "key-099");
+    }
+    return ExitCode.OK.number();
+  }
+
+  /// Sends the health check of a load balancer over HTTP/1.1.
+  private static void health(String endpoint) {
+    try (var answer = URI.create("http://" + endpoint + "/health").toURL().openStream()) {
+      var _ = answer.readAllBytes();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static void command(String... words) {
+    var nowhere = new PrintStream(OutputStream.nullOutputStream(), true);
+    var out = new Out(OutputStream.nullOutputStream());
+    try (var session = new Session(InputStream.nullInputStream(), out, nowhere, Map.of())) {
+      SharedCommands.line(new Root(session)).execute(words);
+    }
+  }
+}

@@ -1,0 +1,103 @@
+package io.concordkv.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.client.ClientException;
+import io.concordkv.client.ClientOptions;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.client.Watcher;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/// Replaces the members of a cluster one after the other while clients use it.
+///
+/// `-Dconcord.old=DIRECTORY` names a built checkout or an installation of an earlier release, in
+/// which the cluster starts. Without it, the members are only restarted.
+@Tag("long")
+final class RollingUpgradeIT {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final int WRITES = 100;
+
+  private static ProcessCluster start() {
+    var old = System.getProperty("concord.old", "");
+    return old.isEmpty()
+        ? ProcessCluster.start("upgrade", 3)
+        : ProcessCluster.startWith(Path.of(old, "bin/concord"), "upgrade", 3);
+  }
+
+  private static ConcordClient keyspace(ProcessCluster cluster) {
+    return ConcordClient.open(
+        ClientOptions.of(cluster.endpoint(0).toString(), cluster.endpoint(1).toString())
+            .withCallTimeout(PATIENCE)
+            .withKeyspace("team"));
+  }
+
+  /// Returns false if the release of the members has no keyspaces.
+  private static boolean hasKeyspace(ConcordClient client) {
+    try {
+      return client.keyspaces().create("team").getName().equals("team");
+    } catch (ClientException _) {
+      return false;
+    }
+  }
+
+  @Test
+  void acknowledged_writes_events_and_leases_survive_the_replacement_of_all_members()
+      throws InterruptedException {
+    try (var cluster = start();
+        var client = cluster.client(PATIENCE);
+        var lease = client.lease().open(Duration.ofSeconds(60));
+        var watcher = client.watch().prefix("load/")) {
+      boolean keyspaces = hasKeyspace(client);
+      try (var team = keyspace(cluster);
+          var load = new Load(cluster)) {
+        for (int member = 0; member < cluster.size(); member++) {
+          load.awaitAcknowledged(load.acknowledged() + WRITES);
+          if (keyspaces) {
+            team.kv().put("before-" + member, "v");
+          }
+          assertThat(cluster.server(member).terminate(PATIENCE)).isIn(0, 143);
+          cluster.restart(member);
+          cluster.server(member).awaitReady(ProcessCluster.READY);
+        }
+        load.awaitAcknowledged(load.acknowledged() + WRITES);
+        load.close();
+
+        assertThat(load.wrong(client)).isEmpty();
+        assertThat(events(watcher, client.kv().put("load/end", "").getHeader().getRevision()))
+            .hasSizeGreaterThan(load.acknowledged());
+        assertThat(lease.alive()).isTrue();
+        assertThat(
+                IntStream.range(0, cluster.size())
+                    .map(i -> client.maintenance().hashKv(cluster.endpoint(i), 0).getHash())
+                    .distinct())
+            .hasSize(1);
+        if (keyspaces) {
+          assertThat(team.kv().scanPrefix("before-")).hasSize(cluster.size());
+        }
+      }
+    }
+  }
+
+  /// The keys of all events up to a revision.
+  private static Set<String> events(Watcher watcher, long revision) throws InterruptedException {
+    var keys = new TreeSet<String>();
+    long seen = 0;
+    while (seen < revision) {
+      var response = watcher.poll(PATIENCE);
+      if (response == null) {
+        throw new AssertionError("no event after revision " + seen + " of " + revision);
+      }
+      for (var event : response.getEventsList()) {
+        keys.add(event.getKv().getKey().toStringUtf8());
+        seen = event.getKv().getModRevision();
+      }
+    }
+    return keys;
+  }
+}

@@ -1,0 +1,27 @@
+package io.concordkv.node;
+
+import io.concordkv.node.cluster.ShardMap;
+
+/// Decides in which rounds the default shard does its periodic work. Its group never quiesces, but
+/// it is idle most of the time. Then a few rounds a second suffice.
+final class DefaultShardPace {
+  /// The number of rounds from one turn of an idle default shard to the next.
+  static final int IDLE_ROUNDS = 5;
+
+  private long applied = -1;
+  private int idleRounds;
+
+  /// Whether a round leaves out the shard unless [#isDue] adds it.
+  static boolean isIdle(HostedShard shard) {
+    return shard.id() == ShardMap.DEFAULT_SHARD || shard.isIdle();
+  }
+
+  /// Call this once in each round.
+  boolean isDue(HostedShard shard) {
+    long now = shard.stateMachine().applied().last().index();
+    boolean busy = now != applied || shard.isAwaited();
+    applied = now;
+    idleRounds = busy ? 0 : (idleRounds + 1) % IDLE_ROUNDS;
+    return idleRounds == 0;
+  }
+}

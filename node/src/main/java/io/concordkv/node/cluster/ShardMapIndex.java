@@ -1,0 +1,119 @@
+package io.concordkv.node.cluster;
+
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// The rows of a [ShardMap], with an index by name and one by keyspace.
+///
+/// A cluster has thousands of keyspaces, and a node replays all their changes when it starts. So a
+/// change copies the tables in order, which needs no comparisons, and then adapts the indexes only
+/// for its own rows.
+final class ShardMapIndex {
+  final TreeMap<Integer, KeyspaceDescriptor> keyspaces;
+  final TreeMap<Long, ShardDescriptor> shards;
+  final TreeMap<Long, NodeDescriptor> nodes;
+  final TreeMap<String, KeyspaceDescriptor> byName;
+
+  /// The lists are never changed, because older copies of the map share them.
+  final TreeMap<Integer, List<ShardDescriptor>> byKeyspace;
+
+  /// The number of keyspaces that take part in transactions.
+  private int transactional;
+
+  /// The number of keyspaces that are divided over shards.
+  private int sharded;
+
+  /// The default keyspace and its shard, which exist without rows.
+  ShardMapIndex() {
+    keyspaces = new TreeMap<>();
+    shards = new TreeMap<>();
+    nodes = new TreeMap<>();
+    byName = new TreeMap<>();
+    byKeyspace = new TreeMap<>();
+    put(KeyspaceDescriptor.DEFAULT);
+    put(
+        List.of(
+            ShardDescriptor.whole(
+                ShardMap.DEFAULT_SHARD, KeyspaceDescriptor.DEFAULT.id(), List.of())));
+  }
+
+  ShardMapIndex(ShardMapIndex other) {
+    keyspaces = new TreeMap<>(other.keyspaces);
+    shards = new TreeMap<>(other.shards);
+    nodes = new TreeMap<>(other.nodes);
+    byName = new TreeMap<>(other.byName);
+    byKeyspace = new TreeMap<>(other.byKeyspace);
+    transactional = other.transactional;
+    sharded = other.sharded;
+  }
+
+  boolean hasTransactions() {
+    return transactional > 0;
+  }
+
+  boolean hasShardedKeyspaces() {
+    return sharded > 0;
+  }
+
+  void put(KeyspaceDescriptor keyspace) {
+    replaced(keyspaces.put(keyspace.id(), keyspace));
+    byName.put(keyspace.name(), keyspace);
+    count(keyspace, 1);
+  }
+
+  void removeKeyspace(int id) {
+    replaced(keyspaces.remove(id));
+  }
+
+  private void replaced(@Nullable KeyspaceDescriptor old) {
+    if (old != null) {
+      byName.remove(old.name(), old);
+      count(old, -1);
+    }
+  }
+
+  private void count(KeyspaceDescriptor keyspace, int change) {
+    transactional += keyspace.settings().transactions() ? change : 0;
+    sharded += keyspace.isSharded() ? change : 0;
+  }
+
+  /// Adds or replaces shards.
+  void put(List<ShardDescriptor> changed) {
+    var touched = new TreeMap<Integer, SortedMap<Long, ShardDescriptor>>();
+    for (var shard : changed) {
+      var old = shards.put(shard.id(), shard);
+      if (old != null && old.keyspace() != shard.keyspace()) {
+        touched.computeIfAbsent(old.keyspace(), this::shardsOf).remove(old.id());
+      }
+      touched.computeIfAbsent(shard.keyspace(), this::shardsOf).put(shard.id(), shard);
+    }
+    touched.forEach(this::index);
+  }
+
+  void removeShards(List<Long> ids) {
+    var touched = new TreeMap<Integer, SortedMap<Long, ShardDescriptor>>();
+    for (long id : ids) {
+      var old = shards.remove(id);
+      if (old != null) {
+        touched.computeIfAbsent(old.keyspace(), this::shardsOf).remove(id);
+      }
+    }
+    touched.forEach(this::index);
+  }
+
+  private SortedMap<Long, ShardDescriptor> shardsOf(int keyspace) {
+    var known = new TreeMap<Long, ShardDescriptor>();
+    byKeyspace.getOrDefault(keyspace, List.of()).forEach(shard -> known.put(shard.id(), shard));
+    return known;
+  }
+
+  private void index(int keyspace, SortedMap<Long, ShardDescriptor> now) {
+    if (now.isEmpty()) {
+      byKeyspace.remove(keyspace);
+    } else {
+      byKeyspace.put(keyspace, List.copyOf(now.values()));
+    }
+  }
+}

@@ -1,0 +1,105 @@
+package io.concordkv.node.shard;
+
+import io.concordkv.base.CorruptionError;
+import io.concordkv.base.env.Env;
+import io.concordkv.base.env.Workers.Lane;
+import io.concordkv.mvcc.PurgeStep;
+import io.concordkv.mvcc.store.MvccStore;
+import io.concordkv.mvcc.store.Purge;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Finds the rows that the next purge step deletes, before the log entry of that step arrives. The
+/// search takes longer than the deletion, and no entry may wait for it.
+///
+/// The result depends only on the step and on rows that no other change touches. So members that
+/// have not finished the search in time, and search when they apply the entry, delete the same
+/// rows. On the loop.
+public final class PurgeSearch {
+  private final Env env;
+  private final MvccStore store;
+  private @Nullable PurgeStep step;
+  private long era;
+  private boolean searching;
+  private @Nullable Purge found;
+  private @Nullable Runnable whenFound;
+  private boolean closed;
+
+  PurgeSearch(Env env, MvccStore store) {
+    this.env = env;
+    this.store = store;
+  }
+
+  /// Starts the search for the next step if there is one. Call it after each change.
+  void start() {
+    var next = searching || closed ? null : store.purgeStep();
+    if (next == null || (next.equals(step) && era == store.era())) {
+      return;
+    }
+    step = next;
+    era = store.era();
+    found = null;
+    var find = store.purge(next);
+    if (find != null) {
+      searching = true;
+      StateReads.run(env, Lane.BACKGROUND, find, this::found, this::failed);
+    }
+  }
+
+  /// Starts no other search. Call it before the engine closes.
+  void close() {
+    closed = true;
+    whenFound = null;
+  }
+
+  private void found(Purge result) {
+    found = result;
+    ended();
+  }
+
+  /// The search when the entry is applied fails, too. That one reports the damage.
+  private void failed(CorruptionError damage) {
+    ended();
+  }
+
+  private void ended() {
+    searching = false;
+    start();
+    var then = whenFound;
+    if (then != null && !searching) {
+      whenFound = null;
+      then.run();
+    }
+  }
+
+  /// Runs `then` as soon as no search is in progress. One caller waits at a time.
+  public void await(Runnable then) {
+    if (searching) {
+      whenFound = then;
+    } else {
+      then.run();
+    }
+  }
+
+  /// Passes the rows of `wanted` to `then`: at once if they are known, else after a search. False
+  /// if the step has nothing to delete.
+  ///
+  /// @param damaged called instead if the search meets damaged data
+  boolean find(PurgeStep wanted, Consumer<Purge> then, Consumer<CorruptionError> damaged) {
+    var known = found;
+    if (known != null
+        && wanted.equals(step)
+        && era == store.era()
+        && wanted.equals(store.purgeStep())) {
+      found = null;
+      then.accept(known);
+      return true;
+    }
+    var find = store.purge(wanted);
+    if (find == null) {
+      return false;
+    }
+    StateReads.run(env, Lane.APPLY, find, then, damaged);
+    return true;
+  }
+}

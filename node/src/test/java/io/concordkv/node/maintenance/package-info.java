@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.node.maintenance;
+
+import org.jspecify.annotations.NullMarked;

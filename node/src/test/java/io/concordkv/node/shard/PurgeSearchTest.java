@@ -1,0 +1,72 @@
+package io.concordkv.node.shard;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.mvcc.Mutation;
+import io.concordkv.mvcc.MvccOptions;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.store.Loaded;
+import io.concordkv.mvcc.store.MvccStore;
+import io.concordkv.storage.engine.Engine;
+import io.concordkv.storage.engine.WriteBatch;
+import io.concordkv.storage.engine.lsm.LsmEngine;
+import io.concordkv.storage.engine.lsm.options.LsmOptions;
+import io.concordkv.testkit.SimEnv;
+import io.concordkv.testkit.Simulation;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+final class PurgeSearchTest {
+  private final Simulation simulation = new Simulation(1).withoutFaultSites();
+  private final SimEnv env = simulation.env("n");
+  private final LsmEngine engine = LsmEngine.open(env, "data", LsmOptions.DEFAULT);
+  private final AtomicInteger views = new AtomicInteger();
+  private final MvccStore store = MvccStore.open(counted(), new MvccOptions(1, 1, 5, 16));
+  private final PurgeSearch search = new PurgeSearch(env, store);
+
+  @Test
+  void no_search_begins_after_the_end() {
+    compactTwentyRevisions();
+    search.start();
+    var step = Objects.requireNonNull(store.purgeStep());
+    var batch = new WriteBatch();
+    store.purged(Objects.requireNonNull(store.purge(step)).get(), batch);
+    engine.write(batch);
+    search.close();
+    engine.close();
+    int before = views.get();
+    simulation.runFor(Duration.ofSeconds(10));
+    assertThat(store.purgeStep()).isNotNull().isNotEqualTo(step);
+    assertThat(views).hasValue(before);
+  }
+
+  /// The engine, with a count of its views.
+  private Engine counted() {
+    return (Engine)
+        Proxy.newProxyInstance(
+            Engine.class.getClassLoader(),
+            new Class<?>[] {Engine.class},
+            (_, method, arguments) -> {
+              if (method.getName().equals("view")) {
+                views.incrementAndGet();
+              }
+              return method.invoke(engine, arguments);
+            });
+  }
+
+  private void compactTwentyRevisions() {
+    var mutations = new ArrayList<Mutation>();
+    for (int i = 0; i < 20; i++) {
+      mutations.add(new Operation.Put(Bytes.of("k"), Bytes.of("v"), 0, false, false, false));
+    }
+    mutations.add(new Mutation.Compact(20));
+    var batch = new WriteBatch();
+    var _ = store.apply(mutations, Loaded.NOTHING, batch);
+    engine.write(batch);
+  }
+}

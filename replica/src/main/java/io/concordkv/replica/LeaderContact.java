@@ -1,0 +1,76 @@
+package io.concordkv.replica;
+
+import io.concordkv.base.env.Env;
+import io.concordkv.raft.RaftConfig;
+import io.concordkv.raft.Role;
+import io.concordkv.raft.consensus.RaftNode;
+import io.concordkv.transport.Transport;
+import java.util.Collection;
+import java.util.SortedSet;
+
+/// Tells Raft what the connections between nodes show about the leader of a group. Such reports are
+/// hints: they only shorten the time until an election.
+final class LeaderContact {
+  private final Env env;
+  private final RaftConfig config;
+  private final RaftNode raft;
+  private final Quiescence rest;
+  private final Transport transport;
+
+  /// The leader, if its node is connected and it is another member; else 0.
+  private long connected;
+
+  /// Whether the leader was heard since the last tick.
+  private boolean heard;
+
+  LeaderContact(Env env, RaftConfig config, RaftNode raft, Quiescence rest, Transport transport) {
+    this.env = env;
+    this.config = config;
+    this.raft = raft;
+    this.rest = rest;
+    this.transport = transport;
+  }
+
+  /// Looks for a closed connection to the leader, which suggests that its process has ended.
+  /// Without a leader, it looks for a connected quorum. Called with each tick.
+  void watch(Role role, long leader, SortedSet<Long> voters) {
+    if (connected != 0 && connected == leader && !transport.connected(leader)) {
+      raft.leaderLost(leader);
+    }
+    if (leader == 0) {
+      switch (rest.firstElection(voters)) {
+        case BEGIN -> raft.connected(transport::connected, true);
+        case JOIN -> raft.connected(transport::connected, false);
+        case LEAVE -> {}
+      }
+    }
+    note(role, leader);
+    heard = false;
+  }
+
+  /// Reports the members without a connection. Only on the leader.
+  void reportUnreachable(Collection<Long> members) {
+    for (long member : members) {
+      boolean lost = !transport.connected(member) || env.fault("replica/unreachable");
+      if (member != config.id() && lost) {
+        raft.reportUnreachable(member);
+      }
+    }
+  }
+
+  /// A message has arrived.
+  void heard(boolean fromLeader) {
+    heard |= fromLeader;
+  }
+
+  /// Whether the leader and this member are in contact, or, on the leader, whether all members have
+  /// everything. Never with leases, which need each heartbeat in time.
+  boolean isSteady(Role role) {
+    return config.leaseNanos() == 0 && (role == Role.LEADER ? raft.atRest(_ -> true) : heard);
+  }
+
+  /// Notes the present leader.
+  void note(Role role, long leader) {
+    connected = role != Role.LEADER && transport.connected(leader) ? leader : 0;
+  }
+}
