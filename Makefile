@@ -168,7 +168,7 @@ differential: SEED = 1
 differential: cache ## compare the answers to REQUESTS=10000 generated requests with those of ETCD=path
 	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC -Xmx512m --enable-native-access=ALL-UNNAMED \
 	  --sun-misc-unsafe-memory-access=allow -Dio.netty.leakDetection.level=disabled -cp bench/target/concord-bench.jar \
-	  io.concordkv.bench.differential.Differential '$(ETCD)' "$$PWD/bin/etcd" '$(REQUESTS)' '$(SEED)'
+	  io.concordkv.bench.differential.DifferentialRun '$(ETCD)' "$$PWD/bin/etcd" '$(REQUESTS)' '$(SEED)'
 
 sim: build ## simulate a cluster for each of SEEDS=1-100; a single seed repeats its run
 	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC -Xmx2g --enable-native-access=ALL-UNNAMED \
@@ -199,13 +199,13 @@ sim-determinism: build ## check that two garbage collectors and the interpreter 
 crash: MINUTES = 10
 crash: build ## kill processes with an embedded store for MINUTES=10, from SEED on
 	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC -Xmx512m --enable-native-access=ALL-UNNAMED \
-	  --sun-misc-unsafe-memory-access=allow -cp sim/target/concord-sim.jar io.concordkv.sim.crash.Crash \
+	  --sun-misc-unsafe-memory-access=allow -cp sim/target/concord-sim.jar io.concordkv.sim.crash.CrashSeries \
 	  '$(MINUTES)' '$(SEED)' target/crash
 
 chaos: SECONDS = 60
 chaos: build ## disturb real clusters: RUNS=10 of SECONDS=60, from SEED on
 	@home=$$(bin/find-jdk) && CONCORD_JAVA_OPTS='-Xmx512m' "$$home/bin/java" -XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED \
-	  -cp sim/target/concord-sim.jar io.concordkv.sim.chaos.Chaos \
+	  -cp sim/target/concord-sim.jar io.concordkv.sim.chaos.ChaosSeries \
 	  '$(RUNS)' '$(SECONDS)' '$(SEED)' target/chaos "$$PWD/bin/concord" server
 
 bank: SECONDS = 60
@@ -217,7 +217,7 @@ bank: build ## move money between keyspaces of a real cluster under faults: SECO
 mutants: SEEDS = 1-200
 mutants: build ## plant known bugs one by one and check that the simulator notices them: ROWS=R1,R4 or all
 	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC -Xmx2g --enable-native-access=ALL-UNNAMED \
-	  --sun-misc-unsafe-memory-access=allow -cp sim/target/concord-sim.jar io.concordkv.sim.mutant.Mutants \
+	  --sun-misc-unsafe-memory-access=allow -cp sim/target/concord-sim.jar io.concordkv.sim.mutant.MutantSeries \
 	  '$(SEEDS)' '$(SECONDS)' '$(ROWS)'
 
 crash-points: DRAWS = 3
@@ -232,7 +232,7 @@ every-byte: ## change each byte of engine and log files in turn; SEED=0 chooses 
 
 fuzz: SECONDS = 60
 fuzz: ## give damaged bytes to all decoders, SECONDS=60 each
-	@$(maven) $(every-tag) test -Dtest='MessageCodecTest#damaged*,EnvelopeCodecTest#a_damaged*,CommitRecordTest#damaged*,JsonEngineTest#a_damaged*,EditProperty,*DecodingProperty' \
+	@$(maven) $(every-tag) test -Dtest='MessageCodecTest#damaged*,EnvelopeCodecTest#a_damaged*,CommitRecordTest#damaged*,JsonEngineTest#a_damaged*,ManifestEditProperty,*DecodingProperty' \
 	  -Dfuzz.seconds='$(SECONDS)' -Dsurefire.failIfNoSpecifiedTests=false
 
 stress: TIMES = 20

@@ -70,7 +70,7 @@
             <manifest>
               <addClasspath>true</addClasspath>
               <classpathPrefix>lib/</classpathPrefix>
-              <mainClass>io.concordkv.bench.Bench</mainClass>
+              <mainClass>io.concordkv.bench.ClusterBench</mainClass>
             </manifest>
           </archive>
         </configuration>

@@ -29,7 +29,7 @@
             <manifest>
               <addClasspath>true</addClasspath>
               <classpathPrefix>lib/</classpathPrefix>
-              <mainClass>io.concordkv.sim.Sim</mainClass>
+              <mainClass>io.concordkv.sim.ClusterSim</mainClass>
             </manifest>
           </archive>
         </configuration>

@@ -2,7 +2,7 @@ package io.concordkv.bench;
 
 import org.HdrHistogram.Histogram;
 
-/// Counts answers during a measurement. Owned by the loop of the [Channels].
+/// Counts answers during a measurement. Owned by the loop of the [ClientChannels].
 final class AnswerCounter {
   private static final long MAX_NANOS = 60_000_000_000L;
 

@@ -28,10 +28,10 @@ record BenchmarkSettings(
     long warmupMillis,
     long prepareMillis,
     List<FirstMinute.Step> steps,
-    List<Workload> workloads,
+    List<ClientWorkload> workloads,
     List<Integer> clients,
     OptionalInt at,
-    Access access,
+    ClusterAccess access,
     @Nullable Path json,
     Path directory) {
   static BenchmarkSettings from(Map<String, String> environment, Path root) {
@@ -45,9 +45,9 @@ record BenchmarkSettings(
         number(environment, "WARMUP", 1) * 1000,
         number(environment, "PREPARE", 20) * 1000,
         FirstMinute.Step.parse(list(environment, "STEPS", FirstMinute.Step.ALL)),
-        Stream.of(list(environment, "WORKLOADS", Workload.ALL).split(",", -1))
+        Stream.of(list(environment, "WORKLOADS", ClientWorkload.ALL).split(",", -1))
             .filter(name -> !name.isEmpty())
-            .map(Workload::named)
+            .map(ClientWorkload::named)
             .toList(),
         Stream.of(value(environment, "CLIENTS", "1,100,1000").split(",", -1))
             .map(Integer::valueOf)
@@ -55,7 +55,7 @@ record BenchmarkSettings(
         value(environment, "AT", "").isEmpty()
             ? OptionalInt.empty()
             : OptionalInt.of((int) number(environment, "AT", 0)),
-        Access.parse(value(environment, "WITH", "")),
+        ClusterAccess.parse(value(environment, "WITH", "")),
         json.isEmpty() ? null : Path.of(json),
         Path.of(value(environment, "BENCH_DIR", root.resolve("bench/target/clusters").toString())));
   }

@@ -32,7 +32,8 @@ public final class CatchUp {
     long megabytes = arguments.length == 0 ? 1024 : Long.parseLong(arguments[0]);
     var directory = root.resolve("bench/target/clusters/catch-up");
     try (var cluster =
-            Cluster.start("concordkv", root.resolve("bin/etcd"), directory, Access.OPEN);
+            BenchCluster.start(
+                "concordkv", root.resolve("bin/etcd"), directory, ClusterAccess.OPEN);
         var channels = cluster.connect(1)) {
       cluster.kill(AWAY);
       long begun = System.nanoTime();
@@ -44,7 +45,7 @@ public final class CatchUp {
       begun = System.nanoTime();
       cluster.restart(AWAY);
       while (applied(channels, AWAY) < until) {
-        Cluster.pause(20);
+        BenchCluster.pause(20);
       }
       double took = seconds(begun);
       System.out.printf(
@@ -63,7 +64,7 @@ public final class CatchUp {
   }
 
   /// Writes distinct keys with incompressible values.
-  private static void write(Channels channels, long count) {
+  private static void write(ClientChannels channels, long count) {
     var kv = KVGrpc.newFutureStub(channels.get(0));
     var random = new SplittableRandom(1);
     var under = new ArrayDeque<Future<?>>();
@@ -89,7 +90,7 @@ public final class CatchUp {
     }
   }
 
-  private static long applied(Channels channels, int node) {
+  private static long applied(ClientChannels channels, int node) {
     try {
       return MaintenanceGrpc.newBlockingStub(channels.get(node))
           .withDeadlineAfter(5, TimeUnit.SECONDS)
@@ -106,7 +107,7 @@ public final class CatchUp {
   }
 
   /// Resets the peak memory of a node (VmHWM, see proc(5)).
-  private static void forgetPeak(Cluster cluster, int node) {
+  private static void forgetPeak(BenchCluster cluster, int node) {
     try {
       Files.writeString(process(cluster, node).resolve("clear_refs"), "5");
     } catch (IOException e) {
@@ -114,7 +115,7 @@ public final class CatchUp {
     }
   }
 
-  private static long resident(Cluster cluster, int node, String field) {
+  private static long resident(BenchCluster cluster, int node, String field) {
     try (var lines = Files.lines(process(cluster, node).resolve("status"))) {
       return lines
           .filter(line -> line.startsWith(field + ":"))
@@ -126,7 +127,7 @@ public final class CatchUp {
     }
   }
 
-  private static Path process(Cluster cluster, int node) {
+  private static Path process(BenchCluster cluster, int node) {
     return Path.of("/proc", Long.toString(cluster.processIds().get(node)));
   }
 }

@@ -102,7 +102,7 @@ final class FirstMinute {
 
   private void take(Step step, Target target) {
     switch (step) {
-      case START -> start(target, Cluster.NODES).close();
+      case START -> start(target, BenchCluster.NODES).close();
       case LOAD -> load(target);
       case SINGLE -> single(target);
       case LONE -> lone(target);
@@ -111,10 +111,11 @@ final class FirstMinute {
     }
   }
 
-  private Cluster start(Target target, int nodes) {
+  private BenchCluster start(Target target, int nodes) {
     long from = System.nanoTime();
     var cluster =
-        Cluster.launch(target.name, target.binary, directory.resolve("first"), nodes, Access.OPEN);
+        BenchCluster.launch(
+            target.name, target.binary, directory.resolve("first"), nodes, ClusterAccess.OPEN);
     try {
       cluster.awaitHealthy();
       if (nodes > 1) {
@@ -128,7 +129,7 @@ final class FirstMinute {
   }
 
   private void load(Target target) {
-    try (var cluster = start(target, Cluster.NODES)) {
+    try (var cluster = start(target, BenchCluster.NODES)) {
       add(Figure.LOAD, target, LOAD_PUTS / seconds(put(cluster, LOAD_PUTS, 1000)));
       long from = System.nanoTime();
       cluster.crash();
@@ -148,18 +149,19 @@ final class FirstMinute {
   }
 
   private void lone(Target target) {
-    try (var cluster = start(target, Cluster.NODES)) {
-      var figures = Measurement.take(cluster, Workload.PUT, 1, MINUTE_MILLIS, IDLE_MILLIS);
+    try (var cluster = start(target, BenchCluster.NODES)) {
+      var figures =
+          LoadMeasurement.take(cluster, ClientWorkload.PUT, 1, MINUTE_MILLIS, IDLE_MILLIS);
       add(Figure.LONE, target, figures.opsPerSecond());
       add(Figure.LONE_CPU, target, figures.serverMicros());
     }
   }
 
   private void idle(Target target) {
-    try (var cluster = start(target, Cluster.NODES)) {
-      Cluster.pause(SETTLE_MILLIS);
+    try (var cluster = start(target, BenchCluster.NODES)) {
+      BenchCluster.pause(SETTLE_MILLIS);
       long cpu = ServerCpu.micros(cluster.processIds());
-      Cluster.pause(IDLE_MILLIS);
+      BenchCluster.pause(IDLE_MILLIS);
       cpu = ServerCpu.micros(cluster.processIds()) - cpu;
       add(Figure.IDLE_CPU, target, cpu / 10.0 / IDLE_MILLIS);
       add(Figure.IDLE_MEMORY, target, residentMegabytes(cluster));
@@ -167,22 +169,22 @@ final class FirstMinute {
   }
 
   private void memory(Target target) {
-    try (var cluster = start(target, Cluster.NODES)) {
-      Measurement.prepare(cluster, Workload.PUT, 100, 2 * MINUTE_MILLIS);
-      Cluster.pause(SETTLE_MILLIS);
+    try (var cluster = start(target, BenchCluster.NODES)) {
+      LoadMeasurement.prepare(cluster, ClientWorkload.PUT, 100, 2 * MINUTE_MILLIS);
+      BenchCluster.pause(SETTLE_MILLIS);
       add(Figure.LOADED_MEMORY, target, residentMegabytes(cluster));
     }
   }
 
   /// Sends this many puts and returns the nanoseconds until the last answer.
-  private static long put(Cluster cluster, int count, int clients) {
+  private static long put(BenchCluster cluster, int count, int clients) {
     try (var channels = cluster.connect(clients)) {
       var tally = new AnswerCounter();
-      var load = Workload.newKeys(channels, tally, clients, count);
+      var load = ClientWorkload.newKeys(channels, tally, clients, count);
       long from = System.nanoTime();
-      Measurement.onLoop(channels, load::start);
-      while (!Measurement.ask(channels, load::idle)) {
-        Cluster.pause(1);
+      LoadMeasurement.onLoop(channels, load::start);
+      while (!LoadMeasurement.ask(channels, load::idle)) {
+        BenchCluster.pause(1);
       }
       long nanos = System.nanoTime() - from;
       if (tally.errors() > 0) {
@@ -193,7 +195,7 @@ final class FirstMinute {
     }
   }
 
-  private static double residentMegabytes(Cluster cluster) {
+  private static double residentMegabytes(BenchCluster cluster) {
     return cluster.processIds().stream()
             .mapToLong(FirstMinute::residentKilobytes)
             .average()

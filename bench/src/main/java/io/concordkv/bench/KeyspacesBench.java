@@ -49,8 +49,11 @@ public final class KeyspacesBench {
             number(environment, "KEYS", 10),
             number(environment, "CLIENTS", 16));
     try (var cluster =
-        Cluster.start(
-            "concordkv", root.resolve("bin/etcd"), Path.of(directory, "keyspaces"), Access.OPEN)) {
+        BenchCluster.start(
+            "concordkv",
+            root.resolve("bin/etcd"),
+            Path.of(directory, "keyspaces"),
+            ClusterAccess.OPEN)) {
       bench.run(
           cluster,
           number(environment, "SETTLE", 30) * 1000L,
@@ -64,7 +67,7 @@ public final class KeyspacesBench {
     return text.isEmpty() ? fallback : Integer.parseInt(text);
   }
 
-  private void run(Cluster cluster, long settleMillis, long idleMillis) {
+  private void run(BenchCluster cluster, long settleMillis, long idleMillis) {
     var before = liveHeaps(cluster);
     try (var channels = cluster.connect(1)) {
       long from = System.nanoTime();
@@ -74,7 +77,7 @@ public final class KeyspacesBench {
       forEach(number -> fill(channels, number));
       print("put %,d keys in each: %,.0f puts a second", keys, count * keys / seconds(from));
     }
-    Cluster.pause(settleMillis);
+    BenchCluster.pause(settleMillis);
     idle(cluster, idleMillis);
     var after = liveHeaps(cluster);
     for (int node = 0; node < after.length; node++) {
@@ -91,23 +94,23 @@ public final class KeyspacesBench {
       forEach(number -> read(channels, number));
     }
     print("all keyspaces serve after %.1f s", seconds(from));
-    Cluster.pause(settleMillis);
+    BenchCluster.pause(settleMillis);
     idle(cluster, idleMillis);
   }
 
-  private static void idle(Cluster cluster, long millis) {
+  private static void idle(BenchCluster cluster, long millis) {
     long cpu = ServerCpu.micros(cluster.processIds());
     long from = System.nanoTime();
-    Cluster.pause(millis);
+    BenchCluster.pause(millis);
     cpu = ServerCpu.micros(cluster.processIds()) - cpu;
-    print("idle: %.2f %% of a core per node", cpu / 1e4 / seconds(from) / Cluster.NODES);
+    print("idle: %.2f %% of a core per node", cpu / 1e4 / seconds(from) / BenchCluster.NODES);
   }
 
   private static String name(int number) {
     return "store-" + number;
   }
 
-  private static void create(Channels channels, int number) {
+  private static void create(ClientChannels channels, int number) {
     var request = CreateKeyspaceRequest.newBuilder().setName(name(number)).build();
     var _ =
         KeyspacesGrpc.newBlockingStub(channels.get(number))
@@ -115,7 +118,7 @@ public final class KeyspacesBench {
             .create(request);
   }
 
-  private static KVGrpc.KVBlockingStub store(Channels channels, int number) {
+  private static KVGrpc.KVBlockingStub store(ClientChannels channels, int number) {
     var header = new Metadata();
     header.put(KEYSPACE, name(number));
     return KVGrpc.newBlockingStub(channels.get(number))
@@ -123,7 +126,7 @@ public final class KeyspacesBench {
         .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
   }
 
-  private void fill(Channels channels, int number) {
+  private void fill(ClientChannels channels, int number) {
     for (int key = 0; key < keys; key++) {
       var pair = ByteString.copyFromUtf8("key-" + key);
       var _ =
@@ -132,7 +135,7 @@ public final class KeyspacesBench {
   }
 
   /// Returns when the keyspace has answered a linearizable read.
-  private void read(Channels channels, int number) {
+  private void read(ClientChannels channels, int number) {
     var all = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("key-")).build().toBuilder();
     all.setRangeEnd(ByteString.copyFromUtf8("key.")).setCountOnly(true);
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(CALL_SECONDS);
@@ -147,7 +150,7 @@ public final class KeyspacesBench {
         if (System.nanoTime() - deadline > 0) {
           throw notYet;
         }
-        Cluster.pause(50);
+        BenchCluster.pause(50);
       }
     }
   }
@@ -158,7 +161,7 @@ public final class KeyspacesBench {
   }
 
   /// The bytes of all reachable objects of each node. The histogram collects the garbage first.
-  private static long[] liveHeaps(Cluster cluster) {
+  private static long[] liveHeaps(BenchCluster cluster) {
     return cluster.processIds().stream().mapToLong(KeyspacesBench::liveHeap).toArray();
   }
 

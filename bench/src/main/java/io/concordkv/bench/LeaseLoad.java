@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// Clients that each own a lease and renew it over a stream, again after each confirmation.
-final class LeaseLoad implements Load {
+final class LeaseLoad implements ClientLoad {
   private static final long TTL_SECONDS = 3600;
 
   private final AnswerCounter tally;
@@ -20,9 +20,9 @@ final class LeaseLoad implements Load {
   private int waiting;
 
   /// Grants the leases. Blocks.
-  LeaseLoad(Channels channels, AnswerCounter tally, int clients) {
+  LeaseLoad(ClientChannels channels, AnswerCounter tally, int clients) {
     this.tally = tally;
-    var method = Raw.of(LeaseGrpc.getLeaseKeepAliveMethod());
+    var method = RawMethods.of(LeaseGrpc.getLeaseKeepAliveMethod());
     for (int client = 0; client < clients; client++) {
       var channel = channels.get(client);
       var grant = LeaseGrantRequest.newBuilder().setTTL(TTL_SECONDS).build();

@@ -31,9 +31,9 @@ final class TransactionCalls {
   private static final long CALL_SECONDS = 30;
   private static final List<KeyRange> HOT = List.of(key("orders", "hot"), key("shipping", "hot"));
 
-  private final Channels channels;
+  private final ClientChannels channels;
 
-  TransactionCalls(Channels channels) {
+  TransactionCalls(ClientChannels channels) {
     this.channels = channels;
   }
 

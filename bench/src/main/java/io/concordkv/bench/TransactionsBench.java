@@ -32,11 +32,11 @@ public final class TransactionsBench {
     double seconds = Double.parseDouble(environment.getOrDefault("SECONDS_PER", "5"));
     double prepare = Double.parseDouble(environment.getOrDefault("PREPARE", "15"));
     try (var cluster =
-            Cluster.start(
+            BenchCluster.start(
                 "concordkv",
                 root.resolve("bin/etcd"),
                 Path.of(directory, "transactions"),
-                Access.OPEN);
+                ClusterAccess.OPEN);
         var channels = cluster.connect(600)) {
       var calls = new TransactionCalls(channels);
       calls.createKeyspaces();

@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Clients that send one request after the other, until the source has no more.
-final class UnaryLoad implements Load {
-  private final Channels channels;
+final class UnaryLoad implements ClientLoad {
+  private final ClientChannels channels;
   private final AnswerCounter tally;
   private final int clients;
   private final MethodDescriptor<byte[], byte[]> method;
@@ -20,7 +20,7 @@ final class UnaryLoad implements Load {
   private int nextChannel;
 
   UnaryLoad(
-      Channels channels,
+      ClientChannels channels,
       AnswerCounter tally,
       int clients,
       MethodDescriptor<?, ?> method,
@@ -28,7 +28,7 @@ final class UnaryLoad implements Load {
     this.channels = channels;
     this.tally = tally;
     this.clients = clients;
-    this.method = Raw.of(method);
+    this.method = RawMethods.of(method);
     this.requests = requests;
   }
 

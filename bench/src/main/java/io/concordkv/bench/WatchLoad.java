@@ -19,10 +19,10 @@ import java.util.concurrent.TimeUnit;
 /// One client that writes a key, and many that watch it, each over its own stream. The writer
 /// continues when its write is confirmed and every watcher has received it, so each message to a
 /// watcher has one event. An operation is an event; its latency starts with the write.
-final class WatchLoad implements Load {
-  private final Channels channels;
+final class WatchLoad implements ClientLoad {
+  private final ClientChannels channels;
   private final AnswerCounter tally;
-  private final MethodDescriptor<byte[], byte[]> put = Raw.of(KVGrpc.getPutMethod());
+  private final MethodDescriptor<byte[], byte[]> put = RawMethods.of(KVGrpc.getPutMethod());
   private final byte[] write;
   private final List<Watcher> watchers = new ArrayList<>();
   private final CountDownLatch created;
@@ -32,14 +32,15 @@ final class WatchLoad implements Load {
   private long sinceNanos;
 
   /// Creates the watches. Blocks.
-  WatchLoad(Channels channels, AnswerCounter tally, int clients, ByteString key, ByteString value) {
+  WatchLoad(
+      ClientChannels channels, AnswerCounter tally, int clients, ByteString key, ByteString value) {
     this.channels = channels;
     this.tally = tally;
     write = PutRequest.newBuilder().setKey(key).setValue(value).build().toByteArray();
     created = new CountDownLatch(clients);
     var create = WatchCreateRequest.newBuilder().setKey(key);
     var request = WatchRequest.newBuilder().setCreateRequest(create).build().toByteArray();
-    var watch = Raw.of(WatchGrpc.getWatchMethod());
+    var watch = RawMethods.of(WatchGrpc.getWatchMethod());
     channels
         .loop()
         .execute(() -> {

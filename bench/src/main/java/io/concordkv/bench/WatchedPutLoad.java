@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Clients that write keys, each of which has a watcher. So each write sends one event. An
 /// operation is a write; the load is idle when all events have arrived, too.
-final class WatchedPutLoad implements Load {
+final class WatchedPutLoad implements ClientLoad {
   private static final int WATCHES_PER_STREAM = 100;
   private static final int CREATION_SECONDS = 60;
 
@@ -30,7 +30,7 @@ final class WatchedPutLoad implements Load {
 
   /// Creates a watch for each key. Blocks.
   WatchedPutLoad(
-      Channels channels,
+      ClientChannels channels,
       AnswerCounter tally,
       int clients,
       List<ByteString> keys,

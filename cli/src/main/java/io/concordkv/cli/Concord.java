@@ -1,20 +1,20 @@
 package io.concordkv.cli;
 
-import io.concordkv.cli.command.Root;
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.config.EncryptionSettings;
 import io.concordkv.cli.local.ClusterCommand;
 import io.concordkv.cli.logging.LogProvider;
 import io.concordkv.cli.maintenance.AuditCommand;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.print.StandardOutput;
 import io.concordkv.cli.process.EncryptionCommand;
 import io.concordkv.cli.process.RecoverCommand;
 import io.concordkv.cli.process.ServerCommand;
 import io.concordkv.cli.process.SnapshotFiles;
-import io.concordkv.cli.process.Training;
+import io.concordkv.cli.process.TrainingRun;
 import io.concordkv.cli.shell.SharedCommands;
 import io.concordkv.cli.shell.ShellCommand;
 import io.concordkv.cli.text.ProgramArguments;
@@ -67,7 +67,7 @@ public final class Concord {
               SnapshotFiles.knows(rest)
                   ? quiet(() -> SnapshotFiles.run(rest))
                   : client(output, session -> execute(session, exact));
-          case "train" -> Training.run();
+          case "train" -> TrainingRun.run();
           case "train-commands" ->
               quiet(() -> TrainingCommands.run(List.of(rest.getFirst().split(",", -1))));
           case "train-load" -> TrainingLoad.run(List.of(rest.getFirst().split(",", -1)));
@@ -77,20 +77,20 @@ public final class Concord {
   }
 
   /// Runs a command other than a server, and returns the exit code.
-  static int execute(Session session, String[] arguments) {
-    var root = new Root(session);
+  static int execute(CommandSession session, String[] arguments) {
+    var root = new RootCommand(session);
     var line = SharedCommands.line(root).addSubcommand(new ShellCommand(root));
     return line.execute(arguments);
   }
 
   private interface Work {
-    int run(Session session);
+    int run(CommandSession session);
   }
 
   private static int client(StandardOutput output, Work work) {
     return quiet(() -> {
-      var out = Out.ofProcess(new BufferedOutputStream(output));
-      var session = new Session(System.in, out, System.err, System.getenv());
+      var out = ResultOutput.ofProcess(new BufferedOutputStream(output));
+      var session = new CommandSession(System.in, out, System.err, System.getenv());
       int exit;
       try {
         exit = work.run(session);

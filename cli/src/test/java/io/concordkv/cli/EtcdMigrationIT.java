@@ -3,8 +3,8 @@ package io.concordkv.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.command.Session;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.authpb.Permission;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
@@ -65,7 +65,8 @@ final class EtcdMigrationIT {
               .start(() -> {
                 var printed = new PrintStream(err, true, StandardCharsets.UTF_8);
                 try (var session =
-                    new Session(InputStream.nullInputStream(), new Out(out), printed, Map.of())) {
+                    new CommandSession(
+                        InputStream.nullInputStream(), new ResultOutput(out), printed, Map.of())) {
                   exit = Concord.execute(session, words.toArray(String[]::new));
                 }
               });

@@ -2,9 +2,9 @@ package io.concordkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.command.Root;
-import io.concordkv.cli.command.Session;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.command.RootCommand;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.process.SnapshotFiles;
 import io.concordkv.cli.shell.SharedCommands;
 import java.io.IOException;
@@ -26,14 +26,14 @@ final class EtcdctlNamesTest {
   @Test
   void every_command_and_option_of_etcdctl_exists() throws IOException {
     try (var session =
-            new Session(
+            new CommandSession(
                 InputStream.nullInputStream(),
-                new Out(OutputStream.nullOutputStream()),
+                new ResultOutput(OutputStream.nullOutputStream()),
                 new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8),
                 Map.of());
         var file = EtcdctlNamesTest.class.getResourceAsStream("/etcdctl-commands.txt")) {
       assertThat(file).isNotNull();
-      var program = SharedCommands.line(new Root(session));
+      var program = SharedCommands.line(new RootCommand(session));
       var missing = new ArrayList<String>();
       for (var line : new String(file.readAllBytes(), StandardCharsets.UTF_8).split("\n")) {
         var parts = line.split(": ", 2);

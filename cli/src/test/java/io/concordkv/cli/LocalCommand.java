@@ -1,7 +1,7 @@
 package io.concordkv.cli;
 
-import io.concordkv.cli.command.Session;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.print.ResultOutput;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -22,9 +22,9 @@ public final class LocalCommand {
     var out = new ByteArrayOutputStream();
     var err = new ByteArrayOutputStream();
     try (var session =
-        new Session(
+        new CommandSession(
             new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
-            new Out(out),
+            new ResultOutput(out),
             new PrintStream(err, true, StandardCharsets.UTF_8),
             environment)) {
       int exit = Concord.execute(session, words.toArray(String[]::new));

@@ -1,10 +1,10 @@
 package io.concordkv.cli;
 
-import io.concordkv.cli.command.Root;
-import io.concordkv.cli.command.Session;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.command.RootCommand;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.shell.SharedCommands;
-import io.concordkv.cli.text.Words;
+import io.concordkv.cli.text.WordSplitter;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -87,7 +87,7 @@ final class RecordedCommands {
 
   private void step(JsonNode step) {
     var command = step.get("cmd").asString();
-    var words = Words.of(recorded.fill(command));
+    var words = WordSplitter.of(recorded.fill(command));
     if (STORED_ALL_THE_SAME.contains(command)) {
       words = words.subList(0, 3);
     }
@@ -181,12 +181,13 @@ final class RecordedCommands {
     private Ran execute(String input, List<String> words) {
       var err = new ByteArrayOutputStream();
       try (var session =
-          new Session(
+          new CommandSession(
               new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
-              new Out(out),
+              new ResultOutput(out),
               new PrintStream(err, true, StandardCharsets.UTF_8),
               Map.of("CONCORD_ENDPOINTS", endpoints))) {
-        var exit = SharedCommands.line(new Root(session)).execute(words.toArray(String[]::new));
+        var exit =
+            SharedCommands.line(new RootCommand(session)).execute(words.toArray(String[]::new));
         return new Ran(
             exit, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
       }

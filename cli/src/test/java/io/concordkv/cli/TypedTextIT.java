@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.print.GoText;
-import io.concordkv.cli.text.Words;
+import io.concordkv.cli.text.WordSplitter;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -146,7 +146,7 @@ final class TypedTextIT {
         word.append(PARTS.get(random.nextInt(PARTS.size())));
       }
       try {
-        if (word.charAt(0) != '\'' && Words.of("k " + word).size() == 2) {
+        if (word.charAt(0) != '\'' && WordSplitter.of("k " + word).size() == 2) {
           return word.toString();
         }
       } catch (IllegalArgumentException notClosed) {

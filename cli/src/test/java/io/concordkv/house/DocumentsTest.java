@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /// The documents and the Makefile name only files, tests and targets that exist. Maven runs a test
 /// pattern that matches nothing without an error, so only this test notices a renamed class.
 class DocumentsTest {
-  private static final Path ROOT = House.checkout();
+  private static final Path ROOT = ProjectLayout.checkout();
   private static final Pattern LINK = Pattern.compile("]\\((?!http)([^)#]+)[^)]*\\)");
   private static final Pattern TARGET = Pattern.compile("(?m)(?:^|`)make ([a-z][a-z-]*)");
   private static final Pattern TESTS = Pattern.compile("-D(?:it\\.)?test='?([^' ]+)");
@@ -81,7 +81,7 @@ class DocumentsTest {
 
   private static Set<String> testClasses() throws IOException {
     var names = new TreeSet<String>();
-    for (var module : House.SEES.keySet()) {
+    for (var module : ProjectLayout.SEES.keySet()) {
       var folder = ROOT.resolve(module).resolve("src/test/java");
       if (Files.isDirectory(folder)) {
         try (var files = Files.walk(folder)) {

@@ -16,20 +16,21 @@ import org.junit.jupiter.api.io.TempDir;
 
 class HouseTest {
   /// Test classes that break every rule.
-  private static final House BROKEN = new House("io.concordkv.house.planted");
+  private static final ProjectLayout BROKEN = new ProjectLayout("io.concordkv.house.planted");
 
-  private static final List<Rule> RULES =
-      Stream.of(Rooms.RULES, Determinism.RULES, Loops.RULES, Manners.RULES)
+  private static final List<LayoutRule> RULES =
+      Stream.of(ImportRules.RULES, DeterminismRules.RULES, ThreadRules.RULES, NamingRules.RULES)
           .flatMap(List::stream)
           .toList();
 
   @TestFactory
   List<DynamicTest> the_house_keeps_its_rules() {
-    var classes = House.importBuilt();
+    var classes = ProjectLayout.importBuilt();
     return RULES.stream()
         .map(rule ->
             DynamicTest.dynamicTest(
-                rule.name(), () -> assertThat(rule.breaches().in(House.REAL, classes)).isEmpty()))
+                rule.name(),
+                () -> assertThat(rule.breaches().in(ProjectLayout.REAL, classes)).isEmpty()))
         .toList();
   }
 
@@ -93,28 +94,28 @@ class HouseTest {
   void no_file_is_too_long() {
     var sources = sources();
     assertThat(sources).isNotEmpty();
-    assertThat(Manners.longFiles(sources)).isEmpty();
+    assertThat(NamingRules.longFiles(sources)).isEmpty();
   }
 
   @Test
   void no_package_has_too_many_files() {
-    assertThat(Manners.crowdedPackages(sources())).isEmpty();
+    assertThat(NamingRules.crowdedPackages(sources())).isEmpty();
   }
 
   @Test
   void a_package_with_too_many_files_is_noticed(@TempDir Path directory) throws IOException {
-    for (int i = 0; i < Manners.MAX_PACKAGE_FILES; i++) {
+    for (int i = 0; i < NamingRules.MAX_PACKAGE_FILES; i++) {
       Files.writeString(directory.resolve("File" + i + ".java"), "");
     }
-    assertThat(Manners.crowdedPackages(List.of(directory))).isEmpty();
+    assertThat(NamingRules.crowdedPackages(List.of(directory))).isEmpty();
     Files.writeString(directory.resolve("OneMore.java"), "");
-    assertThat(Manners.crowdedPackages(List.of(directory))).hasSize(1);
+    assertThat(NamingRules.crowdedPackages(List.of(directory))).hasSize(1);
   }
 
   @Test
   void no_two_classes_have_the_same_name() {
     var production = sources().stream().map(source -> source.resolve("main")).toList();
-    assertThat(Manners.repeatedNames(production)).isEmpty();
+    assertThat(NamingRules.repeatedNames(production)).isEmpty();
   }
 
   @Test
@@ -122,12 +123,11 @@ class HouseTest {
     for (var place : List.of("first", "second")) {
       Files.createDirectory(directory.resolve(place));
       Files.writeString(directory.resolve(place).resolve("package-info.java"), "");
-      Files.writeString(directory.resolve(place).resolve("Setting.java"), "");
     }
-    assertThat(Manners.repeatedNames(List.of(directory))).isEmpty();
+    assertThat(NamingRules.repeatedNames(List.of(directory))).isEmpty();
     Files.writeString(directory.resolve("first").resolve("Twice.java"), "");
     Files.writeString(directory.resolve("second").resolve("Twice.java"), "");
-    assertThat(Manners.repeatedNames(List.of(directory)))
+    assertThat(NamingRules.repeatedNames(List.of(directory)))
         .singleElement()
         .asString()
         .startsWith("Twice.java");
@@ -135,33 +135,35 @@ class HouseTest {
 
   @Test
   void a_file_that_is_too_long_is_noticed(@TempDir Path directory) throws IOException {
-    Files.writeString(directory.resolve("Fits.java"), "\n".repeat(Manners.MAX_LINES));
-    assertThat(Manners.longFiles(List.of(directory))).isEmpty();
-    Files.writeString(directory.resolve("Long.java"), "\n".repeat(Manners.MAX_LINES + 1));
-    assertThat(Manners.longFiles(List.of(directory))).hasSize(1);
+    Files.writeString(directory.resolve("Fits.java"), "\n".repeat(NamingRules.MAX_LINES));
+    assertThat(NamingRules.longFiles(List.of(directory))).isEmpty();
+    Files.writeString(directory.resolve("Long.java"), "\n".repeat(NamingRules.MAX_LINES + 1));
+    assertThat(NamingRules.longFiles(List.of(directory))).hasSize(1);
   }
 
   @Test
   void every_room_in_the_checkout_is_in_the_plan_and_was_looked_at() throws IOException {
-    try (var folders = Files.list(House.checkout())) {
+    try (var folders = Files.list(ProjectLayout.checkout())) {
       var modules =
           folders
               .filter(folder -> Files.exists(folder.resolve("pom.xml")))
               .map(folder -> folder.getFileName().toString())
               .toList();
-      assertThat(House.SEES.keySet()).containsAll(modules);
+      assertThat(ProjectLayout.SEES.keySet()).containsAll(modules);
     }
-    var looked = House.built().stream().map(House::module);
-    assertThat(looked.toList()).containsAll(House.DETERMINISTIC.subList(0, 6)).contains("node");
+    var looked = ProjectLayout.built().stream().map(ProjectLayout::module);
+    assertThat(looked.toList())
+        .containsAll(ProjectLayout.DETERMINISTIC.subList(0, 6))
+        .contains("node");
   }
 
   @Test
   void every_test_is_in_a_part_of_the_build() throws IOException {
     assertThat(TestParts.unknownTags(sources())).isEmpty();
     assertThat(TestParts.ignoredFiles(sources())).isEmpty();
-    assertThat(Files.readString(House.checkout().resolve("pom.xml")))
+    assertThat(Files.readString(ProjectLayout.checkout().resolve("pom.xml")))
         .contains("<excludedGroups>long</excludedGroups>");
-    assertThat(Files.readString(House.checkout().resolve("Makefile")))
+    assertThat(Files.readString(ProjectLayout.checkout().resolve("Makefile")))
         .contains("-Dgroups=long -DexcludedGroups= verify");
   }
 
@@ -179,13 +181,13 @@ class HouseTest {
   }
 
   private static List<Path> sources() {
-    return House.SEES.keySet().stream()
-        .map(module -> House.checkout().resolve(module).resolve("src"))
+    return ProjectLayout.SEES.keySet().stream()
+        .map(module -> ProjectLayout.checkout().resolve(module).resolve("src"))
         .filter(Files::isDirectory)
         .toList();
   }
 
-  private static List<String> breaches(Rule rule, JavaClasses classes) {
+  private static List<String> breaches(LayoutRule rule, JavaClasses classes) {
     return rule.breaches().in(BROKEN, classes);
   }
 

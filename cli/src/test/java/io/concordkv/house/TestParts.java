@@ -25,7 +25,7 @@ final class TestParts {
   /// Returns the tags that belong to no part of the build.
   static List<String> unknownTags(List<Path> directories) {
     var found = new ArrayList<String>();
-    for (var file : Manners.javaFiles(directories)) {
+    for (var file : NamingRules.javaFiles(directories)) {
       TAG.matcher(read(file))
           .results()
           .map(tag -> tag.group(1).strip())
@@ -39,7 +39,7 @@ final class TestParts {
   /// of abstract classes and interfaces.
   static List<String> ignoredFiles(List<Path> directories) {
     var found = new ArrayList<String>();
-    for (var file : Manners.javaFiles(directories)) {
+    for (var file : NamingRules.javaFiles(directories)) {
       var name = file.getFileName().toString();
       var text = read(file);
       var type = name.replace(".java", "");

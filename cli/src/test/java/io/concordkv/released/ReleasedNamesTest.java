@@ -3,10 +3,10 @@ package io.concordkv.released;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.ConcordException;
-import io.concordkv.cli.command.Root;
-import io.concordkv.cli.command.Session;
-import io.concordkv.cli.config.Setting;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.command.RootCommand;
+import io.concordkv.cli.config.ServerSetting;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.shell.SharedCommands;
 import io.concordkv.cli.shell.ShellCommand;
 import io.concordkv.storage.engine.Engines;
@@ -35,12 +35,12 @@ class ReleasedNamesTest {
   @Test
   void every_released_command_and_option_is_accepted() throws IOException {
     try (var session =
-        new Session(
+        new CommandSession(
             InputStream.nullInputStream(),
-            new Out(new ByteArrayOutputStream()),
+            new ResultOutput(new ByteArrayOutputStream()),
             new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8),
             Map.of())) {
-      var root = new Root(session);
+      var root = new RootCommand(session);
       var program = SharedCommands.line(root).addSubcommand(new ShellCommand(root));
       var missing = new ArrayList<String>();
       for (var line : lines("concord")) {
@@ -49,7 +49,7 @@ class ReleasedNamesTest {
         Stream.of(options)
             .filter(option ->
                 parts[0].equals(SERVER)
-                    ? Setting.of(option.replaceFirst("^--", "")).isEmpty()
+                    ? ServerSetting.of(option.replaceFirst("^--", "")).isEmpty()
                     : !accepts(program, parts[0], option))
             .forEach(option -> missing.add(parts[0] + " " + option));
         if (!parts[0].equals(SERVER) && find(program, parts[0]) == null) {

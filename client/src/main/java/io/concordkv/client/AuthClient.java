@@ -40,31 +40,31 @@ import io.concordkv.proto.etcdserverpb.AuthUserRevokeRoleResponse;
 /// Manages users, roles and their permissions, and turns authentication on and off. Changes need
 /// the role `root` as soon as authentication is on.
 public final class AuthClient {
-  private final Calls calls;
+  private final CallRouter calls;
 
-  AuthClient(Calls calls) {
+  AuthClient(CallRouter calls) {
     this.calls = calls;
   }
 
   /// Whether authentication is on, with the revision of users, roles and permissions.
   public AuthStatusResponse status() {
-    return Calls.await(
+    return CallRouter.await(
         calls.localRead(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance()));
   }
 
   /// Requires a login for all further calls. The user `root` must exist and have the role `root`.
   public AuthEnableResponse enable() {
-    return Calls.await(
+    return CallRouter.await(
         calls.write(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance()));
   }
 
   public AuthDisableResponse disable() {
-    return Calls.await(
+    return CallRouter.await(
         calls.write(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance()));
   }
 
   public AuthUserAddResponse addUser(String name, String password) {
-    return Calls.await(
+    return CallRouter.await(
         calls.write(
             AuthGrpc.getUserAddMethod(),
             AuthUserAddRequest.newBuilder().setName(name).setPassword(password).build()));
@@ -72,7 +72,7 @@ public final class AuthClient {
 
   /// Adds a user without a password, who can only identify with a certificate.
   public AuthUserAddResponse addUserWithoutPassword(String name) {
-    return Calls.await(
+    return CallRouter.await(
         calls.write(
             AuthGrpc.getUserAddMethod(),
             AuthUserAddRequest.newBuilder()
@@ -83,19 +83,19 @@ public final class AuthClient {
 
   /// Returns the roles of a user.
   public AuthUserGetResponse user(String name) {
-    return Calls.await(
+    return CallRouter.await(
         calls.read(
             AuthGrpc.getUserGetMethod(), AuthUserGetRequest.newBuilder().setName(name).build()));
   }
 
   /// Returns the names of all users.
   public AuthUserListResponse users() {
-    return Calls.await(
+    return CallRouter.await(
         calls.read(AuthGrpc.getUserListMethod(), AuthUserListRequest.getDefaultInstance()));
   }
 
   public AuthUserDeleteResponse deleteUser(String name) {
-    return Calls.await(
+    return CallRouter.await(
         calls.write(
             AuthGrpc.getUserDeleteMethod(),
             AuthUserDeleteRequest.newBuilder().setName(name).build()));
@@ -103,7 +103,7 @@ public final class AuthClient {
 
   /// Sets the password of a user. It invalidates the tokens of that user.
   public AuthUserChangePasswordResponse changePassword(String name, String password) {
-    return Calls.await(
+    return CallRouter.await(
         calls.write(
             AuthGrpc.getUserChangePasswordMethod(),
             AuthUserChangePasswordRequest.newBuilder()
@@ -113,41 +113,41 @@ public final class AuthClient {
   }
 
   public AuthUserGrantRoleResponse grantRole(String user, String role) {
-    return Calls.await(
+    return CallRouter.await(
         calls.write(
             AuthGrpc.getUserGrantRoleMethod(),
             AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build()));
   }
 
   public AuthUserRevokeRoleResponse revokeRole(String user, String role) {
-    return Calls.await(
+    return CallRouter.await(
         calls.write(
             AuthGrpc.getUserRevokeRoleMethod(),
             AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(role).build()));
   }
 
   public AuthRoleAddResponse addRole(String name) {
-    return Calls.await(
+    return CallRouter.await(
         calls.write(
             AuthGrpc.getRoleAddMethod(), AuthRoleAddRequest.newBuilder().setName(name).build()));
   }
 
   /// Returns the permissions of a role.
   public AuthRoleGetResponse role(String name) {
-    return Calls.await(
+    return CallRouter.await(
         calls.read(
             AuthGrpc.getRoleGetMethod(), AuthRoleGetRequest.newBuilder().setRole(name).build()));
   }
 
   /// Returns the names of all roles.
   public AuthRoleListResponse roles() {
-    return Calls.await(
+    return CallRouter.await(
         calls.read(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.getDefaultInstance()));
   }
 
   /// Deletes a role and takes it away from its users.
   public AuthRoleDeleteResponse deleteRole(String name) {
-    return Calls.await(
+    return CallRouter.await(
         calls.write(
             AuthGrpc.getRoleDeleteMethod(),
             AuthRoleDeleteRequest.newBuilder().setRole(name).build()));
@@ -158,7 +158,7 @@ public final class AuthClient {
   /// @param permission its range end is exclusive; empty: the single key; one zero byte: all keys
   ///   from its key on
   public AuthRoleGrantPermissionResponse grantPermission(String role, Permission permission) {
-    return Calls.await(
+    return CallRouter.await(
         calls.write(
             AuthGrpc.getRoleGrantPermissionMethod(),
             AuthRoleGrantPermissionRequest.newBuilder().setName(role).setPerm(permission).build()));
@@ -167,7 +167,7 @@ public final class AuthClient {
   /// Revokes the permissions of a role for exactly this range.
   public AuthRoleRevokePermissionResponse revokePermission(
       String role, ByteString key, ByteString rangeEnd) {
-    return Calls.await(
+    return CallRouter.await(
         calls.write(
             AuthGrpc.getRoleRevokePermissionMethod(),
             AuthRoleRevokePermissionRequest.newBuilder()

@@ -21,15 +21,15 @@ import java.util.concurrent.CompletableFuture;
 /// The members of the cluster. Changes are sent once; if the result of one is unknown, check
 /// [#members].
 public final class ClusterClient {
-  private final Calls calls;
+  private final CallRouter calls;
 
-  ClusterClient(Calls calls) {
+  ClusterClient(CallRouter calls) {
     this.calls = calls;
   }
 
   /// @param linearizable false: return the local knowledge of one member, even without a leader
   public MemberListResponse members(boolean linearizable) {
-    return Calls.await(membersAsync(linearizable));
+    return CallRouter.await(membersAsync(linearizable));
   }
 
   public CompletableFuture<MemberListResponse> membersAsync(boolean linearizable) {
@@ -45,32 +45,32 @@ public final class ClusterClient {
   public MemberAddResponse add(List<String> peerUrls, boolean learner) {
     var request =
         MemberAddRequest.newBuilder().addAllPeerURLs(peerUrls).setIsLearner(learner).build();
-    return Calls.await(calls.write(ClusterGrpc.getMemberAddMethod(), request));
+    return CallRouter.await(calls.write(ClusterGrpc.getMemberAddMethod(), request));
   }
 
   /// As [#add], for a member that votes but stores no data. A server without support for witnesses
   /// adds a full member: check the role in the answer.
   public MemberAddResponse addWitness(List<String> peerUrls) {
     var request = MemberAddRequest.newBuilder().addAllPeerURLs(peerUrls).setIsWitness(true).build();
-    return Calls.await(calls.write(ClusterGrpc.getMemberAddMethod(), request));
+    return CallRouter.await(calls.write(ClusterGrpc.getMemberAddMethod(), request));
   }
 
   /// Removes a member permanently. Neither its id nor its data can be used again.
   public MemberRemoveResponse remove(long member) {
     var request = MemberRemoveRequest.newBuilder().setID(member).build();
-    return Calls.await(calls.write(ClusterGrpc.getMemberRemoveMethod(), request));
+    return CallRouter.await(calls.write(ClusterGrpc.getMemberRemoveMethod(), request));
   }
 
   /// Sets the addresses at which the other members reach a member.
   public MemberUpdateResponse update(long member, List<String> peerUrls) {
     var request = MemberUpdateRequest.newBuilder().setID(member).addAllPeerURLs(peerUrls).build();
-    return Calls.await(calls.write(ClusterGrpc.getMemberUpdateMethod(), request));
+    return CallRouter.await(calls.write(ClusterGrpc.getMemberUpdateMethod(), request));
   }
 
   /// Promotes a learner that has caught up to a voter.
   public MemberPromoteResponse promote(long member) {
     var request = MemberPromoteRequest.newBuilder().setID(member).build();
-    return Calls.await(calls.write(ClusterGrpc.getMemberPromoteMethod(), request));
+    return CallRouter.await(calls.write(ClusterGrpc.getMemberPromoteMethod(), request));
   }
 
   /// Replaces `member`, which is permanently lost, by a new member at `peerUrls` in one atomic
@@ -83,6 +83,6 @@ public final class ClusterClient {
   /// Makes all replacements in one atomic change.
   public ReplaceMembersResponse replace(List<Replacement> replacements) {
     var request = ReplaceMembersRequest.newBuilder().addAllReplacements(replacements).build();
-    return Calls.await(calls.write(MembersGrpc.getReplaceMethod(), request));
+    return CallRouter.await(calls.write(MembersGrpc.getReplaceMethod(), request));
   }
 }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// A client of one cluster. It is thread-safe and keeps one connection per endpoint, opened on
 /// first use.
 public final class ConcordClient implements AutoCloseable {
-  private final Calls calls;
+  private final CallRouter calls;
   private final KvClient kv;
   private final LeaseClient lease;
   private final WatchClient watch;
@@ -26,7 +26,7 @@ public final class ConcordClient implements AutoCloseable {
   private final PlacementClient placement;
 
   private ConcordClient(ClientOptions options) {
-    this.calls = new Calls(options);
+    this.calls = new CallRouter(options);
     this.kv = new KvClient(calls);
     this.lease = new LeaseClient(calls);
     this.watch = new WatchClient(calls);

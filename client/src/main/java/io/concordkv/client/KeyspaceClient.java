@@ -27,9 +27,9 @@ public final class KeyspaceClient {
   private static final Metadata.Key<String> HEADER =
       Metadata.Key.of("concord-keyspace", Metadata.ASCII_STRING_MARSHALLER);
 
-  private final Calls calls;
+  private final CallRouter calls;
 
-  KeyspaceClient(Calls calls) {
+  KeyspaceClient(CallRouter calls) {
     this.calls = calls;
   }
 
@@ -69,7 +69,7 @@ public final class KeyspaceClient {
   /// As [#create(String)]. Settings that are not set have their defaults.
   public Keyspace create(String name, KeyspaceSettings settings) {
     var request = CreateKeyspaceRequest.newBuilder().setName(name).setSettings(settings).build();
-    return Calls.await(calls.write(KeyspacesGrpc.getCreateMethod(), request)).getKeyspace();
+    return CallRouter.await(calls.write(KeyspacesGrpc.getCreateMethod(), request)).getKeyspace();
   }
 
   /// Creates a keyspace that divides its keys over shards by a hash. It permits transactions,
@@ -86,7 +86,7 @@ public final class KeyspaceClient {
             .setShards(shards)
             .setPartitioning(partitioning)
             .build();
-    return Calls.await(calls.write(KeyspacesGrpc.getCreateMethod(), request)).getKeyspace();
+    return CallRouter.await(calls.write(KeyspacesGrpc.getCreateMethod(), request)).getKeyspace();
   }
 
   /// All keyspaces, in the order of their creation.
@@ -101,31 +101,31 @@ public final class KeyspaceClient {
 
   private List<Keyspace> list(String name) {
     var request = ListKeyspacesRequest.newBuilder().setName(name).build();
-    return Calls.await(calls.read(KeyspacesGrpc.getListMethod(), request)).getKeyspacesList();
+    return CallRouter.await(calls.read(KeyspacesGrpc.getListMethod(), request)).getKeyspacesList();
   }
 
   /// Changes settings, and places the replicas on present members. Settings that are not set stay
   /// as they are.
   public Keyspace alter(String name, KeyspaceSettings settings) {
     var request = AlterKeyspaceRequest.newBuilder().setName(name).setSettings(settings).build();
-    return Calls.await(calls.write(KeyspacesGrpc.getAlterMethod(), request)).getKeyspace();
+    return CallRouter.await(calls.write(KeyspacesGrpc.getAlterMethod(), request)).getKeyspace();
   }
 
   /// Moves the replicas to these members, during service.
   public Keyspace place(String name, List<Long> members) {
     var request = AlterKeyspaceRequest.newBuilder().setName(name).addAllMembers(members).build();
-    return Calls.await(calls.write(KeyspacesGrpc.getAlterMethod(), request)).getKeyspace();
+    return CallRouter.await(calls.write(KeyspacesGrpc.getAlterMethod(), request)).getKeyspace();
   }
 
   /// Deletes the history of a sharded keyspace up to now. The keys stay.
   public void compact(String name) {
     var request = CompactKeyspaceRequest.newBuilder().setName(name).build();
-    var _ = Calls.await(calls.write(KeyspacesGrpc.getCompactMethod(), request));
+    var _ = CallRouter.await(calls.write(KeyspacesGrpc.getCompactMethod(), request));
   }
 
   /// Deletes a keyspace and all its data.
   public void drop(String name) {
     var request = DropKeyspaceRequest.newBuilder().setName(name).build();
-    var _ = Calls.await(calls.write(KeyspacesGrpc.getDropMethod(), request));
+    var _ = CallRouter.await(calls.write(KeyspacesGrpc.getDropMethod(), request));
   }
 }

@@ -15,21 +15,21 @@ import java.util.function.Function;
 final class KeyspaceLogins {
   private static final String TOKEN_PREFIX = "concord-token-";
 
-  private final Map<String, Login> logins = new TreeMap<>();
+  private final Map<String, LoginToken> logins = new TreeMap<>();
 
   /// @param server sends a login to a keyspace, without a token
   KeyspaceLogins(
       Map<String, Credentials> credentials,
       BiFunction<String, AuthenticateRequest, CompletableFuture<AuthenticateResponse>> server) {
     credentials.forEach((keyspace, each) ->
-        logins.put(keyspace, new Login(each, request -> server.apply(keyspace, request))));
+        logins.put(keyspace, new LoginToken(each, request -> server.apply(keyspace, request))));
   }
 
   /// Runs `call` with headers that identify the users, again after a login if a keyspace no longer
   /// accepts its token.
   <A> CompletableFuture<A> with(Function<Metadata, CompletableFuture<A>> call) {
     var done = new CompletableFuture<A>();
-    with(call, Login.MAX_LOGINS, done);
+    with(call, LoginToken.MAX_LOGINS, done);
     return done;
   }
 

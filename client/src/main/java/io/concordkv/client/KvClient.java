@@ -44,9 +44,9 @@ public final class KvClient {
               ProtoUtils.marshallerWithRecursionLimit(TxnResponse.getDefaultInstance(), MAX_DEPTH))
           .build();
 
-  private final Calls calls;
+  private final CallRouter calls;
 
-  KvClient(Calls calls) {
+  KvClient(CallRouter calls) {
     this.calls = calls;
   }
 
@@ -115,7 +115,7 @@ public final class KvClient {
       }
     }
     var shards = calls.shards().all(range).stream().map(shard -> shard.scanned(calls)).toList();
-    return new KeyScan(shards, Calls::await, range);
+    return new KeyScan(shards, CallRouter::await, range);
   }
 
   public PutResponse put(ByteString key, ByteString value) {
@@ -127,7 +127,7 @@ public final class KvClient {
   }
 
   public RangeResponse range(RangeRequest request) {
-    return Calls.await(rangeAsync(request));
+    return CallRouter.await(rangeAsync(request));
   }
 
   public CompletableFuture<RangeResponse> rangeAsync(RangeRequest request) {
@@ -140,7 +140,7 @@ public final class KvClient {
   }
 
   public PutResponse put(PutRequest request) {
-    return Calls.await(putAsync(request));
+    return CallRouter.await(putAsync(request));
   }
 
   public CompletableFuture<PutResponse> putAsync(PutRequest request) {
@@ -170,7 +170,7 @@ public final class KvClient {
   }
 
   public DeleteRangeResponse delete(DeleteRangeRequest request) {
-    return Calls.await(deleteAsync(request));
+    return CallRouter.await(deleteAsync(request));
   }
 
   public CompletableFuture<DeleteRangeResponse> deleteAsync(DeleteRangeRequest request) {
@@ -183,7 +183,7 @@ public final class KvClient {
   }
 
   public TxnResponse txn(TxnRequest request) {
-    return Calls.await(txnAsync(request));
+    return CallRouter.await(txnAsync(request));
   }
 
   /// Executes a transaction at most once, unless it only reads.
@@ -225,7 +225,7 @@ public final class KvClient {
   }
 
   public CompactionResponse compact(CompactionRequest request) {
-    return Calls.await(compactAsync(request));
+    return CallRouter.await(compactAsync(request));
   }
 
   public CompletableFuture<CompactionResponse> compactAsync(CompactionRequest request) {

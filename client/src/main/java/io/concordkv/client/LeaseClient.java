@@ -20,9 +20,9 @@ import java.util.concurrent.ThreadLocalRandom;
 public final class LeaseClient {
   private static final String EXISTS = "etcdserver: lease already exists";
 
-  private final Calls calls;
+  private final CallRouter calls;
 
-  LeaseClient(Calls calls) {
+  LeaseClient(CallRouter calls) {
     this.calls = calls;
   }
 
@@ -37,7 +37,7 @@ public final class LeaseClient {
     long granted = seconds;
     try {
       var request = LeaseGrantRequest.newBuilder().setTTL(seconds).setID(id).build();
-      var answer = Calls.await(calls.read(LeaseGrpc.getLeaseGrantMethod(), request));
+      var answer = CallRouter.await(calls.read(LeaseGrpc.getLeaseGrantMethod(), request));
       id = answer.getID();
       granted = answer.getTTL();
     } catch (ClientException.Rejected e) {
@@ -63,14 +63,14 @@ public final class LeaseClient {
   ///
   /// @param id 0: the cluster chooses one
   public LeaseGrantResponse grant(long ttlSeconds, long id) {
-    return Calls.await(
+    return CallRouter.await(
         calls.write(
             LeaseGrpc.getLeaseGrantMethod(),
             LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).setID(id).build()));
   }
 
   public LeaseRevokeResponse revoke(long id) {
-    return Calls.await(
+    return CallRouter.await(
         calls.write(
             LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.newBuilder().setID(id).build()));
   }
@@ -79,7 +79,7 @@ public final class LeaseClient {
   void end(long id) {
     try {
       var _ =
-          Calls.await(
+          CallRouter.await(
               calls.read(
                   LeaseGrpc.getLeaseRevokeMethod(),
                   LeaseRevokeRequest.newBuilder().setID(id).build()));
@@ -109,7 +109,7 @@ public final class LeaseClient {
   /// Renews a lease once. Fails with [ClientException.Rejected] if it does not exist, which the
   /// protocol reports as a time to live of zero.
   public LeaseKeepAliveResponse keepAliveOnce(long id) {
-    return Calls.await(keepAliveOnceAsync(id));
+    return CallRouter.await(keepAliveOnceAsync(id));
   }
 
   public CompletableFuture<LeaseKeepAliveResponse> keepAliveOnceAsync(long id) {
@@ -132,14 +132,14 @@ public final class LeaseClient {
   }
 
   public LeaseTimeToLiveResponse timeToLive(long id, boolean keys) {
-    return Calls.await(
+    return CallRouter.await(
         calls.read(
             LeaseGrpc.getLeaseTimeToLiveMethod(),
             LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build()));
   }
 
   public LeaseLeasesResponse list() {
-    return Calls.await(
+    return CallRouter.await(
         calls.localRead(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance()));
   }
 }

@@ -23,9 +23,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// Status requests and commands to single members.
 public final class MaintenanceClient {
-  private final Calls calls;
+  private final CallRouter calls;
 
-  MaintenanceClient(Calls calls) {
+  MaintenanceClient(CallRouter calls) {
     this.calls = calls;
   }
 
@@ -40,7 +40,7 @@ public final class MaintenanceClient {
   }
 
   public StatusResponse status(Endpoint endpoint) {
-    return Calls.await(statusAsync(endpoint));
+    return CallRouter.await(statusAsync(endpoint));
   }
 
   public CompletableFuture<StatusResponse> statusAsync(Endpoint endpoint) {
@@ -51,7 +51,7 @@ public final class MaintenanceClient {
   /// @param revision 0: the latest revision of the member
   public HashKVResponse hashKv(Endpoint endpoint, long revision) {
     var request = HashKVRequest.newBuilder().setRevision(revision).build();
-    return Calls.await(calls.readAt(endpoint, MaintenanceGrpc.getHashKVMethod(), request));
+    return CallRouter.await(calls.readAt(endpoint, MaintenanceGrpc.getHashKVMethod(), request));
   }
 
   /// Lets the member at `endpoint` save its state in a new directory on its disk.
@@ -59,19 +59,19 @@ public final class MaintenanceClient {
   /// @param base name of an earlier snapshot there, to share its files; empty: none
   public SaveSnapshotResponse saveSnapshot(Endpoint endpoint, String name, String base) {
     var request = SaveSnapshotRequest.newBuilder().setName(name).setBase(base).build();
-    return Calls.await(calls.writeAt(endpoint, SnapshotsGrpc.getSaveMethod(), request));
+    return CallRouter.await(calls.writeAt(endpoint, SnapshotsGrpc.getSaveMethod(), request));
   }
 
   /// Transfers the leadership. `leader` must be the endpoint of the present leader.
   public MoveLeaderResponse moveLeader(Endpoint leader, long target) {
     var request = MoveLeaderRequest.newBuilder().setTargetID(target).build();
-    return Calls.await(calls.writeAt(leader, MaintenanceGrpc.getMoveLeaderMethod(), request));
+    return CallRouter.await(calls.writeAt(leader, MaintenanceGrpc.getMoveLeaderMethod(), request));
   }
 
   /// Returns the active alarms of all members.
   public AlarmResponse alarms() {
     var request = AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.GET).build();
-    return Calls.await(calls.read(MaintenanceGrpc.getAlarmMethod(), request));
+    return CallRouter.await(calls.read(MaintenanceGrpc.getAlarmMethod(), request));
   }
 
   /// Removes one alarm. The answer has it only if it was active.
@@ -82,13 +82,13 @@ public final class MaintenanceClient {
             .setMemberID(alarm.getMemberID())
             .setAlarm(alarm.getAlarm())
             .build();
-    return Calls.await(calls.write(MaintenanceGrpc.getAlarmMethod(), request));
+    return CallRouter.await(calls.write(MaintenanceGrpc.getAlarmMethod(), request));
   }
 
   /// Lets the member at `endpoint` return free space of its files to the disk. An etcd member
   /// serves no other request in the meantime.
   public DefragmentResponse defragment(Endpoint endpoint) {
-    return Calls.await(
+    return CallRouter.await(
         calls.writeAt(
             endpoint,
             MaintenanceGrpc.getDefragmentMethod(),
@@ -105,6 +105,6 @@ public final class MaintenanceClient {
   /// @param version such as `3.6`; empty to end a downgrade
   public DowngradeResponse downgrade(DowngradeRequest.DowngradeAction action, String version) {
     var request = DowngradeRequest.newBuilder().setAction(action).setVersion(version).build();
-    return Calls.await(calls.write(MaintenanceGrpc.getDowngradeMethod(), request));
+    return CallRouter.await(calls.write(MaintenanceGrpc.getDowngradeMethod(), request));
   }
 }

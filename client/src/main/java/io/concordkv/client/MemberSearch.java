@@ -19,7 +19,7 @@ final class MemberSearch {
   private static final long PAUSE_MILLIS = 50;
   private static final Status SILENCE = Status.UNAVAILABLE.withDescription("no answer in time");
 
-  private final Calls calls;
+  private final CallRouter calls;
   private final List<MemberConnection> candidates;
   private final boolean needsLeader;
   private final long patienceMillis;
@@ -43,7 +43,7 @@ final class MemberSearch {
   /// @param candidates at least one, the preferred one first
   /// @param patienceMillis time without an answer after which the next member is checked, too
   MemberSearch(
-      Calls calls,
+      CallRouter calls,
       List<MemberConnection> candidates,
       boolean needsLeader,
       long patienceMillis,

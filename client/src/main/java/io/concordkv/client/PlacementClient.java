@@ -17,16 +17,16 @@ import java.util.Map;
 ///
 /// Changes are sent once; if the result of one is unknown, check the lists.
 public final class PlacementClient {
-  private final Calls calls;
+  private final CallRouter calls;
 
-  PlacementClient(Calls calls) {
+  PlacementClient(CallRouter calls) {
     this.calls = calls;
   }
 
   /// The members that can have replicas.
   public List<Node> nodes() {
     var request = ListNodesRequest.getDefaultInstance();
-    return Calls.await(calls.read(PlacementGrpc.getListNodesMethod(), request)).getNodesList();
+    return CallRouter.await(calls.read(PlacementGrpc.getListNodesMethod(), request)).getNodesList();
   }
 
   /// Sets labels of a member. Replicas of a shard are in different `zone`s, or else on different
@@ -44,24 +44,25 @@ public final class PlacementClient {
   }
 
   private void alter(AlterNodeRequest.Builder request) {
-    var _ = Calls.await(calls.write(PlacementGrpc.getAlterNodeMethod(), request.build()));
+    var _ = CallRouter.await(calls.write(PlacementGrpc.getAlterNodeMethod(), request.build()));
   }
 
   /// The shards of all keyspaces.
   public List<ShardState> shards() {
     var request = ListShardsRequest.getDefaultInstance();
-    return Calls.await(calls.read(PlacementGrpc.getListShardsMethod(), request)).getShardsList();
+    return CallRouter.await(calls.read(PlacementGrpc.getListShardsMethod(), request))
+        .getShardsList();
   }
 
   /// Moves a replica to another member, during service. Returns when the move begins.
   public void move(long shard, long from, long to) {
     var request = MoveReplicaRequest.newBuilder().setShard(shard).setFrom(from).setTo(to).build();
-    var _ = Calls.await(calls.write(PlacementGrpc.getMoveReplicaMethod(), request));
+    var _ = CallRouter.await(calls.write(PlacementGrpc.getMoveReplicaMethod(), request));
   }
 
   /// Begins a few moves that balance the members. Returns them; none if all is balanced.
   public List<Move> balance(BalanceRequest.Strategy strategy) {
     var request = BalanceRequest.newBuilder().setStrategy(strategy).build();
-    return Calls.await(calls.write(PlacementGrpc.getBalanceMethod(), request)).getMovesList();
+    return CallRouter.await(calls.write(PlacementGrpc.getBalanceMethod(), request)).getMovesList();
   }
 }

@@ -49,7 +49,7 @@ final class ShardDiscovery {
 
   private static final long MAX_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  private final Calls calls;
+  private final CallRouter calls;
 
   /// The ids of the members behind the endpoints, as far as they are known.
   private final Map<Endpoint, Long> ids = new ConcurrentHashMap<>();
@@ -71,7 +71,7 @@ final class ShardDiscovery {
     }
   }
 
-  ShardDiscovery(Calls calls) {
+  ShardDiscovery(CallRouter calls) {
     this.calls = calls;
   }
 
@@ -182,7 +182,7 @@ final class ShardDiscovery {
   /// All shards that can have keys of a range. Reads them from the cluster if they are unknown.
   List<ShardRoute> all(PrefixRange range) {
     var now = now();
-    var current = now == null ? Calls.await(read()) : now;
+    var current = now == null ? CallRouter.await(read()) : now;
     return current.table().shards(range.key(), range.end()).stream()
         .map(shard -> route(current, shard))
         .toList();

@@ -22,7 +22,7 @@ final class ShardRoute {
   private static final Metadata.Key<String> SHARD =
       Metadata.Key.of("concord-shard", Metadata.ASCII_STRING_MARSHALLER);
 
-  private final Calls calls;
+  private final CallRouter calls;
   private final ShardDiscovery routes;
   private final Shard shard;
   private final WatchPosition position;
@@ -34,7 +34,7 @@ final class ShardRoute {
   private volatile long term;
 
   /// @param position identifies the shard in a cursor
-  ShardRoute(Calls calls, ShardDiscovery routes, Shard shard, WatchPosition position) {
+  ShardRoute(CallRouter calls, ShardDiscovery routes, Shard shard, WatchPosition position) {
     this.calls = calls;
     this.routes = routes;
     this.shard = shard;
@@ -96,7 +96,7 @@ final class ShardRoute {
   /// @param sender has the time limit of the call
   /// @param headers returns the header of an answer
   <Q, A> CompletableFuture<A> send(
-      Calls sender,
+      CallRouter sender,
       MethodDescriptor<Q, A> method,
       Q request,
       CallKind kind,
@@ -158,7 +158,7 @@ final class ShardRoute {
   }
 
   /// The shard for a scan.
-  ScannedShard scanned(Calls sender) {
+  ScannedShard scanned(CallRouter sender) {
     return new ScannedShard(
         position,
         request ->

@@ -46,15 +46,16 @@ public final class SnapshotStream implements AutoCloseable {
   }
 
   /// Starts a stream and waits for its first message.
-  static SnapshotStream open(MemberConnection member, Login login) throws InterruptedException {
+  static SnapshotStream open(MemberConnection member, LoginToken login)
+      throws InterruptedException {
     for (int logins = 1; ; logins++) {
-      var token = Calls.await(login.token());
+      var token = CallRouter.await(login.token());
       var stream = new SnapshotStream(member, token);
       try {
         stream.first = stream.receive();
         return stream;
       } catch (ClientException.Rejected e) {
-        if (logins == Login.MAX_LOGINS || !login.renews(token, e.getMessage())) {
+        if (logins == LoginToken.MAX_LOGINS || !login.renews(token, e.getMessage())) {
           throw e;
         }
       }

@@ -32,16 +32,16 @@ public final class StoreClient implements StoreCalls {
   /// not simply try again, since the lock may be held for long.
   private static final String LOCK_HELD = "concordkv: another transaction held a lock";
 
-  private final Calls calls;
+  private final CallRouter calls;
 
-  StoreClient(Calls calls) {
+  StoreClient(CallRouter calls) {
     this.calls = calls;
   }
 
   /// Reads ranges of several keyspaces, all as of one point in time.
   @Override
   public ReadResponse read(ReadRequest request) {
-    return Calls.await(calls.readKeyspaces(StoreGrpc.getReadMethod(), request));
+    return CallRouter.await(calls.readKeyspaces(StoreGrpc.getReadMethod(), request));
   }
 
   /// Commits writes to several keyspaces. Without an answer, the client sends the commit again for
@@ -61,7 +61,7 @@ public final class StoreClient implements StoreCalls {
     ClientException.OutcomeUnknown unknown = null;
     while (true) {
       try {
-        return Calls.await(calls.writeKeyspaces(StoreGrpc.getCommitMethod(), next));
+        return CallRouter.await(calls.writeKeyspaces(StoreGrpc.getCommitMethod(), next));
       } catch (ClientException.OutcomeUnknown failure) {
         unknown = failure;
         next = first.toBuilder().setResent(true).build();
@@ -74,7 +74,7 @@ public final class StoreClient implements StoreCalls {
       if (System.nanoTime() - start > RESEND_LIMIT.toNanos() || calls.closed()) {
         throw unknown;
       }
-      Calls.pause(pauseMillis);
+      CallRouter.pause(pauseMillis);
       pauseMillis = Math.min(MAX_PAUSE_MILLIS, 2 * pauseMillis);
     }
   }
@@ -88,7 +88,7 @@ public final class StoreClient implements StoreCalls {
   @Override
   public LockResponse lock(LockRequest request) {
     try {
-      return Calls.await(calls.writeKeyspaces(StoreGrpc.getLockMethod(), request));
+      return CallRouter.await(calls.writeKeyspaces(StoreGrpc.getLockMethod(), request));
     } catch (ClientException.OutcomeUnknown failure) {
       // Nothing was written, and the cluster ends a lost lock.
       throw calls.aborted("no answer to a request for a lock: " + failure.getMessage());
@@ -110,7 +110,7 @@ public final class StoreClient implements StoreCalls {
   @Override
   public boolean isConflict(RuntimeException failure) {
     return failure instanceof ClientException.Rejected rejected
-        && (isAborted(rejected) || Attempt.LOCKED.equals(rejected.getMessage()));
+        && (isAborted(rejected) || CallAttempt.LOCKED.equals(rejected.getMessage()));
   }
 
   private static boolean isAborted(ClientException.Rejected rejected) {
@@ -121,7 +121,7 @@ public final class StoreClient implements StoreCalls {
   /// Lists the transactions that hold locks in the shards that one member leads.
   public List<OpenTransaction> transactions(Endpoint endpoint) {
     var request = ListTransactionsRequest.getDefaultInstance();
-    return Calls.await(calls.readAt(endpoint, StoreGrpc.getListTransactionsMethod(), request))
+    return CallRouter.await(calls.readAt(endpoint, StoreGrpc.getListTransactionsMethod(), request))
         .getTransactionsList();
   }
 }

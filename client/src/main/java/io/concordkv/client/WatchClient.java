@@ -9,9 +9,9 @@ import java.util.List;
 
 /// Watches new and past changes of keys.
 public final class WatchClient {
-  private final Calls calls;
+  private final CallRouter calls;
 
-  WatchClient(Calls calls) {
+  WatchClient(CallRouter calls) {
     this.calls = calls;
   }
 

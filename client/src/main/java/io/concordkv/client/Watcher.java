@@ -50,7 +50,7 @@ public final class Watcher implements AutoCloseable {
   /// Time limit of the search for a member with a leader. After it, a member without one suffices.
   private static final long SEARCH_MILLIS = 2000;
 
-  private final Calls calls;
+  private final CallRouter calls;
   private final WatchCreateRequest request;
   private final WatchPosition position;
 
@@ -80,7 +80,9 @@ public final class Watcher implements AutoCloseable {
 
   /// @param start the position in each shard of a sharded keyspace; empty: `request` has the start
   Watcher(
-      Calls calls, WatchCreateRequest request, List<io.concordkv.proto.v1.WatchPosition> start) {
+      CallRouter calls,
+      WatchCreateRequest request,
+      List<io.concordkv.proto.v1.WatchPosition> start) {
     this.calls = calls;
     this.request = request;
     this.position = new WatchPosition(request.getStartRevision());
@@ -138,7 +140,7 @@ public final class Watcher implements AutoCloseable {
       throw rejected(Status.CANCELLED.withDescription("the watcher is closed"));
     }
     if (calls.closed()) {
-      throw Calls.closedClient(calls.members().getFirst().endpoint());
+      throw CallRouter.closedClient(calls.members().getFirst().endpoint());
     }
     if (!searching && (stream == null || System.nanoTime() - heardNanos >= QUIET_NANOS)) {
       search();
@@ -210,7 +212,7 @@ public final class Watcher implements AutoCloseable {
       throw new ClientException.Compacted(message.getCompactRevision());
     }
     if (message.getCanceled()) {
-      if (refusedTokens < Login.MAX_LOGINS
+      if (refusedTokens < LoginToken.MAX_LOGINS
           && calls.login().renews(token, message.getCancelReason())) {
         refusedTokens++;
         disconnect();
@@ -260,7 +262,7 @@ public final class Watcher implements AutoCloseable {
             calls,
             candidates,
             true,
-            current == null ? Attempt.PATIENCE_MILLIS : PATIENCE_MILLIS,
+            current == null ? CallAttempt.PATIENCE_MILLIS : PATIENCE_MILLIS,
             Deadline.after(SEARCH_MILLIS, TimeUnit.MILLISECONDS));
     calls.later(
         fruitless ? PAUSE_MILLIS : 0,
@@ -388,12 +390,12 @@ public final class Watcher implements AutoCloseable {
         throw new ClientException.Compacted(0);
       }
       default -> {
-        if (refusedTokens < Login.MAX_LOGINS
+        if (refusedTokens < LoginToken.MAX_LOGINS
             && calls.login().renews(token, status.getDescription())) {
           refusedTokens++;
           return;
         }
-        if (!Attempt.saysWrongMember(status)) {
+        if (!CallAttempt.saysWrongMember(status)) {
           throw rejected(status);
         }
         wrong.add(member);

@@ -224,7 +224,7 @@ final class CallRoutingTest {
     try (var first = new TestMember();
         var second = new TestMember();
         var relay = new Relay(first.port());
-        var calls = new Calls(ClientOptions.of(relay.endpoint(), second.endpoint()))) {
+        var calls = new CallRouter(ClientOptions.of(relay.endpoint(), second.endpoint()))) {
       var kv = new KvClient(calls);
       kv.put("k", "1");
       assertThat(first.writes).hasValue(1);

@@ -17,7 +17,7 @@ final class WatcherTest {
   @Test
   void closing_a_watcher_wakes_its_reader_at_any_time() throws Exception {
     try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-        var calls = new Calls(ClientOptions.of("127.0.0.1:" + silent.getLocalPort()));
+        var calls = new CallRouter(ClientOptions.of("127.0.0.1:" + silent.getLocalPort()));
         var pool = Executors.newFixedThreadPool(1)) {
       for (int i = 0; i < 2_000; i++) {
         var watcher = new Watcher(calls, WatchCreateRequest.getDefaultInstance(), List.of());

@@ -2,7 +2,7 @@ package io.concordkv.embedded;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.store.OptionRange;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,7 +56,7 @@ public record BackupOptions(
   }
 
   /// The directory of the archive; null if there is none.
-  @Nullable Directory archiveFolder() {
-    return archive == null ? null : Directory.of(archive);
+  @Nullable FileSystemDirectory archiveFolder() {
+    return archive == null ? null : FileSystemDirectory.of(archive);
   }
 }

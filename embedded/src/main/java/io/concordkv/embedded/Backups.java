@@ -10,7 +10,7 @@ import io.concordkv.embedded.backup.BackupManifest;
 import io.concordkv.embedded.backup.RestoreJob;
 import io.concordkv.embedded.backup.RestoreResult;
 import io.concordkv.embedded.backup.RestoreTarget;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.log.ArchiveLocation;
 import io.concordkv.embedded.log.LogArchive;
@@ -40,7 +40,7 @@ public final class Backups {
   /// open.
   public static Optional<Path> archiveOf(Path directory) {
     return Optional.ofNullable(
-            ArchiveLocation.recordedIn(new Directory(RealEnv.filesIn(directory), "")))
+            ArchiveLocation.recordedIn(new FileSystemDirectory(RealEnv.filesIn(directory), "")))
         .map(Path::of);
   }
 
@@ -55,13 +55,13 @@ public final class Backups {
     if (!Files.isDirectory(parent)) {
       throw new FileException(FileException.Kind.NOT_FOUND, "list", parent.toString(), null);
     }
-    var directory = Directory.of(parent);
+    var directory = FileSystemDirectory.of(parent);
     var entries = new ArrayList<Entry>();
     for (var name : directory.files().list("")) {
       var backup = directory.child(name);
       if (backup.contains(BackupManifest.NAME)) {
         entries.add(entry(directory, name));
-      } else if (backup.contains(BackupManifest.NAME + Directory.UNFINISHED)) {
+      } else if (backup.contains(BackupManifest.NAME + FileSystemDirectory.UNFINISHED)) {
         entries.add(new Entry(name, Optional.empty(), "it was never completed"));
       }
     }
@@ -71,7 +71,7 @@ public final class Backups {
     return entries;
   }
 
-  private static Entry entry(Directory parent, String name) {
+  private static Entry entry(FileSystemDirectory parent, String name) {
     try {
       var info = info(name, BackupManifest.read(parent, name));
       try {
@@ -162,10 +162,11 @@ public final class Backups {
         new RestoreJob(
             from.parent(),
             from.name(),
-            archive == null ? null : LogArchive.of(Directory.of(archive)),
+            archive == null ? null : LogArchive.of(FileSystemDirectory.of(archive)),
             target(until),
             BackupProgress.to(progress));
-    return restore(restore, target.resolveSibling(to.name() + Directory.UNFINISHED), target);
+    return restore(
+        restore, target.resolveSibling(to.name() + FileSystemDirectory.UNFINISHED), target);
   }
 
   /// Restores to `unfinished` and renames that to `target`. The lock moves with the directory.
@@ -174,7 +175,7 @@ public final class Backups {
     var env =
         RealEnv.open(
             unfinished, "concord-restore", escaped -> calls.stop(StoppedException.failed(escaped)));
-    var directory = new Directory(env.files(), "");
+    var directory = new FileSystemDirectory(env.files(), "");
     try (var _ = env.files().lock(RestoreJob.LOCK)) {
       boolean done = false;
       try {
@@ -190,7 +191,7 @@ public final class Backups {
                   }
                 });
         env.close();
-        Directory.move(unfinished, target, "move the restored store to");
+        FileSystemDirectory.move(unfinished, target, "move the restored store to");
         done = true;
         return restored(restored);
       } finally {
@@ -212,6 +213,7 @@ public final class Backups {
   /// Returns their number.
   public static int prune(Path archive, Path backup) {
     var at = BackupLocation.of(backup);
-    return BackupManifest.prune(LogArchive.of(Directory.of(archive)), at.parent(), at.name());
+    return BackupManifest.prune(
+        LogArchive.of(FileSystemDirectory.of(archive)), at.parent(), at.name());
   }
 }

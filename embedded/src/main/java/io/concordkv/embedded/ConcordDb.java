@@ -17,9 +17,9 @@ import io.concordkv.embedded.backup.BackupLocation;
 import io.concordkv.embedded.backup.OpenStoreSource;
 import io.concordkv.embedded.backup.ReadThrottle;
 import io.concordkv.embedded.files.DirectoryLock;
-import io.concordkv.embedded.lock.Commit;
-import io.concordkv.embedded.lock.Commit.Outcome;
-import io.concordkv.embedded.lock.Commit.ValidationSet;
+import io.concordkv.embedded.lock.PendingCommit;
+import io.concordkv.embedded.lock.PendingCommit.Outcome;
+import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
 import io.concordkv.embedded.log.LogArchiver;
 import io.concordkv.embedded.store.CheckpointJob;
 import io.concordkv.embedded.store.EngineMigration;
@@ -64,8 +64,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Many threads call the store, but its engine has one owner: the loop of a [Store].
 ///
-/// 1. A write posts a [Commit] to the loop and waits for the reply. If the loop is idle, the caller
-///    runs it.
+/// 1. A write posts a [PendingCommit] to the loop and waits for the reply. If the loop is idle, the
+///    caller runs it.
 /// 2. The loop writes the commit to the engine and to the log. It replies when the commit is as
 ///    durable as [Durability] demands.
 /// 3. Before the reply, the loop publishes a new view of the content. Reads use the latest view and
@@ -188,7 +188,7 @@ public final class ConcordDb implements AutoCloseable {
   /// Writes the whole batch or nothing. The caller must not use the batch until this returns.
   public void write(WriteBatch batch) {
     if (!batch.changes().isEmpty()) {
-      commit(batch, ValidationSet.NONE, Commit.NO_TRANSACTION, meters.write());
+      commit(batch, ValidationSet.NONE, PendingCommit.NO_TRANSACTION, meters.write());
     }
   }
 
@@ -203,7 +203,8 @@ public final class ConcordDb implements AutoCloseable {
     Outcome outcome =
         calls.call(
             env.loop(),
-            answer -> store.submit(new Commit(batch, validation, transaction, answer::complete)));
+            reply ->
+                store.submit(new PendingCommit(batch, validation, transaction, reply::complete)));
     meter.end(began);
     TransactionRunner.check(outcome);
   }

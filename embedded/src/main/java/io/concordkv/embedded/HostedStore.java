@@ -6,7 +6,7 @@ import io.concordkv.embedded.access.SharedViews;
 import io.concordkv.embedded.access.StoreRuntime;
 import io.concordkv.embedded.backup.BackupLocation;
 import io.concordkv.embedded.backup.RestoreJob;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.log.LogArchive;
 import io.concordkv.embedded.store.Store;
 import java.nio.file.Path;
@@ -22,9 +22,9 @@ public final class HostedStore {
   private static final String BACKUPS = "backups";
 
   private final ConcordDb db;
-  private final Directory root;
+  private final FileSystemDirectory root;
 
-  private HostedStore(ConcordDb db, Directory root) {
+  private HostedStore(ConcordDb db, FileSystemDirectory root) {
     this.db = db;
     this.root = root;
   }
@@ -32,7 +32,7 @@ public final class HostedStore {
   /// Opens the store in the directory of `env`, or creates it. No other task of the store may run.
   /// Blocks.
   public static HostedStore open(Env env, Options options) {
-    var root = new Directory(env.files(), "");
+    var root = new FileSystemDirectory(env.files(), "");
     var calls = new LoopCalls();
     var views = new SharedViews(calls, env.loop(), StoppedException::closed);
     var store = Store.open(env, options.storeConfig(), archive(root, options), views);
@@ -42,7 +42,7 @@ public final class HostedStore {
     return new HostedStore(new ConcordDb(options, runtime), root);
   }
 
-  private static @Nullable Directory archive(Directory root, Options options) {
+  private static @Nullable FileSystemDirectory archive(FileSystemDirectory root, Options options) {
     var archive = options.backup().archive();
     return archive == null ? null : root.child(archive.toString());
   }
@@ -74,7 +74,7 @@ public final class HostedStore {
       Until until,
       Env target,
       Consumer<Restored> done) {
-    var root = new Directory(source.files(), "");
+    var root = new FileSystemDirectory(source.files(), "");
     var log = archive == null ? null : LogArchive.of(root.child(archive));
     new RestoreJob(root.child(BACKUPS), backup, log, Backups.target(until), (_, _) -> {})
         .run(target, restored -> done.accept(Backups.restored(restored)));

@@ -4,8 +4,8 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.embedded.access.SharedView;
-import io.concordkv.embedded.lock.Commit;
-import io.concordkv.embedded.lock.Commit.ValidationSet;
+import io.concordkv.embedded.lock.PendingCommit;
+import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
 import io.concordkv.storage.engine.Cursor;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
@@ -85,7 +85,7 @@ final class OptimisticControl implements ConcurrencyControl {
 
   @Override
   public void commit(WriteBatch batch) {
-    db.commit(batch, tracks(batch), Commit.NO_TRANSACTION);
+    db.commit(batch, tracks(batch), PendingCommit.NO_TRANSACTION);
   }
 
   private ValidationSet tracks(WriteBatch batch) {

@@ -1,8 +1,8 @@
 package io.concordkv.embedded;
 
 import io.concordkv.base.env.RealEnv;
-import io.concordkv.embedded.lock.Commit.Outcome;
-import io.concordkv.embedded.store.Ingestion;
+import io.concordkv.embedded.lock.PendingCommit.Outcome;
+import io.concordkv.embedded.store.IngestionJob;
 import io.concordkv.storage.engine.lsm.TableBuilder;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,10 +30,10 @@ public final class PreparedTable {
   }
 
   /// The request to ingest `tables` under that transaction number.
-  static Ingestion.Request order(
+  static IngestionJob.Request order(
       List<Path> tables, long transaction, CompletableFuture<Outcome> answer) {
     var paths = tables.stream().map(each -> each.toAbsolutePath().normalize()).toList();
-    return new Ingestion.Request(
+    return new IngestionJob.Request(
         RealEnv.filesUnder(Path.of("").toAbsolutePath().getRoot()),
         paths.stream().map(Path::toString).toList(),
         transaction,

@@ -2,8 +2,8 @@ package io.concordkv.embedded;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.embedded.access.LoopCalls;
-import io.concordkv.embedded.lock.Commit;
-import io.concordkv.embedded.lock.Commit.Outcome;
+import io.concordkv.embedded.lock.PendingCommit;
+import io.concordkv.embedded.lock.PendingCommit.Outcome;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -22,7 +22,7 @@ final class TransactionRunner {
   private final int attempts;
 
   /// Counts the transactions in the order of their start.
-  private final AtomicLong numbers = new AtomicLong(Commit.NO_TRANSACTION);
+  private final AtomicLong numbers = new AtomicLong(PendingCommit.NO_TRANSACTION);
 
   TransactionRunner(ConcordDb db, LoopCalls calls, AtomicInteger open, int attempts) {
     this.db = db;

@@ -5,9 +5,9 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.storage.engine.Settings;
 import io.concordkv.storage.engine.bplustree.memory.MemoryTreeProvider;
-import io.concordkv.storage.engine.memory.Content;
 import io.concordkv.storage.engine.memory.Epoch;
 import io.concordkv.storage.engine.memory.Epochs;
+import io.concordkv.storage.engine.memory.MemoryContent;
 import io.concordkv.storage.engine.memory.MemoryProvider;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -21,11 +21,11 @@ public final class RefusingProvider extends MemoryProvider {
   }
 
   @Override
-  protected Function<Epochs, Content> contents(Settings settings) {
+  protected Function<Epochs, MemoryContent> contents(Settings settings) {
     return MemoryTreeProvider.trees(4).andThen(Picky::new);
   }
 
-  private record Picky(Content pairs) implements Content {
+  private record Picky(MemoryContent pairs) implements MemoryContent {
     @Override
     public @Nullable Bytes get(Bytes key) {
       return pairs.get(key);

@@ -43,14 +43,14 @@ import io.concordkv.node.maintenance.StorageQuota;
 import io.concordkv.node.members.ClusterMembership;
 import io.concordkv.node.members.MemberChanges;
 import io.concordkv.node.members.MemberIdentity;
-import io.concordkv.node.members.MembershipUpkeep;
+import io.concordkv.node.members.MembershipMaintenance;
 import io.concordkv.node.requests.CompactionWaiters;
 import io.concordkv.node.requests.KeyspaceReads;
 import io.concordkv.node.requests.KeyspaceRequests;
 import io.concordkv.node.requests.KeyspaceWrites;
+import io.concordkv.node.requests.LeaderProposals;
 import io.concordkv.node.requests.LinearizableReads;
 import io.concordkv.node.requests.PendingWrites;
-import io.concordkv.node.requests.Proposals;
 import io.concordkv.node.requests.ReadAdmission;
 import io.concordkv.node.requests.RequestDispatcher;
 import io.concordkv.node.requests.RequestGuard;
@@ -74,7 +74,7 @@ import java.util.function.Supplier;
 ///
 /// The path of a write:
 /// 1. [KeyspaceRequests] brings the request to the loop.
-/// 2. [PendingWrites] sends the command to the leader, which proposes it ([Proposals]).
+/// 2. [PendingWrites] sends the command to the leader, which proposes it ([LeaderProposals]).
 /// 3. Raft commits the entry, and the [ShardStateMachine] of each member applies it.
 /// 4. The reply receives the result of this member.
 ///
@@ -110,7 +110,7 @@ public final class HostedShard implements EtcdStore {
   private final LeaseRequests leases;
   final MemberChanges changes;
   private final ClusterMembership membership;
-  private final MembershipUpkeep members;
+  private final MembershipMaintenance members;
   private final LeadershipTransfer leadershipTransfer;
   private final ReadinessListeners readiness;
   private final ReplicatedMaintenance maintenance;
@@ -144,7 +144,7 @@ public final class HostedShard implements EtcdStore {
     this.identity = identity;
     this.dialer = dialer;
     var clock = env.clock();
-    var upkeep = config.upkeep();
+    var limits = config.background();
     long group = site.id();
     var start = new SnapshotMark(LogPosition.START, site.first().next());
     var events = new ShardEvents(env.loop(), this::tellMembers, this::tellReady, this::lead);
@@ -164,7 +164,7 @@ public final class HostedShard implements EtcdStore {
     changes =
         new MemberChanges(
             clock, config.members(), stateMachine, replica, transport, !site.isDefault());
-    var proposals = new Proposals(config, replica, changes::propose);
+    var proposals = new LeaderProposals(config, replica, changes::propose);
     writes = new PendingWrites(config, clock, group, firstRequest, proposals, transport);
     events.connect(writes, found -> damage().stateDamaged(found));
     writes.follow(stateMachine);
@@ -175,11 +175,11 @@ public final class HostedShard implements EtcdStore {
     var admission = new ReadAdmission(replica, reads, this::isWitness);
     corruptionRepair =
         new CorruptionRepair(
-            env, upkeep, host, replica, stored.engine(), site.isDefault(), stored.discarded());
+            env, limits, host, replica, stored.engine(), site.isDefault(), stored.discarded());
     var scans = corruptionRepair.scans();
     keyspaceReads = new KeyspaceReads(env, config, stateMachine, corruptionRepair::stateDamaged);
     var answers = keyspaceReads.answers();
-    quota = new StorageQuota(scans, identity.member(), upkeep.quotaBytes(), stateMachine, writes);
+    quota = new StorageQuota(scans, identity.member(), limits.quotaBytes(), stateMachine, writes);
     var keyspaceWrites =
         new KeyspaceWrites(config.mvcc(), store, answers, writes, quota, this::isWitness);
     compactionWaiters = new CompactionWaiters(config, clock, stateMachine);
@@ -194,13 +194,13 @@ public final class HostedShard implements EtcdStore {
     leases = new LeaseRequests(requests, admission, guard, grants, leaseQueries, headers);
 
     members =
-        new MembershipUpkeep(
+        new MembershipMaintenance(
             env, group, stateMachine, replica, writes, transport, identity, bootstrap);
     membership =
         new ClusterMembership(env, requests, stateMachine, reads, writes, () -> headers.of(0));
     leadershipTransfer = new LeadershipTransfer(clock, config, replica);
 
-    maintenance = new ReplicatedMaintenance(env, upkeep, stateMachine, writes, this::isWitness);
+    maintenance = new ReplicatedMaintenance(env, limits, stateMachine, writes, this::isWitness);
     alarms = new ClusterAlarms(requests, stateMachine, admission, writes, headers);
     diagnostics = new NodeDiagnostics(scans, stateMachine, replica, quota, headers);
     snapshots =
@@ -208,7 +208,7 @@ public final class HostedShard implements EtcdStore {
             env, site.directory(), stored.engine(), stateMachine::flush, replica, this::isWitness);
     comparison =
         new MemberComparison(
-            scans, upkeep.comparison(), group, identity.member(), stateMachine, writes, transport);
+            scans, limits.comparison(), group, identity.member(), stateMachine, writes, transport);
     etcdSnapshots = new EtcdSnapshots(scans, stateMachine, replica, this::isWitness);
     tellMembers();
   }
@@ -413,7 +413,7 @@ public final class HostedShard implements EtcdStore {
 
   /// Whether the Raft group is quiesced and nothing waits for the periodic work.
   public boolean isIdle() {
-    return !site.isDefault() && replica.asleep() && members.isSettled() && !isAwaited();
+    return !site.isDefault() && replica.quiesced() && members.isSettled() && !isAwaited();
   }
 
   /// Whether requests, leases or the publication of this member wait for the periodic work.

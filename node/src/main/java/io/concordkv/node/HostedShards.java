@@ -342,7 +342,7 @@ final class HostedShards {
     if (hosted != null) {
       int parts = map.shardsOf(shard.keyspace()).size();
       long own = Math.ceilDiv(settings(shard).quotaBytes(), parts);
-      hosted.limit(own == 0 ? config.upkeep().quotaBytes() : own);
+      hosted.limit(own == 0 ? config.background().quotaBytes() : own);
     }
   }
 

@@ -297,8 +297,8 @@ public final class Node implements EtcdStore {
   }
 
   /// Runs `task` as soon as this node has a state. It may first have to get one from a peer.
-  public void whenWhole(Runnable task) {
-    env.loop().post(() -> hosted.damage().whenWhole(task));
+  public void whenStatePresent(Runnable task) {
+    env.loop().post(() -> hosted.damage().whenStatePresent(task));
   }
 
   /// This node's member id.

@@ -4,7 +4,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.command.Envelope;
+import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.node.members.MemberIdentity;
@@ -39,7 +39,7 @@ record ShardSite(long id, String directory, ConfigurationEntry first) {
   private static ConfigurationEntry firstEntry(long id, List<Long> nodes) {
     var founders = nodes.stream().sorted().map(node -> new Command.Founder(node, List.of()));
     var found = new Command.Found(founders.toList());
-    var context = EnvelopeCodec.encode(Envelope.of(id, new RequestId(0, 0, 0), 0, found));
+    var context = EnvelopeCodec.encode(CommandEnvelope.of(id, new RequestId(0, 0, 0), 0, found));
     return new ConfigurationEntry(Configuration.of(nodes), context);
   }
 

@@ -66,7 +66,7 @@ record StoredShard(ShardStateMachine shard, LsmEngine engine, @Nullable String d
               config.flushSchedule(),
               config.mvcc(),
               config.watch(),
-              config.upkeep().snapshotChunkBytes(),
+              config.background().snapshotChunkBytes(),
               config.electionTimeout(),
               start,
               listener);

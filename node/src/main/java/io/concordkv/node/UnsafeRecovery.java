@@ -5,7 +5,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.command.Envelope;
+import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.node.members.MemberIdentity;
@@ -105,7 +105,7 @@ public final class UnsafeRecovery {
     var command = new Command.Recover(List.of(identity.member()), by);
     var context =
         EnvelopeCodec.encode(
-            Envelope.of(
+            CommandEnvelope.of(
                 Node.GROUP,
                 new RequestId(identity.member(), 0, 0),
                 env.clock().wall().toEpochMilli(),

@@ -29,7 +29,7 @@ final class AlarmsTest {
 
   private final TestNodes nodes =
       TestNodes.found(
-          3, NodeConfig.DEFAULT.withUpkeep(NodeConfig.DEFAULT.upkeep().withQuota(QUOTA)));
+          3, NodeConfig.DEFAULT.withBackground(NodeConfig.DEFAULT.background().withQuota(QUOTA)));
 
   private static Operation.Put put(String key) {
     return new Operation.Put(Bytes.of(key), VALUE, 0, false, false, false);
@@ -116,7 +116,8 @@ final class AlarmsTest {
     var name = nodes.name(nodes.follower());
     nodes.kill(name);
     nodes.configs.put(
-        name, NodeConfig.DEFAULT.withUpkeep(NodeConfig.DEFAULT.upkeep().withQuota(QUOTA / 2)));
+        name,
+        NodeConfig.DEFAULT.withBackground(NodeConfig.DEFAULT.background().withQuota(QUOTA / 2)));
     var small = nodes.start(name);
     nodes.settle();
     for (int i = 0; i < 6; i++) {

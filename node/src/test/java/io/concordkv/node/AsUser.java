@@ -2,23 +2,23 @@ package io.concordkv.node;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.node.api.Caller;
-import io.concordkv.node.api.Credentials;
+import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.api.Reply;
 
 /// A reply to a request of a caller with credentials.
 record AsUser<T>(Reply<T> reply, Caller caller) implements Reply<T> {
   static Caller certificate(String user) {
-    return with(new Credentials.Certificate(user));
+    return with(new CallerCredentials.Certificate(user));
   }
 
   static Caller token(String token) {
-    return with(new Credentials.Token(token));
+    return with(new CallerCredentials.Token(token));
   }
 
-  private static Caller with(Credentials credentials) {
+  private static Caller with(CallerCredentials credentials) {
     return new Caller() {
       @Override
-      public Credentials credentials() {
+      public CallerCredentials credentials() {
         return credentials;
       }
     };

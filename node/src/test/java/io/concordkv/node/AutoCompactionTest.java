@@ -18,7 +18,8 @@ final class AutoCompactionTest {
 
   private void found(HistoryRetention retention) {
     var defaults = NodeConfig.DEFAULT;
-    founded = TestNodes.found(3, defaults.withUpkeep(defaults.upkeep().withRetention(retention)));
+    founded =
+        TestNodes.found(3, defaults.withBackground(defaults.background().withRetention(retention)));
   }
 
   private TestNodes nodes() {

@@ -152,8 +152,8 @@ final class CancelledCallsTest {
 
   @Test
   void a_write_that_exceeds_the_quota_does_not_outlive_its_call() {
-    var quota = NodeConfig.DEFAULT.upkeep().withQuota(1);
-    nodes = TestNodes.found(3, NodeConfig.DEFAULT.withUpkeep(quota));
+    var quota = NodeConfig.DEFAULT.background().withQuota(1);
+    nodes = TestNodes.found(3, NodeConfig.DEFAULT.withBackground(quota));
     var left = alone();
     left.node().write(put(), caller());
     nodes.simulation.runFor(Duration.ofMillis(300));

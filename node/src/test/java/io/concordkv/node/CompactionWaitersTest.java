@@ -36,7 +36,7 @@ final class CompactionWaitersTest {
         usual.maxEntryBytes(),
         usual.maxApplyLag(),
         MAX_PENDING,
-        usual.restTicks(),
+        usual.quiesceTicks(),
         usual.raft(),
         usual.wal(),
         usual.lsm(),
@@ -44,7 +44,7 @@ final class CompactionWaitersTest {
         usual.watch(),
         usual.members(),
         usual.leaders(),
-        usual.upkeep());
+        usual.background());
   }
 
   private void compact() {

@@ -66,7 +66,7 @@ final class DataRepairTest {
         defaults.maxEntryBytes(),
         defaults.maxApplyLag(),
         defaults.maxPending(),
-        defaults.restTicks(),
+        defaults.quiesceTicks(),
         defaults.raft(),
         new WalOptions(32 << 10, Long.MAX_VALUE, 4 << 20, 16 << 20),
         LsmOptions.of(
@@ -176,7 +176,7 @@ final class DataRepairTest {
   }
 
   /// All members have equal files again after a flush point.
-  private void inStep() {
+  private void awaitEqualFiles() {
     int first = 10_000;
     put(first, first + 300);
     await(
@@ -219,7 +219,7 @@ final class DataRepairTest {
     assertThat(copies.size()).as("only what it lacks of %d", all).isBetween(1, all - 1);
     put(650, 700);
     assertThat(hashes()).hasSize(1);
-    inStep();
+    awaitEqualFiles();
     assertThat(ends).isEmpty();
     told.clear();
     simulation.runFor(Duration.ofSeconds(5));
@@ -236,7 +236,7 @@ final class DataRepairTest {
     await("the repair", () -> heard("settled=STATE"));
     put(600, 650);
     assertThat(hashes()).hasSize(1);
-    inStep();
+    awaitEqualFiles();
     assertThat(ends).isEmpty();
   }
 
@@ -257,7 +257,7 @@ final class DataRepairTest {
     put(600, 650);
     await("the repair", () -> heard("settled=STATE"));
     assertThat(hashes()).hasSize(1);
-    inStep();
+    awaitEqualFiles();
     assertThat(ends).isEmpty();
   }
 
@@ -298,7 +298,7 @@ final class DataRepairTest {
     await("the repair", () -> heard("settled=STATE"));
     put(900, 950);
     assertThat(hashes()).hasSize(1);
-    inStep();
+    awaitEqualFiles();
     assertThat(ends).isEmpty();
   }
 

@@ -16,10 +16,10 @@ import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthCopy;
+import io.concordkv.node.auth.AuthRole;
+import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.auth.PasswordHash;
-import io.concordkv.node.auth.Permission;
-import io.concordkv.node.auth.Role;
-import io.concordkv.node.auth.User;
+import io.concordkv.node.auth.RolePermission;
 import io.concordkv.node.etcdfile.EtcdExport;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
 import io.concordkv.node.maintenance.EtcdSnapshots;
@@ -181,16 +181,17 @@ final class EtcdSnapshotTest {
   @Test
   void users_and_their_permissions_survive() {
     var env = simulation.env("x");
-    var permission = new Permission(Permission.READ, new Span(Bytes.of("a"), Bytes.of("b")));
+    var permission =
+        new RolePermission(RolePermission.READ, new Span(Bytes.of("a"), Bytes.of("b")));
     var password = new PasswordHash(Bytes.of("$2a$04$hash"));
     var copy =
         new AuthCopy(
             true,
             9,
             List.of(
-                new User("alice", password, false, List.of("r", "s"), 9),
-                new User("root", PasswordHash.NONE, true, List.of("root"), 9)),
-            List.of(new Role("r", List.of(permission)), new Role("root", List.of())));
+                new AuthUser("alice", password, false, List.of("r", "s"), 9),
+                new AuthUser("root", PasswordHash.NONE, true, List.of("root"), 9)),
+            List.of(new AuthRole("r", List.of(permission)), new AuthRole("root", List.of())));
     var nodes = TestNodes.found(1, NodeConfig.DEFAULT);
     var shard = nodes.leader().node().shard();
     try (var export =

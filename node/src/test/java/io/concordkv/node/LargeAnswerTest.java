@@ -52,7 +52,7 @@ final class LargeAnswerTest {
         usual.maxEntryBytes(),
         usual.maxApplyLag(),
         usual.maxPending(),
-        usual.restTicks(),
+        usual.quiesceTicks(),
         usual.raft(),
         usual.wal(),
         usual.lsm(),
@@ -60,7 +60,7 @@ final class LargeAnswerTest {
         usual.watch(),
         usual.members(),
         usual.leaders(),
-        usual.upkeep());
+        usual.background());
   }
 
   private static Operation.Put put(String key, int bytes) {

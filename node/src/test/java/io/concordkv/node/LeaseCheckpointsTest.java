@@ -15,7 +15,9 @@ final class LeaseCheckpointsTest {
 
   private final TestNodes nodes =
       TestNodes.found(
-          3, NodeConfig.DEFAULT.withUpkeep(NodeConfig.DEFAULT.upkeep().withLeaseCheckpoints(true)));
+          3,
+          NodeConfig.DEFAULT.withBackground(
+              NodeConfig.DEFAULT.background().withLeaseCheckpoints(true)));
 
   private void grant() {
     nodes.<Result>ask(reply -> nodes.leader().node().grantLease(LEASE, TTL_MINUTES * 60L, reply));

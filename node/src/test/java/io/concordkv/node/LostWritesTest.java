@@ -11,7 +11,7 @@ import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.command.Envelope;
+import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.transport.Frame;
@@ -78,7 +78,7 @@ final class LostWritesTest {
   private void forward(String key, long term) {
     var id = new RequestId(follower.node().id(), 1, term);
     var command =
-        EnvelopeCodec.encode(Envelope.of(Node.GROUP, id, 0, new Command.Change(put(key))));
+        EnvelopeCodec.encode(CommandEnvelope.of(Node.GROUP, id, 0, new Command.Change(put(key))));
     var payload = new ByteWriter().varint(term).raw(command).finish();
     nodes.send(
         nodes.name(follower),

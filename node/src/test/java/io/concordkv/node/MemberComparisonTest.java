@@ -21,7 +21,8 @@ final class MemberComparisonTest {
 
   private static TestNodes found(ComparisonRules rules) {
     var config = NodeConfig.DEFAULT;
-    var nodes = TestNodes.found(3, config.withUpkeep(config.upkeep().withComparison(rules)));
+    var nodes =
+        TestNodes.found(3, config.withBackground(config.background().withComparison(rules)));
     nodes.put(nodes.leader(), "a");
     nodes.put(nodes.leader(), "a");
     nodes.settle();

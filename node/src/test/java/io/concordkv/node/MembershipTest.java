@@ -33,7 +33,7 @@ class MembershipTest {
         config.maxEntryBytes(),
         config.maxApplyLag(),
         config.maxPending(),
-        config.restTicks(),
+        config.quiesceTicks(),
         config.raft(),
         config.wal(),
         config.lsm(),
@@ -41,7 +41,7 @@ class MembershipTest {
         config.watch(),
         config.members(),
         config.leaders(),
-        config.upkeep());
+        config.background());
   }
 
   /// With room for two learners.

@@ -21,7 +21,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.WatchHandle;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.PasswordHash;
-import io.concordkv.node.auth.Permission;
+import io.concordkv.node.auth.RolePermission;
 import io.concordkv.testkit.Gen;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,10 +61,12 @@ final class NonInterferenceProperty {
               new AuthChange.GrantRole("root", "root"),
               new AuthChange.AddUser("alice", PasswordHash.NONE, true),
               new AuthChange.AddRole("r"),
-              new AuthChange.GrantPermission("r", new Permission(Permission.READ, span("a", "c"))),
               new AuthChange.GrantPermission(
-                  "r", new Permission(Permission.READ_WRITE, span("c", "e"))),
-              new AuthChange.GrantPermission("r", new Permission(Permission.WRITE, span("w", "x"))),
+                  "r", new RolePermission(RolePermission.READ, span("a", "c"))),
+              new AuthChange.GrantPermission(
+                  "r", new RolePermission(RolePermission.READ_WRITE, span("c", "e"))),
+              new AuthChange.GrantPermission(
+                  "r", new RolePermission(RolePermission.WRITE, span("w", "x"))),
               new AuthChange.GrantRole("alice", "r"),
               enforced ? new AuthChange.Enable() : new AuthChange.Disable())) {
         this.<Header>run(reply -> node.accounts().change(change, reply), ROOT, false);

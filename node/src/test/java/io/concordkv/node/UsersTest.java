@@ -20,7 +20,7 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.PasswordHash;
-import io.concordkv.node.auth.Permission;
+import io.concordkv.node.auth.RolePermission;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +57,7 @@ final class UsersTest {
             new AuthChange.AddUser("alice", PasswordHash.NONE, false),
             new AuthChange.AddRole("writer"),
             new AuthChange.GrantPermission(
-                "writer", new Permission(Permission.READ_WRITE, LETTER_A)),
+                "writer", new RolePermission(RolePermission.READ_WRITE, LETTER_A)),
             new AuthChange.GrantRole("alice", "writer"),
             new AuthChange.Enable())) {
       change(at, Caller.NOBODY, change);
@@ -298,7 +298,7 @@ final class UsersTest {
   void a_member_behind_the_leader_decides_about_a_lease_by_the_latest_permissions() {
     enable(nodes.leader());
     lease(7);
-    var permission = new Permission(Permission.READ_WRITE, LETTER_A);
+    var permission = new RolePermission(RolePermission.READ_WRITE, LETTER_A);
     Runnable revoke =
         () -> change(nodes.leader(), ROOT, new AuthChange.RevokePermission("writer", LETTER_A));
     Runnable grant =

@@ -14,7 +14,7 @@ final class LeaderContact {
   private final Env env;
   private final RaftConfig config;
   private final RaftNode raft;
-  private final Quiescence rest;
+  private final Quiescence quiescence;
   private final Transport transport;
 
   /// The leader, if its node is connected and it is another member; else 0.
@@ -23,11 +23,12 @@ final class LeaderContact {
   /// Whether the leader was heard since the last tick.
   private boolean heard;
 
-  LeaderContact(Env env, RaftConfig config, RaftNode raft, Quiescence rest, Transport transport) {
+  LeaderContact(
+      Env env, RaftConfig config, RaftNode raft, Quiescence quiescence, Transport transport) {
     this.env = env;
     this.config = config;
     this.raft = raft;
-    this.rest = rest;
+    this.quiescence = quiescence;
     this.transport = transport;
   }
 
@@ -38,7 +39,7 @@ final class LeaderContact {
       raft.leaderLost(leader);
     }
     if (leader == 0) {
-      switch (rest.firstElection(voters)) {
+      switch (quiescence.firstElection(voters)) {
         case BEGIN -> raft.connected(transport::connected, true);
         case JOIN -> raft.connected(transport::connected, false);
         case LEAVE -> {}
@@ -66,7 +67,7 @@ final class LeaderContact {
   /// Whether the leader and this member are in contact, or, on the leader, whether all members have
   /// everything. Never with leases, which need each heartbeat in time.
   boolean isSteady(Role role) {
-    return config.leaseNanos() == 0 && (role == Role.LEADER ? raft.atRest(_ -> true) : heard);
+    return config.leaseNanos() == 0 && (role == Role.LEADER ? raft.canQuiesce(_ -> true) : heard);
   }
 
   /// Notes the present leader.

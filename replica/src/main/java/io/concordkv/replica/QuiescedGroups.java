@@ -11,96 +11,96 @@ import java.util.function.Predicate;
 /// group costs only its share of the heartbeats between nodes.
 final class QuiescedGroups {
   /// Number of ticks in which every quiesced group is checked once, unless there are few.
-  private static final int LOOK_TICKS = 64;
+  private static final int SCAN_TICKS = 64;
 
   private static final int FEW = 64;
 
-  private final TreeMap<Long, Replica> up = new TreeMap<>();
-  private final TreeMap<Long, Replica> asleep = new TreeMap<>();
-  private final TreeSet<Long> companions = new TreeSet<>();
-  private long lookedAt;
-  private boolean looking;
+  private final TreeMap<Long, Replica> active = new TreeMap<>();
+  private final TreeMap<Long, Replica> quiesced = new TreeMap<>();
+  private final TreeSet<Long> peerNodes = new TreeSet<>();
+  private long lastScanned;
+  private boolean scanning;
 
   void add(Replica replica) {
-    up.put(replica.group(), replica);
+    active.put(replica.group(), replica);
   }
 
   void remove(long group) {
-    up.remove(group);
-    asleep.remove(group);
+    active.remove(group);
+    quiesced.remove(group);
   }
 
   /// The group has work to do.
   void wake(Replica replica) {
-    asleep.remove(replica.group());
-    up.put(replica.group(), replica);
+    quiesced.remove(replica.group());
+    active.put(replica.group(), replica);
   }
 
   /// Whether no active group needs the next tick in time. False if there are many of them.
   boolean calm() {
-    return up.size() <= FEW && up.values().stream().allMatch(Replica::calm);
+    return active.size() <= FEW && active.values().stream().allMatch(Replica::calm);
   }
 
   /// Counts ticks of the active groups. A group that quiesces then is removed from them.
   void tick(int count) {
-    if (up.isEmpty()) {
+    if (active.isEmpty()) {
       return;
     }
-    var fallen = new ArrayList<Replica>();
-    for (var replica : List.copyOf(up.values())) {
+    var newlyQuiesced = new ArrayList<Replica>();
+    for (var replica : List.copyOf(active.values())) {
       replica.tick(count);
-      if (replica.asleep()) {
-        fallen.add(replica);
+      if (replica.quiesced()) {
+        newlyQuiesced.add(replica);
       }
     }
-    fallen.forEach(this::laid);
+    newlyQuiesced.forEach(this::markQuiesced);
   }
 
   /// The group has quiesced.
-  void laid(Replica replica) {
-    up.remove(replica.group());
-    asleep.put(replica.group(), replica);
-    companions.addAll(replica.members());
+  void markQuiesced(Replica replica) {
+    active.remove(replica.group());
+    quiesced.put(replica.group(), replica);
+    peerNodes.addAll(replica.members());
   }
 
   /// The nodes with a member of a currently or recently quiesced group.
-  Set<Long> companions() {
-    if (asleep.isEmpty()) {
-      companions.clear();
+  Set<Long> peerNodes() {
+    if (quiesced.isEmpty()) {
+      peerNodes.clear();
     }
-    return companions;
+    return peerNodes;
   }
 
   /// The quiesced groups that match `concerns`.
-  List<Replica> sleepers(Predicate<Replica> concerns) {
-    return asleep.values().stream().filter(concerns).toList();
+  List<Replica> matching(Predicate<Replica> concerns) {
+    return quiesced.values().stream().filter(concerns).toList();
   }
 
   /// Starts a check of all quiesced groups, a few per tick. False if one is in progress.
-  boolean look() {
-    boolean begins = !looking;
+  boolean beginScan() {
+    boolean begins = !scanning;
     if (begins) {
-      looking = true;
-      lookedAt = Long.MIN_VALUE;
+      scanning = true;
+      lastScanned = Long.MIN_VALUE;
     }
     return begins;
   }
 
   /// The quiesced groups to check in this tick.
-  List<Replica> looked() {
-    if (!looking) {
+  List<Replica> nextScanned() {
+    if (!scanning) {
       return List.of();
     }
-    int most = Math.max(FEW, asleep.size() / LOOK_TICKS);
-    var some = new ArrayList<Replica>(Math.min(most, asleep.size()));
-    for (var each : asleep.tailMap(lookedAt, false).values()) {
+    int most = Math.max(FEW, quiesced.size() / SCAN_TICKS);
+    var some = new ArrayList<Replica>(Math.min(most, quiesced.size()));
+    for (var each : quiesced.tailMap(lastScanned, false).values()) {
       if (some.size() == most) {
         return some;
       }
-      lookedAt = each.group();
+      lastScanned = each.group();
       some.add(each);
     }
-    looking = false;
+    scanning = false;
     return some;
   }
 }

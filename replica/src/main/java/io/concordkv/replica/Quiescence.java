@@ -18,7 +18,7 @@ final class Quiescence {
   private final RaftNode raft;
   private final LongPredicate lives;
   private final Transport transport;
-  private boolean asleep;
+  private boolean quiesced;
   private int quietTicks;
 
   Quiescence(
@@ -30,15 +30,15 @@ final class Quiescence {
     this.transport = transport;
   }
 
-  boolean asleep() {
-    return asleep;
+  boolean quiesced() {
+    return quiesced;
   }
 
-  void rise() {
-    if (asleep) {
+  void unquiesce() {
+    if (quiesced) {
       env.reached("replica/woken");
     }
-    asleep = false;
+    quiesced = false;
     quietTicks = 0;
   }
 
@@ -48,7 +48,7 @@ final class Quiescence {
   /// each, so that they start without split votes and each node leads some of them. If it fails,
   /// the others campaign after their full timeout.
   FirstElection firstElection(SortedSet<Long> voters) {
-    if (config.restTicks() == 0 || voters.isEmpty()) {
+    if (config.quiesceTicks() == 0 || voters.isEmpty()) {
       return FirstElection.JOIN;
     }
     var first = voters.iterator();
@@ -73,21 +73,21 @@ final class Quiescence {
 
   /// Whether a leader may quiesce or stay quiesced.
   boolean possible() {
-    return config.restTicks() > 0 && raft.atRest(lives);
+    return config.quiesceTicks() > 0 && raft.canQuiesce(lives);
   }
 
   /// Counts ticks of a leader; `quiet`: without activity here. Returns whether the member is now
   /// quiesced.
   boolean tick(int count, boolean quiet) {
     quietTicks = quiet && possible() ? quietTicks + count : 0;
-    if (quietTicks == 0 || quietTicks < config.restTicks()) {
+    if (quietTicks == 0 || quietTicks < config.quiesceTicks()) {
       return false;
     }
-    asleep = true;
+    quiesced = true;
     env.reached("replica/leader-asleep");
     var status = raft.status();
-    var sleep = new QuiesceFrame.Sleep(status.hardState().term(), status.last().index());
-    var frame = sleep.encode(config.group());
+    var quiesce = new QuiesceFrame.Quiesce(status.hardState().term(), status.last().index());
+    var frame = quiesce.encode(config.group());
     for (long member : status.configuration().members()) {
       if (member != config.raft().id()) {
         transport.send(member, frame);
@@ -98,10 +98,10 @@ final class Quiescence {
 
   /// Handles the leader's request to quiesce. False if this member has work to do and must stay
   /// active.
-  boolean told(long from, QuiesceFrame.Sleep sleep, boolean quiet) {
+  boolean told(long from, QuiesceFrame.Quiesce quiesce, boolean quiet) {
     boolean agrees =
-        quiet && config.restTicks() > 0 && raft.follows(from, sleep.term(), sleep.index());
-    asleep |= agrees;
+        quiet && config.quiesceTicks() > 0 && raft.follows(from, quiesce.term(), quiesce.index());
+    quiesced |= agrees;
     env.reached(agrees ? "replica/follower-asleep" : "replica/stays-awake");
     return agrees;
   }

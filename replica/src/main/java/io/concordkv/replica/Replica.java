@@ -56,13 +56,13 @@ public final class Replica {
   private final ReadIndexRequests reads;
   private final GroupLogTrimmer trimming;
   private final SnapshotInstaller installing;
-  private final Quiescence rest;
+  private final Quiescence quiescence;
   private final LeaderContact contact;
 
   /// Outputs of Raft that are not yet durable, oldest first.
   private final ArrayDeque<Ready> unsynced = new ArrayDeque<>(1);
 
-  private boolean awake;
+  private boolean scheduled;
   private boolean started;
   private boolean closed;
   private boolean suspect;
@@ -110,8 +110,8 @@ public final class Replica {
             env.random("replica/reads/" + name).nextLong(),
             config.raft().electionTicks(),
             Math.max(1, READ_RETRY.toNanos() / host.tick().toNanos()));
-    rest = new Quiescence(env, config, raft, lives, transport);
-    contact = new LeaderContact(env, config.raft(), raft, rest, transport);
+    quiescence = new Quiescence(env, config, raft, lives, transport);
+    contact = new LeaderContact(env, config.raft(), raft, quiescence, transport);
     suspect = recovery.suspect();
     if (suspect) {
       env.reached("replica/suspect");
@@ -134,7 +134,7 @@ public final class Replica {
         new SnapshotInstaller(
             this, env, config, transport, machine, budget, raft, applying, trimming, reads);
     if (recovery.lacksState()) {
-      installing.renewal().beginHollow();
+      installing.renewal().beginWithoutState();
     }
     writer.repair(recovery.repair());
     wal.sync(wal.end(), this::start);
@@ -248,9 +248,9 @@ public final class Replica {
   }
 
   /// False if a turn is already requested.
-  boolean becomeAwake() {
-    boolean was = awake;
-    awake = true;
+  boolean schedule() {
+    boolean was = scheduled;
+    scheduled = true;
     return !was;
   }
 
@@ -258,17 +258,17 @@ public final class Replica {
     if (!started || closed) {
       return;
     }
-    if (frame.kind() == QuiesceFrame.SLEEP) {
+    if (frame.kind() == QuiesceFrame.QUIESCE) {
       turn(); // what came just before it
-      var sleep = (QuiesceFrame.Sleep) QuiesceFrame.decode(frame);
-      if (!rest.told(from, sleep, quiet())) {
+      var quiesce = (QuiesceFrame.Quiesce) QuiesceFrame.decode(frame);
+      if (!quiescence.told(from, quiesce, quiet())) {
         wake.accept(this);
       }
       return;
     }
-    if (rest.asleep()) {
+    if (quiescence.quiesced()) {
       if (frame.kind() == MessageCodec.HEARTBEAT_REPLY) {
-        return; // to the last heartbeat before the sleep
+        return; // to the last heartbeat before quiescence
       }
       wake.accept(this);
     }
@@ -285,7 +285,7 @@ public final class Replica {
     if (!started || closed) {
       return;
     }
-    if (rest.tick(count, role == Role.LEADER && quiet())) {
+    if (quiescence.tick(count, role == Role.LEADER && quiet())) {
       return;
     }
     tellTime();
@@ -313,8 +313,8 @@ public final class Replica {
   }
 
   /// Whether this member is quiesced, so that it does not tick.
-  public boolean asleep() {
-    return rest.asleep();
+  public boolean quiesced() {
+    return quiescence.quiesced();
   }
 
   /// The leader at the time of quiescing.
@@ -327,12 +327,12 @@ public final class Replica {
   }
 
   /// On the leader: whether no work is in progress and every live member has all entries.
-  boolean mayRest() {
-    return leads() && quiet() && rest.possible();
+  boolean mayQuiesce() {
+    return leads() && quiet() && quiescence.possible();
   }
 
-  void rise() {
-    rest.rise();
+  void unquiesce() {
+    quiescence.unquiesce();
   }
 
   /// Reacts to the silence of the leader's node.
@@ -351,7 +351,7 @@ public final class Replica {
   }
 
   boolean quiet() {
-    return !awake
+    return !scheduled
         && !suspect
         && installing.idle()
         && !applying.busy()
@@ -362,7 +362,7 @@ public final class Replica {
 
   /// Handles the current output of Raft.
   void turn() {
-    awake = false;
+    scheduled = false;
     if (!started || closed) {
       return;
     }

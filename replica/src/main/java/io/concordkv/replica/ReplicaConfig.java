@@ -14,7 +14,7 @@ import io.concordkv.raft.RaftConfig;
 ///   flush, so that the log can be trimmed
 /// @param catchUpEntries maximum number of applied entries in memory for slow followers
 /// @param catchUpBytes maximum size of these entries
-/// @param restTicks ticks without activity after which a group quiesces: its members do not tick
+/// @param quiesceTicks ticks without activity after which a group quiesces: its members do not tick
 ///   until an event or the death of a node; 0: never. Must exceed the heartbeat interval: a member
 ///   that missed the request to quiesce campaigns, and the reply shows it the leader
 public record ReplicaConfig(
@@ -24,10 +24,11 @@ public record ReplicaConfig(
     long snapshotEntries,
     long catchUpEntries,
     long catchUpBytes,
-    int restTicks) {
+    int quiesceTicks) {
   public ReplicaConfig {
     Check.that(
-        restTicks == 0 || restTicks > raft.heartbeatTicks(), "a rest is longer than a heartbeat");
+        quiesceTicks == 0 || quiesceTicks > raft.heartbeatTicks(),
+        "quiescence takes longer than a heartbeat");
   }
 
   /// Without a context for the state machine in entry 1, and without quiescence.

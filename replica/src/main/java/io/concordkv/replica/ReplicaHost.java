@@ -47,9 +47,9 @@ public final class ReplicaHost implements AutoCloseable {
   private final TreeSet<Long> known;
   private final ReplicaTombstones tombstones = new ReplicaTombstones();
   private final TreeMap<Long, Replica> replicas = new TreeMap<>();
-  private final ArrayDeque<Replica> awake = new ArrayDeque<>();
-  private final QuiescedGroups dormitory = new QuiescedGroups();
-  private final StoreLiveness neighbours;
+  private final ArrayDeque<Replica> scheduled = new ArrayDeque<>();
+  private final QuiescedGroups quiescedGroups = new QuiescedGroups();
+  private final StoreLiveness liveness;
   private final QuiesceFrame.Beat beat;
   private final SendBudget budget;
   private final TickTimer ticks;
@@ -57,8 +57,8 @@ public final class ReplicaHost implements AutoCloseable {
   private final List<WalDamage> damages = new ArrayList<>();
   private LongConsumer woken = _ -> {};
   private long trimTo;
-  private long sleepersTrimmedAt;
-  private boolean sleepersFlush;
+  private long quiescedTrimmedAt;
+  private boolean quiescedFlush;
   private boolean freed;
   private long replayed;
   private int beatTicks;
@@ -72,13 +72,14 @@ public final class ReplicaHost implements AutoCloseable {
     this.transport = new HeartbeatBatcher(transport);
     this.config = config;
     this.others = others;
-    neighbours = new StoreLiveness(config.silentTicks());
+    liveness = new StoreLiveness(config.silentTicks());
     beat = new QuiesceFrame.Beat(env.random("replica/life").nextLong() | 1);
     long millis = Math.max(1, config.tick().toMillis());
     budget = new SendBudget(Math.ceilDiv(config.snapshotBytesPerSecond() * millis, 1000));
     wal = Wal.openAt(env, config.directory(), config.wal(), this::replay, this::damaged);
     known = new TreeSet<>(logs.keySet());
-    ticks = new TickTimer(env, config.tick(), config.silentTicks(), dormitory::calm, this::tick);
+    ticks =
+        new TickTimer(env, config.tick(), config.silentTicks(), quiescedGroups::calm, this::tick);
     transport.onFrame(this::receive);
     transport.onDisconnect(_ -> ticks.hasten());
   }
@@ -189,12 +190,12 @@ public final class ReplicaHost implements AutoCloseable {
             machine,
             recovery,
             budget,
-            neighbours::lives,
+            liveness::lives,
             this::wake,
             () -> freed = true);
     known.add(group);
     replicas.put(group, replica);
-    dormitory.add(replica);
+    quiescedGroups.add(replica);
     wake(replica);
     ticks.start();
     ticks.hasten();
@@ -225,7 +226,7 @@ public final class ReplicaHost implements AutoCloseable {
     var replica = replicas.remove(group);
     if (replica != null) {
       replica.close();
-      dormitory.remove(group);
+      quiescedGroups.remove(group);
     }
     logs.remove(group);
     known.remove(group);
@@ -277,9 +278,9 @@ public final class ReplicaHost implements AutoCloseable {
     if (closed) {
       return;
     }
-    if (neighbours.heard(from)) {
+    if (liveness.heard(from)) {
       // Leaders may have quiesced while the node was dead. If it restarts, its member is active.
-      rouse(replica -> replica.leads() && replica.members().contains(from));
+      wakeAll(replica -> replica.leads() && replica.members().contains(from));
     }
     if (frame.kind() >= FIRST_NODE_KIND) {
       others.receive(from, frame);
@@ -290,8 +291,8 @@ public final class ReplicaHost implements AutoCloseable {
           HeartbeatBatchCodec.decode(frame).forEach(each -> toReplica(from, each));
       case QuiesceFrame.BEAT -> {
         var told = (QuiesceFrame.Beat) QuiesceFrame.decode(frame);
-        if (neighbours.beat(from, told.life())) {
-          rouse(replica -> replica.leader() == from);
+        if (liveness.beat(from, told.life())) {
+          wakeAll(replica -> replica.leader() == from);
         }
       }
       default -> toReplica(from, frame);
@@ -304,25 +305,25 @@ public final class ReplicaHost implements AutoCloseable {
       earlyVotes.add(from, frame);
     } else {
       replica.receive(from, frame);
-      if (frame.kind() == QuiesceFrame.SLEEP && replica.asleep()) {
-        dormitory.laid(replica);
+      if (frame.kind() == QuiesceFrame.QUIESCE && replica.quiesced()) {
+        quiescedGroups.markQuiesced(replica);
       }
     }
   }
 
-  private void rouse(Predicate<Replica> concerned) {
-    dormitory.sleepers(concerned).forEach(this::wake);
+  private void wakeAll(Predicate<Replica> concerned) {
+    quiescedGroups.matching(concerned).forEach(this::wake);
   }
 
   /// Schedules the turn of a group, after all inputs that arrived together.
   private void wake(Replica replica) {
-    if (replica.asleep()) {
-      replica.rise();
-      dormitory.wake(replica);
+    if (replica.quiesced()) {
+      replica.unquiesce();
+      quiescedGroups.wake(replica);
       woken.accept(replica.group());
     }
-    if (replica.becomeAwake()) {
-      awake.add(replica);
+    if (replica.schedule()) {
+      scheduled.add(replica);
       if (replica.started()) {
         earlyVotes.take(replica.group(), replica::receive);
       }
@@ -335,9 +336,9 @@ public final class ReplicaHost implements AutoCloseable {
 
   private void turn() {
     turnPosted = false;
-    int count = awake.size();
+    int count = scheduled.size();
     for (int i = 0; i < count && !closed; i++) {
-      var replica = awake.remove();
+      var replica = scheduled.remove();
       replica.turn();
       if (!replica.quiet()) {
         ticks.hasten();
@@ -376,17 +377,17 @@ public final class ReplicaHost implements AutoCloseable {
   }
 
   private void tickGroups(int count) {
-    for (long dead : neighbours.tick(count, transport::connected)) {
-      for (var replica : dormitory.sleepers(sleeper -> sleeper.leader() == dead)) {
+    for (long dead : liveness.tick(count, transport::connected)) {
+      for (var replica : quiescedGroups.matching(replica -> replica.leader() == dead)) {
         wake(replica);
         replica.leaderSilent();
       }
-      rouse(replica -> replica.leads() && !replica.mayRest());
+      wakeAll(replica -> replica.leads() && !replica.mayQuiesce());
     }
     if (!env.fault("host/tick-lost")) {
-      dormitory.tick(count);
+      quiescedGroups.tick(count);
     }
-    trimSleepers();
+    trimQuiesced();
     if (freed) {
       freed = false;
       trimWal();
@@ -394,7 +395,7 @@ public final class ReplicaHost implements AutoCloseable {
     beatTicks += count;
     if (beatTicks >= Math.min(BEATS, config.silentTicks() / BEATS)) {
       beatTicks = 0;
-      for (long node : dormitory.companions()) {
+      for (long node : quiescedGroups.peerNodes()) {
         if (node != config.node()) {
           transport.send(node, beat.encode(0));
         }
@@ -403,14 +404,15 @@ public final class ReplicaHost implements AutoCloseable {
   }
 
   /// The log has a new segment: quiesced groups may be the only ones that need the oldest.
-  private void trimSleepers() {
+  private void trimQuiesced() {
     long segment = wal.segmentStart(wal.end());
-    if ((segment != sleepersTrimmedAt || sleepersFlush || trimmingDamage()) && dormitory.look()) {
-      sleepersTrimmedAt = segment;
-      sleepersFlush = false;
+    if ((segment != quiescedTrimmedAt || quiescedFlush || trimmingDamage())
+        && quiescedGroups.beginScan()) {
+      quiescedTrimmedAt = segment;
+      quiescedFlush = false;
     }
-    for (var sleeper : dormitory.looked()) {
-      sleepersFlush |= sleeper.trimLog();
+    for (var replica : quiescedGroups.nextScanned()) {
+      quiescedFlush |= replica.trimLog();
     }
   }
 

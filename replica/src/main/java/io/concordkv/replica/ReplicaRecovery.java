@@ -99,7 +99,7 @@ record ReplicaRecovery(
               + where
               + " starts behind entry "
               + start.last().index()
-              + ": the state lost what it had made durable, and there is no other voter who has it."
+              + ": the state has lost durable entries, and no other voter has them."
               + " Restore a snapshot");
     }
     if (start == null && !suspect) {
@@ -198,12 +198,12 @@ record ReplicaRecovery(
     }
     var advice =
         " and there is no other voter to fetch it from. Restore a snapshot, or open a copy of the"
-            + " data to salvage what is left";
+            + " data to salvage the readable part";
     if (damage != null) {
       throw new CorruptionError(
           damage.file(),
           damage.offset(),
-          damage.why() + ". What it held cannot be read any more," + advice);
+          damage.why() + ". Its entries cannot be read any more," + advice);
     }
     throw new CorruptionError(
         "damaged log in "

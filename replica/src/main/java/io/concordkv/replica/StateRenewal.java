@@ -57,7 +57,7 @@ final class StateRenewal {
   }
 
   /// As [#begin()], for a member without any state.
-  void beginHollow() {
+  void beginWithoutState() {
     active = true;
     lacksState = true;
     holding = true;
@@ -117,7 +117,7 @@ final class StateRenewal {
     var last = state.end().mark().last();
     Check.that(
         raft.position(last.index()).equals(last),
-        "what a peer has applied (%d) is what is committed here",
+        "the last applied entry of a peer (%d) is committed here",
         last.index(),
         0);
     arrived = null;

@@ -8,7 +8,7 @@ import java.util.function.LongPredicate;
 /// Tracks which other nodes are alive, by their frames, once for all groups (store liveness, as in
 /// CockroachDB). It is only a hint: a group that wakes checks its peers itself.
 final class StoreLiveness {
-  private static final class Neighbour {
+  private static final class PeerState {
     long heardAt;
     long life;
     boolean lives;
@@ -16,7 +16,7 @@ final class StoreLiveness {
   }
 
   private final int silentTicks;
-  private final TreeMap<Long, Neighbour> known = new TreeMap<>();
+  private final TreeMap<Long, PeerState> known = new TreeMap<>();
   private long now;
 
   /// @param silentTicks ticks without a frame after which a node counts as dead
@@ -25,32 +25,32 @@ final class StoreLiveness {
   }
 
   boolean lives(long node) {
-    var neighbour = known.get(node);
-    return neighbour != null && neighbour.lives;
+    var peer = known.get(node);
+    return peer != null && peer.lives;
   }
 
   /// Records a frame. Returns whether the node was dead or unknown until now.
   boolean heard(long node) {
-    var neighbour = known.get(node);
-    if (neighbour == null) {
-      neighbour = new Neighbour();
-      known.put(node, neighbour);
+    var peer = known.get(node);
+    if (peer == null) {
+      peer = new PeerState();
+      known.put(node, peer);
     }
-    neighbour.heardAt = now;
-    boolean back = !neighbour.lives;
-    neighbour.lives = true;
+    peer.heardAt = now;
+    boolean back = !peer.lives;
+    peer.lives = true;
     return back;
   }
 
   /// Records a heartbeat of a node. Returns whether the node has restarted since the last one.
   boolean beat(long node, long life) {
-    var neighbour = known.get(node);
-    if (neighbour == null || neighbour.life == life) {
+    var peer = known.get(node);
+    if (peer == null || peer.life == life) {
       return false;
     }
-    boolean reborn = neighbour.life != 0;
-    neighbour.life = life;
-    return reborn;
+    boolean restarted = peer.life != 0;
+    peer.life = life;
+    return restarted;
   }
 
   /// Counts ticks. Returns the nodes that have just died: silent for too long, or disconnected and
@@ -58,12 +58,12 @@ final class StoreLiveness {
   List<Long> tick(int count, LongPredicate connected) {
     now += count;
     var died = new ArrayList<Long>();
-    known.forEach((node, neighbour) -> {
-      boolean was = neighbour.connected;
-      neighbour.connected = connected.test(node);
-      boolean closed = was && !neighbour.connected;
-      if (neighbour.lives && (closed || now - neighbour.heardAt > silentTicks)) {
-        neighbour.lives = false;
+    known.forEach((node, peer) -> {
+      boolean was = peer.connected;
+      peer.connected = connected.test(node);
+      boolean closed = was && !peer.connected;
+      if (peer.lives && (closed || now - peer.heardAt > silentTicks)) {
+        peer.lives = false;
         died.add(node);
       }
     });

@@ -17,13 +17,13 @@ final class QuiescenceTest {
 
   private static TestCluster cluster(long seed) {
     var cluster = new TestCluster(seed, 3);
-    cluster.restTicks = 10;
+    cluster.quiesceTicks = 10;
     return cluster.startAll();
   }
 
   private static void awaitRest(TestCluster cluster) {
     cluster.await(
-        "sleep", () -> cluster.alive().stream().allMatch(member -> member.replica().asleep()));
+        "sleep", () -> cluster.alive().stream().allMatch(member -> member.replica().quiesced()));
   }
 
   @Test
@@ -41,7 +41,7 @@ final class QuiescenceTest {
         };
     cluster.simulation.runFor(A_WHILE);
     assertThat(messages).isNotEmpty().containsOnly(QuiesceFrame.BEAT);
-    assertThat(cluster.alive()).allMatch(member -> member.replica().asleep());
+    assertThat(cluster.alive()).allMatch(member -> member.replica().quiesced());
     assertThat(cluster.member(1).replica().status().hardState().term()).isEqualTo(term);
   }
 
@@ -197,7 +197,7 @@ final class QuiescenceTest {
     cluster.network.loss = 1;
     cluster.await(
         "all are up",
-        () -> cluster.alive().stream().noneMatch(member -> member.replica().asleep()));
+        () -> cluster.alive().stream().noneMatch(member -> member.replica().quiesced()));
     cluster.await("nobody leads", () -> cluster.alive().stream().noneMatch(QuiescenceTest::leads));
     cluster.network.loss = 0;
     cluster.propose("b");
@@ -215,7 +215,7 @@ final class QuiescenceTest {
     cluster.simulation.runFor(Duration.ofMillis(50));
     assertThat(cluster.alive())
         .filteredOn(member -> member.id() != leader.id())
-        .noneMatch(member -> member.replica().asleep());
+        .noneMatch(member -> member.replica().quiesced());
   }
 
   @Test
@@ -237,7 +237,7 @@ final class QuiescenceTest {
   @Test
   void a_group_does_not_quiesce_under_a_leader_that_is_not_preferred() {
     var cluster = new TestCluster(14, 3);
-    cluster.restTicks = 3;
+    cluster.quiesceTicks = 3;
     cluster.raft = config -> config.withPriority(config.id() == 3 ? 10 : 1);
     cluster.start(1);
     cluster.start(2);
@@ -284,7 +284,7 @@ final class QuiescenceTest {
   @Test
   void a_member_that_differs_from_the_leader_stays_active() {
     var cluster = new TestCluster(17, 3);
-    cluster.restTicks = 1000;
+    cluster.quiesceTicks = 1000;
     cluster.startAll().propose("a");
     cluster.awaitEverywhere("a");
     cluster.simulation.runFor(Duration.ofMillis(50));
@@ -293,18 +293,18 @@ final class QuiescenceTest {
     var status = follower.replica().status();
     long term = status.hardState().term();
     long last = status.last().index();
-    follower.replica().receive(leader, sleep(term, last + 1));
-    assertThat(follower.replica().asleep()).as("it lacks an entry").isFalse();
-    follower.replica().receive(leader, sleep(term - 1, last));
-    assertThat(follower.replica().asleep()).as("of an earlier term").isFalse();
-    follower.replica().receive(6 - leader - follower.id(), sleep(term, last));
-    assertThat(follower.replica().asleep()).as("not from the leader").isFalse();
-    follower.replica().receive(leader, sleep(term, last));
-    assertThat(follower.replica().asleep()).isTrue();
+    follower.replica().receive(leader, quiesce(term, last + 1));
+    assertThat(follower.replica().quiesced()).as("it lacks an entry").isFalse();
+    follower.replica().receive(leader, quiesce(term - 1, last));
+    assertThat(follower.replica().quiesced()).as("of an earlier term").isFalse();
+    follower.replica().receive(6 - leader - follower.id(), quiesce(term, last));
+    assertThat(follower.replica().quiesced()).as("not from the leader").isFalse();
+    follower.replica().receive(leader, quiesce(term, last));
+    assertThat(follower.replica().quiesced()).isTrue();
   }
 
-  private static Frame sleep(long term, long index) {
-    return new QuiesceFrame.Sleep(term, index).encode(7);
+  private static Frame quiesce(long term, long index) {
+    return new QuiesceFrame.Quiesce(term, index).encode(7);
   }
 
   private static boolean leads(TestCluster.Member member) {

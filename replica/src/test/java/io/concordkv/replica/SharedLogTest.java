@@ -20,7 +20,7 @@ final class SharedLogTest {
   private static final long SEGMENT_BYTES = 4096;
 
   private final Simulation simulation = new Simulation(51).withoutFaultSites();
-  private int restTicks;
+  private int quiesceTicks;
   private final TestNetwork network = new TestNetwork(simulation);
 
   /// One start of the node.
@@ -59,7 +59,7 @@ final class SharedLogTest {
 
   private ReplicaConfig config(long group) {
     return new ReplicaConfig(group, ALONE, RaftConfig.of(1), 20, 10, 1 << 20)
-        .withRestTicks(restTicks);
+        .withRestTicks(quiesceTicks);
   }
 
   @Test
@@ -90,15 +90,15 @@ final class SharedLogTest {
 
   @Test
   void a_quiesced_group_does_not_pin_the_log() {
-    restTicks = 5;
+    quiesceTicks = 5;
     var life = new Life();
     life.propose(life.idleReplica, life.idle, "precious");
-    life.await("sleep", life.idleReplica::asleep);
+    life.await("sleep", life.idleReplica::quiesced);
     for (int i = 0; i < 600; i++) {
       life.propose(life.busyReplica, life.busy, "a-command-of-some-length-" + i);
     }
     simulation.runFor(Duration.ofSeconds(1));
-    assertThat(life.idleReplica.asleep()).isTrue();
+    assertThat(life.idleReplica.quiesced()).isTrue();
     assertThat(life.segments()).isLessThan(9);
     simulation.powerCut("n");
 

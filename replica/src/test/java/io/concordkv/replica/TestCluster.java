@@ -34,7 +34,7 @@ final class TestCluster {
   WalOptions wal = new WalOptions(16 << 10, Long.MAX_VALUE, 8 << 10, 1 << 20);
   long snapshotEntries = 1000;
   long catchUpEntries = 1000;
-  int restTicks;
+  int quiesceTicks;
   long snapshotBytesPerSecond;
   boolean slowMachines;
   UnaryOperator<RaftConfig> raft = config -> config;
@@ -90,7 +90,7 @@ final class TestCluster {
                     snapshotEntries,
                     catchUpEntries,
                     1 << 20)
-                .withRestTicks(restTicks),
+                .withRestTicks(quiesceTicks),
             machine);
     var member = new Member(id, env, host, machine, replica);
     members.put(id, member);

@@ -4,13 +4,13 @@ import io.concordkv.node.Node;
 import io.concordkv.server.arrival.ArrivalMemory;
 import io.concordkv.server.arrival.ArrivingCalls;
 import io.concordkv.server.audit.AuditLog;
-import io.concordkv.server.gateway.Gateway;
+import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.SelectedKeyspace;
 import io.concordkv.server.metrics.CallCounts;
 import io.concordkv.server.metrics.MetricsPage;
-import io.concordkv.server.rpc.Services;
+import io.concordkv.server.rpc.EtcdServices;
 import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.ChannelOption;
@@ -35,7 +35,7 @@ public final class ConcordServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConcordServer.class);
 
   private final ServerConfig config;
-  private final Services services;
+  private final EtcdServices services;
   private final KeyspaceRoutes routes;
   private final HandlerAssembly assembly;
   private final GrpcPorts ports;
@@ -44,7 +44,7 @@ public final class ConcordServer implements AutoCloseable {
 
   private ConcordServer(
       ServerConfig config,
-      Services services,
+      EtcdServices services,
       KeyspaceRoutes routes,
       HandlerAssembly assembly,
       GrpcPorts ports,
@@ -71,9 +71,9 @@ public final class ConcordServer implements AutoCloseable {
     var arrivals = ArrivalMemory.ofHeap();
     var keyspaces = new HostedKeyspaces(node);
     var methods = new KeyspaceMethods();
-    var connections = new Connections(arrivals);
+    var connections = new ClientConnections(arrivals);
     var services =
-        new Services(
+        new EtcdServices(
             node,
             keyspaces,
             methods,
@@ -84,7 +84,7 @@ public final class ConcordServer implements AutoCloseable {
             connections::close);
     var gateway =
         config.httpRules().gateway()
-            ? new Gateway(services.methods(), config.limits().receiveBytes(), loop::schedule)
+            ? new JsonGateway(services.methods(), config.limits().receiveBytes(), loop::schedule)
             : null;
     var rules = config.httpRules();
     var calls = new CallCounts(services.definitions(), rules.extensiveMetrics());
@@ -100,10 +100,11 @@ public final class ConcordServer implements AutoCloseable {
     var routes = assembly.routes();
     methods.searchWith(routes);
     try {
-      var httpPorts = HttpPorts.open(config.http(), () -> new HttpDoor(probes), loop, config.tls());
+      var httpPorts =
+          HttpPorts.open(config.http(), () -> new HttpConnection(probes), loop, config.tls());
       httpPorts.add(
           rules.listen(),
-          () -> new HttpDoor(paths, exchange -> routes.serve(exchange, "")),
+          () -> new HttpConnection(paths, exchange -> routes.serve(exchange, "")),
           loop,
           config.tls());
       var ports =
@@ -139,14 +140,14 @@ public final class ConcordServer implements AutoCloseable {
       HttpPaths paths,
       KeyspaceRoutes routes,
       ServerConfig config,
-      Services services,
-      Connections connections,
+      EtcdServices services,
+      ClientConnections connections,
       IoLoop loop) {
     var rules = config.connections();
     var arriving = new ArrivingCalls();
     var http =
         OnePort.credentials(
-            () -> new HttpDoor(paths, exchange -> routes.serve(exchange, listen.keyspace())),
+            () -> new HttpConnection(paths, exchange -> routes.serve(exchange, listen.keyspace())),
             connections,
             listen,
             config.tls());

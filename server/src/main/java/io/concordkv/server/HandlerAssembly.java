@@ -5,24 +5,24 @@ import io.concordkv.base.NetworkUrl;
 import io.concordkv.node.EtcdStore;
 import io.concordkv.node.Node;
 import io.concordkv.server.call.RefusedCalls;
-import io.concordkv.server.gateway.Gateway;
+import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.keyspace.HostedKeyspaces;
+import io.concordkv.server.keyspace.KeyspaceLocation;
 import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.keyspace.KeyspaceUrls;
 import io.concordkv.server.keyspace.KnownMembers;
 import io.concordkv.server.keyspace.NodeChannels;
 import io.concordkv.server.keyspace.PassedHealth;
-import io.concordkv.server.keyspace.Place;
 import io.concordkv.server.keyspace.RequestProxy;
 import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.metrics.CallCounts;
 import io.concordkv.server.metrics.KeyspaceCounts;
 import io.concordkv.server.metrics.MetricsPage;
+import io.concordkv.server.rpc.EtcdServices;
 import io.concordkv.server.rpc.KeyspaceMembers;
-import io.concordkv.server.rpc.Services;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.NetworkLimits;
-import io.concordkv.server.wire.Statuses;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;
 import io.grpc.ManagedChannel;
@@ -43,7 +43,7 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
 
   private final Node node;
   private final HostedKeyspaces keyspaces;
-  private final Services services;
+  private final EtcdServices services;
   private final ServerConfig config;
   private final CallCounts calls;
   private final MetricsPage metrics;
@@ -59,7 +59,7 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
   HandlerAssembly(
       Node node,
       HostedKeyspaces keyspaces,
-      Services services,
+      EtcdServices services,
       ServerConfig config,
       CallCounts calls,
       MetricsPage metrics,
@@ -90,28 +90,28 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
         this::refuse);
   }
 
-  private KeyspaceHandlers create(String name, Place place) {
+  private KeyspaceHandlers create(String name, KeyspaceLocation place) {
     return switch (place) {
-      case Place.Here(var store) ->
+      case KeyspaceLocation.Here(var store) ->
           hosted(store, services.ofKeyspace(name, store, membersOf(name)));
-      case Place.Part(var store, var range) ->
+      case KeyspaceLocation.Part(var store, var range) ->
           hosted(store, services.ofShard(name, store, range, membersOf(name)));
-      case Place.Sharded(var router) -> {
+      case KeyspaceLocation.Sharded(var router) -> {
         var sharded = services.ofShardedKeyspace(name, router, node, membersOf(name));
         var methods = sharded.methods();
         yield new KeyspaceHandlers(methods, front(methods), null, sharded);
       }
-      case Place.Elsewhere(var nodes) -> {
+      case KeyspaceLocation.Elsewhere(var nodes) -> {
         var definitions = services.definitions();
         var parsed = proxy.methods(definitions, name, nodes, false);
         yield new KeyspaceHandlers(
             proxy.methods(definitions, name, nodes, true), front(parsed), parsed, null);
       }
-      case Place.Closing() -> refuse(ErrorCode.KEYSPACE_CLOSING);
+      case KeyspaceLocation.Closing() -> refuse(ErrorCode.KEYSPACE_CLOSING);
     };
   }
 
-  private KeyspaceHandlers hosted(EtcdStore store, Services own) {
+  private KeyspaceHandlers hosted(EtcdStore store, EtcdServices own) {
     var methods = own.methods();
     var paths =
         new HttpPaths(
@@ -154,7 +154,7 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
   }
 
   private KeyspaceHandlers refuse(ErrorCode why) {
-    var status = Statuses.of(why);
+    var status = ErrorStatuses.of(why);
     var methods =
         new LocalMethods(
             services.definitions().stream()
@@ -171,11 +171,11 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
         null);
   }
 
-  private @Nullable Gateway gateway(LocalMethods methods) {
+  private @Nullable JsonGateway gateway(LocalMethods methods) {
     if (!config.httpRules().gateway()) {
       return null;
     }
-    var gateway = new Gateway(methods, config.limits().receiveBytes(), loop::schedule);
+    var gateway = new JsonGateway(methods, config.limits().receiveBytes(), loop::schedule);
     gateway.countWith(calls);
     return gateway;
   }

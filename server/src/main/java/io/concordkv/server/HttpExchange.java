@@ -1,7 +1,7 @@
 package io.concordkv.server;
 
-import io.concordkv.server.gateway.Gateway;
 import io.concordkv.server.gateway.GatewayResponse;
+import io.concordkv.server.gateway.JsonGateway;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
@@ -74,7 +74,7 @@ final class HttpExchange implements GatewayResponse {
   }
 
   /// Runs the method at `path` over a WebSocket, which the connection becomes.
-  void upgrade(Gateway gateway, String path) {
+  void upgrade(JsonGateway gateway, String path) {
     context.executor().execute(() -> WebSocketCall.start(this, context, gateway, path));
   }
 

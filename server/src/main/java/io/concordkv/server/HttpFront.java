@@ -1,7 +1,7 @@
 package io.concordkv.server;
 
-import io.concordkv.server.gateway.Gateway;
 import io.concordkv.server.gateway.GatewayRequest;
+import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.wire.NetworkLimits;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.QueryStringDecoder;
@@ -23,11 +23,11 @@ final class HttpFront {
   }
 
   private final HttpRules rules;
-  private final @Nullable Gateway gateway;
+  private final @Nullable JsonGateway gateway;
   private final Paths paths;
 
   /// @param gateway null: only `paths` are served
-  HttpFront(HttpRules rules, @Nullable Gateway gateway, Paths paths) {
+  HttpFront(HttpRules rules, @Nullable JsonGateway gateway, Paths paths) {
     this.rules = rules;
     this.gateway = gateway;
     this.paths = paths;

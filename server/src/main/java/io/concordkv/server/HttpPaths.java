@@ -7,7 +7,7 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.NodeStatus;
 import io.concordkv.node.api.Reply;
 import io.concordkv.server.arrival.ArrivalMemory;
-import io.concordkv.server.gateway.Gateway;
+import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.metrics.MetricsPage;
 import io.concordkv.server.wire.ApiLevel;
 import io.concordkv.server.wire.NetworkLimits;
@@ -47,7 +47,7 @@ final class HttpPaths {
       BooleanSupplier hasLeader,
       MetricsPage metrics,
       HttpRules rules,
-      @Nullable Gateway gateway,
+      @Nullable JsonGateway gateway,
       ArrivalMemory arrivals) {
     this.node = node;
     this.arrivals = arrivals;

@@ -4,13 +4,13 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.server.call.LateCalls;
 import io.concordkv.server.keyspace.HostedKeyspaces;
+import io.concordkv.server.keyspace.KeyspaceLocation;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
-import io.concordkv.server.keyspace.Place;
 import io.concordkv.server.keyspace.SelectedKeyspace;
 import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.LocalMethods;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.HandlerRegistry;
 import io.grpc.ServerMethodDefinition;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -33,12 +33,12 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
   private final HostedKeyspaces keyspaces;
   private final KeyspaceHandlers defaults;
   private final HandlerRegistry unknownMethods;
-  private final BiFunction<String, Place, KeyspaceHandlers> create;
+  private final BiFunction<String, KeyspaceLocation, KeyspaceHandlers> create;
   private final Function<ErrorCode, KeyspaceHandlers> refuse;
   private final Map<String, Route> routes = new ConcurrentHashMap<>();
   private final Map<ErrorCode, KeyspaceHandlers> refusals = new ConcurrentHashMap<>();
 
-  private record Route(Place place, KeyspaceHandlers handlers) {}
+  private record Route(KeyspaceLocation place, KeyspaceHandlers handlers) {}
 
   /// @param defaults the handlers of the default keyspace
   /// @param unknownMethods answers calls of methods that no service has
@@ -49,7 +49,7 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
       HostedKeyspaces keyspaces,
       KeyspaceHandlers defaults,
       HandlerRegistry unknownMethods,
-      BiFunction<String, Place, KeyspaceHandlers> create,
+      BiFunction<String, KeyspaceLocation, KeyspaceHandlers> create,
       Function<ErrorCode, KeyspaceHandlers> refuse) {
     this.selector = selector;
     this.keyspaces = keyspaces;
@@ -95,10 +95,10 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
           } else if (found != null) {
             late.start(found);
           } else {
-            late.fail(Statuses.of(ErrorCode.SHARD_MAP_CHANGED));
+            late.fail(ErrorStatuses.of(ErrorCode.SHARD_MAP_CHANGED));
           }
         },
-        refused -> late.fail(Statuses.of(refused)));
+        refused -> late.fail(ErrorStatuses.of(refused)));
   }
 
   /// Finds the methods of a keyspace or a shard for calls of this process.
@@ -118,7 +118,9 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
   @Override
   public String usersOf(String name) {
     var keyspace = ShardName.parse(name).keyspace();
-    return keyspaces.find(keyspace) instanceof Place.Sharded ? KeyspaceSelector.DEFAULT : keyspace;
+    return keyspaces.find(keyspace) instanceof KeyspaceLocation.Sharded
+        ? KeyspaceSelector.DEFAULT
+        : keyspace;
   }
 
   private LocalMethods local(String name) {
@@ -169,7 +171,7 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
     return refusals.computeIfAbsent(why, refuse);
   }
 
-  private Route open(String name, Place place) {
+  private Route open(String name, KeyspaceLocation place) {
     return routes.compute(
         name,
         (_, known) -> {

@@ -60,7 +60,7 @@ final class OnePort {
   /// @param tls certificates of a secure port
   static ServerCredentials credentials(
       Supplier<ChannelHandler> http,
-      Connections connections,
+      ClientConnections connections,
       ListenAddress listen,
       @Nullable ServerTls tls) {
     var http2 = InternalProtocolNegotiators.serverPlaintext();
@@ -95,12 +95,14 @@ final class OnePort {
   static ChannelHandler httpAlone(
       Supplier<ChannelHandler> http, ListenAddress listen, @Nullable ServerTls tls) {
     return new FirstBytes(
-        new Doors(Closing::new, http, new Connections(ArrivalMemory.ofHeap())), listen, tls);
+        new Doors(Closing::new, http, new ClientConnections(ArrivalMemory.ofHeap())), listen, tls);
   }
 
   /// The handlers of both protocols.
   private record Doors(
-      Supplier<ChannelHandler> http2, Supplier<ChannelHandler> http, Connections connections) {}
+      Supplier<ChannelHandler> http2,
+      Supplier<ChannelHandler> http,
+      ClientConnections connections) {}
 
   private static final class Closing extends ChannelInboundHandlerAdapter {
     @Override
@@ -167,7 +169,7 @@ final class OnePort {
           return;
         }
         // The client gets the answer of HTTP to an invalid request.
-        Refusals.report(context.channel(), TlsFailure.UNEXPECTED_TLS);
+        RefusedConnections.report(context.channel(), TlsFailure.UNEXPECTED_TLS);
       }
       int known = Math.min(in.readableBytes(), HTTP_2.length);
       for (int i = 0; i < known; i++) {
@@ -220,7 +222,7 @@ final class OnePort {
                           ? identified(negotiated, certificates, handler)
                           : event);
                 } else {
-                  Refusals.report(context.channel(), TlsFailure.reason(done.cause()));
+                  RefusedConnections.report(context.channel(), TlsFailure.reason(done.cause()));
                 }
               });
       context.pipeline().addAfter(context.name(), "tls", handler);
@@ -245,7 +247,7 @@ final class OnePort {
     /// Answers a client that does not use TLS on a port that needs it.
     private static void refuse(ChannelHandlerContext context, ByteBuf in, byte[] answer) {
       in.skipBytes(in.readableBytes());
-      Refusals.report(context.channel(), TlsFailure.MISSING_TLS);
+      RefusedConnections.report(context.channel(), TlsFailure.MISSING_TLS);
       var _ =
           context
               .writeAndFlush(Unpooled.wrappedBuffer(answer))

@@ -4,7 +4,7 @@ import io.concordkv.base.Check;
 import io.concordkv.server.auth.AuthOptions;
 import io.concordkv.server.keyspace.KeyspaceRules;
 import io.concordkv.server.secure.ServerTls;
-import io.concordkv.server.wire.Limits;
+import io.concordkv.server.wire.RequestLimits;
 import io.concordkv.server.wire.SlowCallRules;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 public record ServerConfig(
     List<ListenAddress> listen,
     List<ListenAddress> http,
-    Limits limits,
+    RequestLimits limits,
     ConnectionRules connections,
     Duration electionTimeout,
     Duration drain,
@@ -53,7 +53,7 @@ public record ServerConfig(
   public ServerConfig(
       List<ListenAddress> listen,
       List<ListenAddress> http,
-      Limits limits,
+      RequestLimits limits,
       ConnectionRules connections,
       Duration electionTimeout,
       Duration drain,
@@ -75,7 +75,7 @@ public record ServerConfig(
 
   /// Uses the default connection limits, no additional HTTP addresses and no TLS.
   public ServerConfig(
-      List<ListenAddress> listen, Limits limits, Duration electionTimeout, Duration drain) {
+      List<ListenAddress> listen, RequestLimits limits, Duration electionTimeout, Duration drain) {
     this(
         listen,
         List.of(),
@@ -92,7 +92,7 @@ public record ServerConfig(
     return new ServerConfig(
         listen,
         List.of(),
-        Limits.DEFAULT,
+        RequestLimits.DEFAULT,
         ConnectionRules.DEFAULT,
         Duration.ofSeconds(1),
         Duration.ofSeconds(2),
@@ -119,7 +119,7 @@ public record ServerConfig(
         slowCalls);
   }
 
-  public ServerConfig withLimits(Limits limits) {
+  public ServerConfig withLimits(RequestLimits limits) {
     return new ServerConfig(
         listen,
         http,

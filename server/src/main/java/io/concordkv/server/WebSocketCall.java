@@ -1,9 +1,9 @@
 package io.concordkv.server;
 
 import io.concordkv.server.arrival.HttpHeaderBytes;
-import io.concordkv.server.gateway.Gateway;
 import io.concordkv.server.gateway.GatewayRequest;
 import io.concordkv.server.gateway.GatewayResponse;
+import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.gateway.MessageRequests;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -63,7 +63,7 @@ final class WebSocketCall extends SimpleChannelInboundHandler<WebSocketFrame>
   ///
   /// @param door the handler of HTTP requests, which this call replaces
   static void start(
-      HttpExchange exchange, ChannelHandlerContext door, Gateway gateway, String path) {
+      HttpExchange exchange, ChannelHandlerContext door, JsonGateway gateway, String path) {
     var headers = exchange.request().headers();
     if (!headers.contains(HttpHeaderNames.SEC_WEBSOCKET_VERSION, VERSION, true)) {
       exchange.answer(
@@ -103,7 +103,7 @@ final class WebSocketCall extends SimpleChannelInboundHandler<WebSocketFrame>
     }
   }
 
-  private void run(HttpExchange exchange, Gateway gateway, String path) {
+  private void run(HttpExchange exchange, JsonGateway gateway, String path) {
     var headers = new ArrayList<>(exchange.request().headers().entries());
     var protocols =
         exchange.request().headers().get(HttpHeaderNames.SEC_WEBSOCKET_PROTOCOL, "").split(",", 2);

@@ -2,9 +2,9 @@
 /// [io.concordkv.node.Node].
 ///
 /// [io.concordkv.server.ConcordServer] owns the sockets. `OnePort` detects the protocol of a
-/// connection, `HttpDoor` serves the HTTP paths, and the package `rpc` contains the gRPC services.
-/// This module does not interpret requests: it validates them, maps them to the records of the node
-/// (package `wire`), and passes them on.
+/// connection, `HttpConnection` serves the HTTP paths, and the package `rpc` contains the gRPC
+/// services. This module does not interpret requests: it validates them, maps them to the records
+/// of the node (package `wire`), and passes them on.
 @NullMarked
 package io.concordkv.server;
 

@@ -11,8 +11,8 @@ import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
-import io.concordkv.server.wire.Limits;
 import io.concordkv.server.wire.NetworkLimits;
+import io.concordkv.server.wire.RequestLimits;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
@@ -39,8 +39,8 @@ final class NetworkLimitsIT {
 
   @BeforeEach
   void open(@TempDir Path directory) {
-    var usual = Limits.DEFAULT;
-    var limits = new Limits(usual.requestBytes(), MANY_OPERATIONS, usual.quotaBytes());
+    var usual = RequestLimits.DEFAULT;
+    var limits = new RequestLimits(usual.requestBytes(), MANY_OPERATIONS, usual.quotaBytes());
     server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.withLimits(limits));
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", server.port())

@@ -1,29 +1,29 @@
 package io.concordkv.sim;
 
-import io.concordkv.sim.cluster.Setup;
+import io.concordkv.sim.cluster.RunSetup;
 import io.concordkv.sim.cluster.SimCluster;
-import io.concordkv.sim.cluster.Swarm;
-import io.concordkv.sim.cluster.Toggle;
+import io.concordkv.sim.cluster.SwarmConfig;
+import io.concordkv.sim.cluster.SwarmToggle;
 import io.concordkv.sim.keyspace.KeyspaceClients;
 import io.concordkv.sim.keyspace.ShardChecks;
-import io.concordkv.sim.mark.Sightings;
-import io.concordkv.sim.model.Replay;
+import io.concordkv.sim.mark.RaftMarks;
+import io.concordkv.sim.model.ModelReplay;
 import io.concordkv.sim.nemesis.Nemesis;
+import io.concordkv.sim.net.FrameObserver;
 import io.concordkv.sim.net.SimNetwork;
-import io.concordkv.sim.net.Wiretap;
-import io.concordkv.sim.oracle.Bounds;
-import io.concordkv.sim.oracle.Disturbance;
+import io.concordkv.sim.oracle.ClusterOracle;
+import io.concordkv.sim.oracle.DisruptionCheck;
 import io.concordkv.sim.oracle.FilesCheck;
 import io.concordkv.sim.oracle.LeasePromises;
-import io.concordkv.sim.oracle.Oracle;
+import io.concordkv.sim.oracle.QueueBoundsCheck;
 import io.concordkv.sim.oracle.ReadLeases;
 import io.concordkv.sim.oracle.StateCheck;
 import io.concordkv.sim.snapshot.SnapshotOperator;
-import io.concordkv.sim.trace.Story;
+import io.concordkv.sim.trace.RunStory;
 import io.concordkv.sim.transaction.BankClients;
 import io.concordkv.sim.transaction.TransactionCheck;
 import io.concordkv.sim.violation.Violation;
-import io.concordkv.sim.workload.Clients;
+import io.concordkv.sim.workload.SimClients;
 import io.concordkv.testkit.SimEncryption;
 import io.concordkv.testkit.Simulation;
 import java.io.IOException;
@@ -48,88 +48,91 @@ public final class SimRun {
 
   private static final Duration AFTER_HEALING = Duration.ofSeconds(3);
 
-  private final Setup setup;
-  private final List<Wiretap> taps = new ArrayList<>();
+  private final RunSetup setup;
+  private final List<FrameObserver> taps = new ArrayList<>();
   private final Simulation simulation;
-  private final Swarm swarm;
-  private final Oracle oracle;
+  private final SwarmConfig swarm;
+  private final ClusterOracle oracle;
   private final StateCheck states;
   private final FilesCheck files = new FilesCheck();
-  private final Bounds bounds;
-  private final Disturbance disturbance;
+  private final QueueBoundsCheck bounds;
+  private final DisruptionCheck disturbance;
   private final ReadLeases readLeases = new ReadLeases();
   private final LeasePromises leasePromises;
-  private final Sightings sightings;
+  private final RaftMarks sightings;
   private final SimCluster cluster;
-  private final Clients clients;
+  private final SimClients clients;
   private final ShardChecks shards;
   private final KeyspaceClients keyspaces;
   private final BankClients bank;
   private final SnapshotOperator operator;
   private final Nemesis nemesis;
-  private final Phases phases;
+  private final HealingPhases phases;
   private boolean decided = true;
 
-  private SimRun(Setup setup) {
+  private SimRun(RunSetup setup) {
     this.setup = setup;
     simulation = new Simulation(setup.seed());
-    swarm = Swarm.draw(setup, simulation::random);
-    if (!swarm.has(Toggle.BUGGIFY)) {
+    swarm = SwarmConfig.draw(setup, simulation::random);
+    if (!swarm.has(SwarmToggle.BUGGIFY)) {
       simulation.withoutFaultSites();
     }
-    if (swarm.has(Toggle.ENCRYPTION)) {
+    if (swarm.has(SwarmToggle.ENCRYPTION)) {
       simulation.encrypted(SimEncryption.key("sim"));
     }
-    var replay = new Replay(simulation::nanos);
+    var replay = new ModelReplay(simulation::nanos);
     Predicate<String> damaged = name -> simulation.disk(name).wasDamaged();
-    oracle = new Oracle(replay, simulation::medium, damaged, this::bare);
+    oracle = new ClusterOracle(replay, simulation::medium, damaged, this::bare);
     states = new StateCheck(replay, damaged);
-    bounds = new Bounds(swarm.config());
+    bounds = new QueueBoundsCheck(swarm.config());
     taps.add(oracle);
-    sightings = new Sightings(simulation);
+    sightings = new RaftMarks(simulation);
     taps.add(sightings);
-    disturbance = Disturbance.of(simulation::nanos, swarm);
+    disturbance = DisruptionCheck.of(simulation::nanos, swarm);
     taps.add(disturbance);
     leasePromises = new LeasePromises(simulation::nanos);
     if (swarm.leaseDriftPercent() > 0) {
       taps.add(leasePromises);
     }
-    shards = new ShardChecks(simulation::nanos, Wiretap.all(taps), simulation::medium, damaged);
+    shards =
+        new ShardChecks(simulation::nanos, FrameObserver.all(taps), simulation::medium, damaged);
     var network =
-        new SimNetwork(simulation, swarm.has(Toggle.KEYSPACES) ? shards : Wiretap.all(taps));
+        new SimNetwork(
+            simulation, swarm.has(SwarmToggle.KEYSPACES) ? shards : FrameObserver.all(taps));
     cluster = new SimCluster(simulation, swarm, network, replay);
-    clients = new Clients(simulation, cluster, swarm, replay);
-    keyspaces = new KeyspaceClients(simulation, cluster, swarm.has(Toggle.SHARDS));
-    bank = new BankClients(simulation, cluster, swarm.has(Toggle.LOCKS));
+    clients = new SimClients(simulation, cluster, swarm, replay);
+    keyspaces = new KeyspaceClients(simulation, cluster, swarm.has(SwarmToggle.SHARDS));
+    bank = new BankClients(simulation, cluster, swarm.has(SwarmToggle.LOCKS));
     operator = new SnapshotOperator(simulation, cluster, swarm, replay);
     nemesis = new Nemesis(simulation, cluster, network, clients, swarm, operator);
-    phases = new Phases(simulation, cluster, clients, network, nemesis, swarm, replay, states);
+    phases =
+        new HealingPhases(simulation, cluster, clients, network, nemesis, swarm, replay, states);
     simulation.observe(this::look);
   }
 
   /// Runs `seed`. With `nodes` 0, the seed chooses the number of nodes, mostly three or five.
   public static SimReport run(long seed, int nodes, Duration chaos) {
-    return run(Setup.of(seed, nodes, chaos));
+    return run(RunSetup.of(seed, nodes, chaos));
   }
 
-  public static SimReport run(Setup setup) {
+  public static SimReport run(RunSetup setup) {
     return new SimRun(setup).run();
   }
 
   /// Returns the numbers of the faults in a run of `setup`.
-  public static List<Integer> planned(Setup setup) {
+  public static List<Integer> planned(RunSetup setup) {
     return new SimRun(setup).nemesis.planned();
   }
 
   /// Returns readable descriptions of the faults in a run of `setup`.
-  public static List<String> faults(Setup setup) {
+  public static List<String> faults(RunSetup setup) {
     return new SimRun(setup).nemesis.describe();
   }
 
   /// Runs `setup` and writes its events to `file`.
-  public static void tell(Setup setup, Path file) throws IOException {
+  public static void tell(RunSetup setup, Path file) throws IOException {
     var run = new SimRun(setup);
-    var story = new Story(run.simulation, run.cluster);
+    var story = new RunStory(run.simulation, run.cluster);
     run.taps.add(story);
     run.nemesis.onStrike(story::tell);
     run.operator.onResult(story::tell);
@@ -168,7 +171,7 @@ public final class SimRun {
         states.look(node.name(), shard, env);
         files.look(node.name(), shard, env);
       }
-      if (swarm.has(Toggle.KEYSPACES)) {
+      if (swarm.has(SwarmToggle.KEYSPACES)) {
         shards.look(node.name(), up, env);
       }
       sightings.look(node);
@@ -180,10 +183,10 @@ public final class SimRun {
     try {
       form();
       clients.start();
-      if (swarm.has(Toggle.KEYSPACES)) {
+      if (swarm.has(SwarmToggle.KEYSPACES)) {
         keyspaces.start();
       }
-      if (swarm.has(Toggle.TRANSACTIONS)) {
+      if (swarm.has(SwarmToggle.TRANSACTIONS)) {
         bank.start();
       }
       nemesis.start();
@@ -197,13 +200,13 @@ public final class SimRun {
       clients.stop();
       keyspaces.stop();
       bank.stop();
-      simulation.runFor(swarm.has(Toggle.LEASES) ? LEASES_END : REQUESTS_END);
+      simulation.runFor(swarm.has(SwarmToggle.LEASES) ? LEASES_END : REQUESTS_END);
       if (setup.beyond()) {
         phases.compareThoseThatAnswer();
         decided = clients.judge();
         return report(null);
       }
-      if (swarm.has(Toggle.KEYSPACES)) {
+      if (swarm.has(SwarmToggle.KEYSPACES)) {
         settleKeyspaces();
       }
       var before = phases.calm();
@@ -217,7 +220,7 @@ public final class SimRun {
           before.equals(after),
           "restart-keeps-state",
           () -> "before the last power cut " + before + ", after it " + after);
-      if (swarm.has(Toggle.KEYSPACES)) {
+      if (swarm.has(SwarmToggle.KEYSPACES)) {
         settleKeyspaces();
       }
       expectNoLeasedKey();
@@ -236,7 +239,7 @@ public final class SimRun {
     Violation.unless(
         phases.await(() -> cluster.leader() != null),
         "I16 forms",
-        "a cluster that nobody hurts elects no leader");
+        "a cluster without faults elects no leader");
   }
 
   /// Waits until every node has the replicas that the shard map gives it, and reads all keyspaces.
@@ -247,7 +250,7 @@ public final class SimRun {
         () -> "the replicas differ from their placement:" + keyspaces.describe());
     var open = keyspaces.readEverything();
     Violation.unless(phases.await(open::isEmpty), "keyspace.answers", () -> "no answer: " + open);
-    if (swarm.has(Toggle.TRANSACTIONS)) {
+    if (swarm.has(SwarmToggle.TRANSACTIONS)) {
       Violation.unless(
           phases.await(() -> bank.unanswered().isEmpty() && shards.hasNoTransactions()),
           TransactionCheck.ENDS,

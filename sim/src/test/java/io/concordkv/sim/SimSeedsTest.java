@@ -2,7 +2,7 @@ package io.concordkv.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.sim.cluster.Setup;
+import io.concordkv.sim.cluster.RunSetup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,23 +56,23 @@ class SimSeedsTest {
     return onceFailed().filter(setup -> !isShort(setup)).map(SimSeedsTest::passes);
   }
 
-  private static Stream<Setup> onceFailed() throws IOException {
+  private static Stream<RunSetup> onceFailed() throws IOException {
     return Files.readAllLines(Path.of("seeds.txt")).stream()
         .map(String::strip)
         .filter(line -> !line.isEmpty() && !line.startsWith("#"))
         .map(SimSeedsTest::setup);
   }
 
-  private static boolean isShort(Setup setup) {
+  private static boolean isShort(RunSetup setup) {
     return setup.chaos().compareTo(SHORT) <= 0;
   }
 
-  private static Setup setup(String line) {
+  private static RunSetup setup(String line) {
     var words = Arrays.asList(line.split(" +", -1));
-    return Setup.parse(Long.parseLong(words.getFirst()), words.subList(1, words.size()));
+    return RunSetup.parse(Long.parseLong(words.getFirst()), words.subList(1, words.size()));
   }
 
-  private static DynamicTest passes(Setup setup) {
+  private static DynamicTest passes(RunSetup setup) {
     return DynamicTest.dynamicTest(
         setup.command(),
         () -> assertThat(SimRun.run(setup).violation()).as(setup.command()).isNull());
@@ -130,7 +130,7 @@ class SimSeedsTest {
 
   @Test
   void a_removed_fault_does_not_change_the_others() {
-    var whole = Setup.of(8, 5, CHAOS);
+    var whole = RunSetup.of(8, 5, CHAOS);
     var all = SimRun.faults(whole);
     var some = SimRun.faults(whole.keeping(Set.of(2, 5)));
     assertThat(all).hasSizeGreaterThan(5);
@@ -140,7 +140,7 @@ class SimSeedsTest {
   @Test
   void a_story_has_the_events_of_a_run(@TempDir Path directory) throws IOException {
     var file = directory.resolve("story.txt");
-    SimRun.tell(Setup.of(3, 3, Duration.ofSeconds(3)), file);
+    SimRun.tell(RunSetup.of(3, 3, Duration.ofSeconds(3)), file);
 
     assertThat(Files.readString(file))
         .startsWith("make sim SEEDS=3 NODES=3 SECONDS=3.0\npassed\n")

@@ -18,7 +18,7 @@ public final class Gen {
 
   public Gen(long seed) {
     this.seed = seed;
-    random = new Streams(seed).stream("gen");
+    random = new RandomStreams(seed).stream("gen");
   }
 
   /// Runs `property` with the seeds 1 to `cases`, or with those of the system property `seeds`.

@@ -40,9 +40,9 @@ public final class SimDisk {
   private @Nullable String through;
   private boolean everDamaged;
   private Reading reading = (_, _, _) -> {};
-  private final Failures syncFailures = new Failures();
-  private final Failures readFailures = new Failures();
-  private final Failures writeFailures = new Failures();
+  private final PlannedFailures syncFailures = new PlannedFailures();
+  private final PlannedFailures readFailures = new PlannedFailures();
+  private final PlannedFailures writeFailures = new PlannedFailures();
 
   /// A change of names that is not durable yet. `inode` appears as `to` (unless null) and
   /// disappears as `from` (unless null).
@@ -134,7 +134,7 @@ public final class SimDisk {
     return !failures(call).takeBack();
   }
 
-  private Failures failures(Call call) {
+  private PlannedFailures failures(Call call) {
     return switch (call) {
       case READ -> readFailures;
       case WRITE -> writeFailures;

@@ -37,7 +37,7 @@ public final class SimThreads {
       this.env = env;
     }
 
-    private boolean canGoOn() {
+    private boolean canResume() {
       return !env.alive() || until.getAsBoolean();
     }
   }
@@ -100,7 +100,7 @@ public final class SimThreads {
     int next = 0;
     while (next < threads.size()) {
       var thread = threads.get(next);
-      if (thread.canGoOn()) {
+      if (thread.canResume()) {
         run(thread);
       }
       next += thread.over ? 0 : 1;

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 public final class Simulation {
   private static final int MAX_EVENTS_OF_AN_INSTANT = 1_000_000;
 
-  private final Streams streams;
+  private final RandomStreams streams;
   private final SplittableRandom schedule;
   private final List<SimLoop> loops = new ArrayList<>();
   private final List<SimLoop> ready = new ArrayList<>();
@@ -45,7 +45,7 @@ public final class Simulation {
   private final TreeSet<String> marks = new TreeSet<>();
 
   public Simulation(long seed) {
-    streams = new Streams(seed);
+    streams = new RandomStreams(seed);
     schedule = streams.stream("schedule");
     world = newLoop("world");
   }
@@ -155,7 +155,7 @@ public final class Simulation {
 
   /// Adds a value to the trace that must be equal in repeated runs.
   public void note(long value) {
-    trace = Streams.mix(trace ^ value);
+    trace = RandomStreams.mix(trace ^ value);
   }
 
   /// The name of the loop that ran the last event. A node's own loop has the name of the node.

@@ -7,7 +7,7 @@
 ///
 /// [SimThreads] runs blocking client threads, one at a time.
 ///
-/// [Gen] draws values for property tests, and [Golden] runs transcripts.
+/// [Gen] draws values for property tests, and [GoldenTranscript] runs transcripts.
 @NullMarked
 package io.concordkv.testkit;
 

@@ -13,7 +13,7 @@ final class ClientAddress {
   /// Whether the certificate has no alternative names, has the address, or has a name that belongs
   /// to the address.
   static boolean matches(X509Certificate certificate, String address) {
-    var names = Names.of(certificate);
+    var names = CertificateNames.of(certificate);
     return names.isEmpty() || names.match(address) || isNamed(names.dns(), address);
   }
 
@@ -26,7 +26,8 @@ final class ClientAddress {
         }
       }
       var reverse = from.getCanonicalHostName();
-      return !reverse.equals(from.getHostAddress()) && new Names(dns, List.of()).match(reverse);
+      return !reverse.equals(from.getHostAddress())
+          && new CertificateNames(dns, List.of()).match(reverse);
     } catch (UnknownHostException e) {
       return false;
     }

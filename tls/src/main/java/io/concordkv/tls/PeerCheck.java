@@ -18,13 +18,14 @@ final class PeerCheck extends X509ExtendedTrustManager {
   private static final String SERVER = "1.3.6.1.5.5.7.3.1";
   private static final String CLIENT = "1.3.6.1.5.5.7.3.2";
 
-  private final Authorities authorities;
+  private final TrustedAuthorities authorities;
   private final RevocationList revoked;
   private final TlsSettings settings;
   private final String host;
 
   /// @param host name or address that the certificate of a server must have; empty: any
-  PeerCheck(Authorities authorities, RevocationList revoked, TlsSettings settings, String host) {
+  PeerCheck(
+      TrustedAuthorities authorities, RevocationList revoked, TlsSettings settings, String host) {
     this.authorities = authorities;
     this.revoked = revoked;
     this.settings = settings;
@@ -38,21 +39,24 @@ final class PeerCheck extends X509ExtendedTrustManager {
       if (revoked.contains(each)) {
         throw refused(
             "the certificate %s (serial %x) is revoked"
-                .formatted(Names.describe(each), each.getSerialNumber()),
+                .formatted(CertificateNames.describe(each), each.getSerialNumber()),
             BasicReason.REVOKED);
       }
     }
     var names = settings.allowedNames();
-    if (!names.isEmpty() && !names.contains(Names.common(chain[0]))) {
+    if (!names.isEmpty() && !names.contains(CertificateNames.common(chain[0]))) {
       throw refused(
           "the certificate %s is not allowed: its common name must be %s"
-              .formatted(Names.describe(chain[0]), String.join(" or ", names)));
+              .formatted(CertificateNames.describe(chain[0]), String.join(" or ", names)));
     }
     var hosts = settings.allowedHosts();
-    if (!hosts.isEmpty() && hosts.stream().noneMatch(Names.of(chain[0])::match)) {
+    if (!hosts.isEmpty() && hosts.stream().noneMatch(CertificateNames.of(chain[0])::match)) {
       throw refused(
           "the certificate %s is for %s and is not allowed: it must be for %s"
-              .formatted(Names.describe(chain[0]), Names.of(chain[0]), String.join(" or ", hosts)));
+              .formatted(
+                  CertificateNames.describe(chain[0]),
+                  CertificateNames.of(chain[0]),
+                  String.join(" or ", hosts)));
     }
   }
 
@@ -63,13 +67,13 @@ final class PeerCheck extends X509ExtendedTrustManager {
     try {
       uses = certificate.getExtendedKeyUsage();
     } catch (CertificateParsingException e) {
-      throw Authorities.refused("its uses are unreadable", BasicReason.UNSPECIFIED, e);
+      throw TrustedAuthorities.refused("its uses are unreadable", BasicReason.UNSPECIFIED, e);
     }
     if (uses != null && !uses.contains(use) && !uses.contains(ANY_USE)) {
       throw refused(
           "the certificate %s is not valid for a %s: it needs the extended key usage %s"
               .formatted(
-                  Names.describe(certificate),
+                  CertificateNames.describe(certificate),
                   use.equals(CLIENT) ? "client" : "server",
                   use.equals(CLIENT) ? "clientAuth" : "serverAuth"));
     }
@@ -80,7 +84,7 @@ final class PeerCheck extends X509ExtendedTrustManager {
   }
 
   private static CertificateException refused(String why, BasicReason reason) {
-    return Authorities.refused(why, reason, new CertificateException(why));
+    return TrustedAuthorities.refused(why, reason, new CertificateException(why));
   }
 
   @Override
@@ -96,7 +100,8 @@ final class PeerCheck extends X509ExtendedTrustManager {
     if (settings.addressChecked() && address != null && !ClientAddress.matches(chain[0], address)) {
       throw refused(
           "the certificate %s is for %s, but the connection comes from %s (--peer-skip-client-san-verification turns this check off)"
-              .formatted(Names.describe(chain[0]), Names.of(chain[0]), address));
+              .formatted(
+                  CertificateNames.describe(chain[0]), CertificateNames.of(chain[0]), address));
     }
   }
 
@@ -112,10 +117,10 @@ final class PeerCheck extends X509ExtendedTrustManager {
       return;
     }
     check(chain, SERVER);
-    if (!host.isEmpty() && !Names.of(chain[0]).match(host)) {
+    if (!host.isEmpty() && !CertificateNames.of(chain[0]).match(host)) {
       throw refused(
           "the certificate of the server is for %s, not for %s"
-              .formatted(Names.of(chain[0]), host));
+              .formatted(CertificateNames.of(chain[0]), host));
     }
   }
 

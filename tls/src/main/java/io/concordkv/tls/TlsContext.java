@@ -61,7 +61,8 @@ public final class TlsContext extends SslContext {
   private volatile String lastProblem = "";
 
   /// A context and the content of the files that it was made of.
-  private record Loaded(List<PemFile> files, JdkSslContext context, @Nullable Identity identity) {
+  private record Loaded(
+      List<PemFile> files, JdkSslContext context, @Nullable TlsIdentity identity) {
     boolean isOf(List<PemFile> others) {
       for (int i = 0; i < files.size(); i++) {
         if (!Arrays.equals(files.get(i).bytes(), others.get(i).bytes())) {
@@ -140,13 +141,13 @@ public final class TlsContext extends SslContext {
 
   private Loaded load(List<PemFile> files) {
     var identity =
-        settings.certFile().isEmpty() ? null : Identity.of(files.getFirst(), files.get(1));
+        settings.certFile().isEmpty() ? null : TlsIdentity.of(files.getFirst(), files.get(1));
     var authorities =
         !settings.authoritiesFile().isEmpty()
-            ? new Authorities(CertificateFile.parse(files.get(2)))
+            ? new TrustedAuthorities(CertificateFile.parse(files.get(2)))
             : side == Side.OPEN_SERVER || !settings.verified()
-                ? new Authorities(List.of())
-                : Authorities.ofSystem();
+                ? new TrustedAuthorities(List.of())
+                : TrustedAuthorities.ofSystem();
     var revoked =
         settings.revocationFile().isEmpty()
             ? RevocationList.EMPTY
@@ -238,7 +239,7 @@ public final class TlsContext extends SslContext {
     } else {
       engine = newEngine(channel.alloc());
     }
-    var handler = new SslHandler(engine, Handshakes.THREAD_POOL);
+    var handler = new SslHandler(engine, HandshakeThreads.THREAD_POOL);
     handler.setHandshakeTimeoutMillis(HANDSHAKE_MILLIS);
     return handler;
   }

@@ -12,7 +12,7 @@ final class AnswerDifferences {
   private final Map<String, List<String>> examples = new TreeMap<>();
   private final Map<String, Integer> counts = new TreeMap<>();
 
-  void add(String place, Request request, ComparedAnswer etcd, ComparedAnswer ours) {
+  void add(String place, GeneratedRequest request, ComparedAnswer etcd, ComparedAnswer ours) {
     var group = request.method().name() + ": " + etcd.kind() + " / " + ours.kind();
     counts.merge(group, 1, Integer::sum);
     var known = examples.computeIfAbsent(group, _ -> new ArrayList<>());

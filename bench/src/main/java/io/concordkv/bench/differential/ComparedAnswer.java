@@ -42,7 +42,7 @@ record ComparedAnswer(String kind, String text, long revision) {
   }
 
   /// The parts of a streamed range are one answer.
-  static ComparedAnswer of(Request request, List<DynamicMessage> messages) {
+  static ComparedAnswer of(GeneratedRequest request, List<DynamicMessage> messages) {
     var whole = DynamicMessage.newBuilder(request.method().descriptor().getOutputType());
     messages.forEach(whole::mergeFrom);
     var masked = whole.build().toBuilder();
@@ -61,7 +61,7 @@ record ComparedAnswer(String kind, String text, long revision) {
     return 0;
   }
 
-  private static void mask(Request request, Message.Builder message) {
+  private static void mask(GeneratedRequest request, Message.Builder message) {
     sort(message);
     for (var field : List.copyOf(message.getAllFields().keySet())) {
       if (isOwn(request, message, field)) {
@@ -106,7 +106,8 @@ record ComparedAnswer(String kind, String text, long revision) {
   }
 
   /// The remaining time of a lease differs with the moment, and the id of a member with its URL.
-  private static boolean isOwn(Request request, Message.Builder message, FieldDescriptor field) {
+  private static boolean isOwn(
+      GeneratedRequest request, Message.Builder message, FieldDescriptor field) {
     var type = field.getContainingType().getName();
     return OWN_VALUES.contains(field.getName())
         || (type.equals("LeaseTimeToLiveResponse") && field.getName().equals("TTL"))

@@ -25,8 +25,8 @@ final class ComparedRequests {
   private static final int MAX_DEPTH = 4;
 
   private final Random random;
-  private final List<Method> methods = Method.all();
-  private final int weights = methods.stream().mapToInt(Method::weight).sum();
+  private final List<ApiMethod> methods = ApiMethod.all();
+  private final int weights = methods.stream().mapToInt(ApiMethod::weight).sum();
 
   /// The last known revision of the servers.
   private long revision = 1;
@@ -39,12 +39,12 @@ final class ComparedRequests {
     revision = last;
   }
 
-  Request next(boolean authenticated) {
+  GeneratedRequest next(boolean authenticated) {
     int drawn = random.nextInt(weights);
     for (var method : methods) {
       drawn -= method.weight();
       if (drawn < 0) {
-        return new Request(
+        return new GeneratedRequest(
             method,
             message(method.descriptor().getInputType(), 0),
             authenticated ? user() : chance(0.02) ? "root" : "");

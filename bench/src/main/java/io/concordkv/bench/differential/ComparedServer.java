@@ -116,7 +116,7 @@ final class ComparedServer implements AutoCloseable {
   }
 
   /// Reads a stream up to its end. Of a watch or a keep-alive, reads the first answer only.
-  ComparedAnswer ask(Request request) {
+  ComparedAnswer ask(GeneratedRequest request) {
     var method = request.method().descriptor();
     var call =
         MethodDescriptor.<byte[], byte[]>newBuilder()
@@ -152,13 +152,13 @@ final class ComparedServer implements AutoCloseable {
     }
   }
 
-  private static MethodType type(Request request) {
+  private static MethodType type(GeneratedRequest request) {
     return request.method().descriptor().isServerStreaming()
         ? MethodType.SERVER_STREAMING
         : MethodType.UNARY;
   }
 
-  private static DynamicMessage parse(Request request, byte[] answer) {
+  private static DynamicMessage parse(GeneratedRequest request, byte[] answer) {
     try {
       return DynamicMessage.parseFrom(
           request.method().descriptor().getOutputType(), ByteString.copyFrom(answer));

@@ -1,18 +1,18 @@
 package io.concordkv.bench.engines;
 
-import static io.concordkv.bench.engines.Contender.Trait.ONLY_SYNCED;
-import static io.concordkv.bench.engines.Contender.Trait.ON_DISK;
-import static io.concordkv.bench.engines.Contender.Trait.ORDERED;
-import static io.concordkv.bench.engines.Contender.Trait.READERS;
-import static io.concordkv.bench.engines.Contender.Trait.SYNCS;
+import static io.concordkv.bench.engines.TargetFactory.Trait.ONLY_SYNCED;
+import static io.concordkv.bench.engines.TargetFactory.Trait.ON_DISK;
+import static io.concordkv.bench.engines.TargetFactory.Trait.ORDERED;
+import static io.concordkv.bench.engines.TargetFactory.Trait.READERS;
+import static io.concordkv.bench.engines.TargetFactory.Trait.SYNCS;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.crypt.Encryption;
 import io.concordkv.base.crypt.EncryptionKey;
 import io.concordkv.base.crypt.EncryptionKeys;
-import io.concordkv.bench.engines.Contender.Opener;
-import io.concordkv.bench.engines.Contender.Trait;
-import io.concordkv.bench.engines.Contender.Way;
+import io.concordkv.bench.engines.TargetFactory.Opener;
+import io.concordkv.bench.engines.TargetFactory.Trait;
+import io.concordkv.bench.engines.TargetFactory.Way;
 import io.concordkv.embedded.Durability;
 import io.concordkv.embedded.Options;
 import io.concordkv.storage.engine.Engines;
@@ -33,11 +33,11 @@ final class AvailableTargets {
   private static final String IN_MEMORY = "neither kill -9 nor a power cut";
   private static final String IN_PAGE_CACHE = "kill -9, but no power cut: it is in the page cache";
   private static final String FLUSHED =
-      "neither, but for what was flushed: the log is somebody else's";
+      "neither, except flushed data: the engine has no log of its own";
   private static final String LAST_SECOND =
-      "neither, but for what is older than a second or than the last megabytes";
+      "neither, except data older than a second or some megabytes";
 
-  private static final List<Contender> ALL =
+  private static final List<TargetFactory> ALL =
       List.of(
           map("TreeMap", TreeMap::new, ORDERED, READERS),
           map("ConcurrentSkipListMap", ConcurrentSkipListMap::new, ORDERED, READERS),
@@ -55,7 +55,7 @@ final class AvailableTargets {
           disk("mvstore", LAST_SECOND, MvStoreTarget::new),
           disk("mapdb", "neither, and after kill -9 the file is refused", MapDbTarget::new),
           disk("xodus", IN_PAGE_CACHE, XodusTarget::new),
-          Contender.of(
+          TargetFactory.of(
               "chronicle",
               IN_PAGE_CACHE,
               (directory, _) -> new ChronicleTarget(directory),
@@ -72,14 +72,14 @@ final class AvailableTargets {
 
   private AvailableTargets() {}
 
-  static List<Contender> all() {
+  static List<TargetFactory> all() {
     return ALL;
   }
 
   /// Returns the targets in the comma-separated list `names`. `engine?setting=value&setting=value`
   /// is a target, too.
-  static List<Contender> named(String names) {
-    var found = new ArrayList<Contender>();
+  static List<TargetFactory> named(String names) {
+    var found = new ArrayList<TargetFactory>();
     for (var name : names.split(",")) {
       found.add(
           ALL.stream()
@@ -90,12 +90,12 @@ final class AvailableTargets {
     return found;
   }
 
-  private static Contender map(
+  private static TargetFactory map(
       String name, Supplier<Map<Bytes, Bytes>> map, Trait first, Trait... more) {
-    return Contender.of(name, IN_MEMORY, (_, _) -> new MapTarget(map.get()), first, more);
+    return TargetFactory.of(name, IN_MEMORY, (_, _) -> new MapTarget(map.get()), first, more);
   }
 
-  private static Contender engine(String name) {
+  private static TargetFactory engine(String name) {
     var parts = name.split("\\?", 2);
     var given = new TreeMap<String, String>();
     if (parts.length == 2) {
@@ -112,15 +112,15 @@ final class AvailableTargets {
           return new EngineTarget(parts[0], directory, settings);
         };
     if (provider.durable()) {
-      return Contender.of(name, FLUSHED, opener, ORDERED, ON_DISK, READERS);
+      return TargetFactory.of(name, FLUSHED, opener, ORDERED, ON_DISK, READERS);
     }
     return parts[0].equals("hash")
-        ? Contender.of(name, IN_MEMORY, opener, READERS)
-        : Contender.of(name, IN_MEMORY, opener, ORDERED, READERS);
+        ? TargetFactory.of(name, IN_MEMORY, opener, READERS)
+        : TargetFactory.of(name, IN_MEMORY, opener, ORDERED, READERS);
   }
 
   /// The engine `name` with all of its files encrypted.
-  private static Contender encrypted(String name) {
+  private static TargetFactory encrypted(String name) {
     var plain = engine(name);
     // The same key in each process, so that the data of a killed one can be read.
     var key = EncryptionKey.of("bench", new byte[32]);
@@ -130,7 +130,7 @@ final class AvailableTargets {
           Encryption.use(directory, keys);
           return plain.open(directory, way);
         };
-    return new Contender(name + "-encrypted", plain.traits(), plain.survives(), opener);
+    return new TargetFactory(name + "-encrypted", plain.traits(), plain.survives(), opener);
   }
 
   /// Returns the settings of the engine `name` for its buffer and cache.
@@ -150,28 +150,28 @@ final class AvailableTargets {
     return settings;
   }
 
-  private static Contender disk(String name, String survives, Opener opener) {
-    return Contender.of(name, survives, opener, ORDERED, ON_DISK, READERS, SYNCS);
+  private static TargetFactory disk(String name, String survives, Opener opener) {
+    return TargetFactory.of(name, survives, opener, ORDERED, ON_DISK, READERS, SYNCS);
   }
 
-  private static Contender rocks(
+  private static TargetFactory rocks(
       String name, String survives, boolean log, CompressionType compression, Trait... more) {
     Opener opener = (directory, way) -> new RocksTarget(directory, way, log, compression);
     var traits = new ArrayList<>(List.of(more));
     traits.add(ON_DISK);
     traits.add(READERS);
-    return Contender.of(name, survives, opener, ORDERED, traits.toArray(Trait[]::new));
+    return TargetFactory.of(name, survives, opener, ORDERED, traits.toArray(Trait[]::new));
   }
 
-  private static Contender db(String engine) {
+  private static TargetFactory db(String engine) {
     return disk(
         "ConcordDb-" + engine,
         LAST_SECOND,
         (directory, way) -> openDb(engine, directory, way, Durability.GROUPED));
   }
 
-  private static Contender eachSynced() {
-    return Contender.of(
+  private static TargetFactory eachSynced() {
+    return TargetFactory.of(
         "ConcordDb-lsm-each",
         "is not measured",
         (directory, way) -> openDb("lsm", directory, way, Durability.EVERY_WRITE),
@@ -182,7 +182,7 @@ final class AvailableTargets {
         ONLY_SYNCED);
   }
 
-  private static Target openDb(String engine, Path directory, Way way, Durability durability) {
+  private static BenchTarget openDb(String engine, Path directory, Way way, Durability durability) {
     var options = Options.DEFAULT.withEngine(engine);
     for (var setting : sizes(engine, way).entrySet()) {
       options = options.withSetting(setting.getKey(), setting.getValue());

@@ -9,7 +9,7 @@ import net.openhft.chronicle.map.ChronicleMapBuilder;
 import org.jspecify.annotations.Nullable;
 
 /// Chronicle Map in a mapped file. It is unordered and has no sync.
-final class ChronicleTarget implements Target {
+final class ChronicleTarget implements BenchTarget {
   /// Expected number of entries, which it requires. It accepts up to ten times as many.
   private static final int ENTRIES = 1_200_000;
 
@@ -21,8 +21,8 @@ final class ChronicleTarget implements Target {
     try {
       map =
           ChronicleMapBuilder.of(byte[].class, byte[].class)
-              .averageKeySize(Pairs.KEY_BYTES)
-              .averageValueSize(Pairs.VALUE_BYTES)
+              .averageKeySize(GeneratedPairs.KEY_BYTES)
+              .averageValueSize(GeneratedPairs.VALUE_BYTES)
               .entries(ENTRIES)
               .maxBloatFactor(MOST_TIMES)
               .putReturnsNull(true)
@@ -35,17 +35,17 @@ final class ChronicleTarget implements Target {
 
   @Override
   public void put(Bytes key, Bytes value) {
-    map.put(Target.array(key), Target.array(value));
+    map.put(BenchTarget.array(key), BenchTarget.array(value));
   }
 
   @Override
   public void delete(Bytes key) {
-    map.remove(Target.array(key));
+    map.remove(BenchTarget.array(key));
   }
 
   @Override
   public @Nullable Bytes get(Bytes key) {
-    var value = map.get(Target.array(key));
+    var value = map.get(BenchTarget.array(key));
     return value == null ? null : Bytes.wrap(value);
   }
 
@@ -60,8 +60,8 @@ final class ChronicleTarget implements Target {
   }
 
   @Override
-  public Reader reader() {
-    return new Shared(this);
+  public TargetReader reader() {
+    return new SharedReader(this);
   }
 
   @Override

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The embedded store of this project: an engine with a log, shared by all threads of a process.
 /// Data that its engine has not flushed stays in memory, even after [#settle()].
-final class DbTarget implements Target {
+final class DbTarget implements BenchTarget {
   private final ConcordDb db;
 
   DbTarget(Path directory, Options options) {
@@ -45,17 +45,17 @@ final class DbTarget implements Target {
 
   @Override
   public long scan(Bytes from, int limit) {
-    return Sums.of(db.scan(new KeyRange(from, null), Order.ASCENDING), limit);
+    return CursorSums.of(db.scan(new KeyRange(from, null), Order.ASCENDING), limit);
   }
 
   @Override
   public long scanBack(int limit) {
-    return Sums.of(db.scan(KeyRange.ALL, Order.DESCENDING), limit);
+    return CursorSums.of(db.scan(KeyRange.ALL, Order.DESCENDING), limit);
   }
 
   @Override
-  public Reader reader() {
-    return new Shared(this);
+  public TargetReader reader() {
+    return new SharedReader(this);
   }
 
   @Override

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /// An engine of this project without a log. A durable engine runs as in a node: the Raft log has
 /// the writes that are not durable yet. An engine in memory runs as a map.
-final class EngineTarget implements Target {
+final class EngineTarget implements BenchTarget {
   private static final Duration MOMENT = Duration.ofMillis(1);
 
   /// Silence after which background work counts as finished.
@@ -92,7 +92,7 @@ final class EngineTarget implements Target {
   }
 
   @Override
-  public Reader reader() {
+  public TargetReader reader() {
     return new ViewReader(engine.view());
   }
 
@@ -128,7 +128,7 @@ final class EngineTarget implements Target {
     engine.close();
   }
 
-  private record ViewReader(View view) implements Reader {
+  private record ViewReader(View view) implements TargetReader {
     @Override
     public @Nullable Bytes get(Bytes key) {
       return view.get(key);
@@ -151,10 +151,10 @@ final class EngineTarget implements Target {
   }
 
   private static long scan(View view, Bytes from, int limit) {
-    return Sums.of(view.scan(new KeyRange(from, null), Order.ASCENDING), limit);
+    return CursorSums.of(view.scan(new KeyRange(from, null), Order.ASCENDING), limit);
   }
 
   private static long scanBack(View view, int limit) {
-    return Sums.of(view.scan(KeyRange.ALL, Order.DESCENDING), limit);
+    return CursorSums.of(view.scan(KeyRange.ALL, Order.DESCENDING), limit);
   }
 }

@@ -2,8 +2,8 @@ package io.concordkv.bench.engines;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.crypt.Encryption;
-import io.concordkv.bench.engines.Contender.Trait;
-import io.concordkv.bench.engines.Contender.Way;
+import io.concordkv.bench.engines.TargetFactory.Trait;
+import io.concordkv.bench.engines.TargetFactory.Way;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,14 +37,14 @@ public final class EnginesBench {
 
   private EnginesBench(Map<String, String> settings) {
     count = number(settings, "COUNT", 1_000_000);
-    valueBytes = number(settings, "VALUE", Pairs.VALUE_BYTES);
+    valueBytes = number(settings, "VALUE", GeneratedPairs.VALUE_BYTES);
     rounds = number(settings, "ROUNDS", 3);
     calls = number(settings, "CALLS", 200_000);
     budget = Duration.ofMillis(number(settings, "BUDGET_MS", 3000));
     long cache = number(settings, "CACHE", 512);
     long buffer = number(settings, "BUFFER", 64);
     way = new Way(false, cache << 20, buffer << 20);
-    var all = AvailableTargets.all().stream().map(Contender::name).toList();
+    var all = AvailableTargets.all().stream().map(TargetFactory::name).toList();
     targets = settings.getOrDefault("TARGETS", String.join(",", all));
     var chosen = settings.getOrDefault("WORKLOADS", "");
     workloads = chosen.isEmpty() ? Set.of() : new TreeSet<>(List.of(chosen.split(",", -1)));
@@ -73,14 +73,17 @@ public final class EnginesBench {
       bench.run();
     } else {
       var contender = AvailableTargets.named(bench.targets).getFirst();
-      Killed.write(
-          contender, bench.way, new Pairs(bench.count, bench.valueBytes), Path.of(bench.writer));
+      KilledStore.write(
+          contender,
+          bench.way,
+          new GeneratedPairs(bench.count, bench.valueBytes),
+          Path.of(bench.writer));
     }
   }
 
   private void run() {
-    try (var folders = new Folders(directory)) {
-      var contenders = new ArrayList<Contender>();
+    try (var folders = new TargetDirectories(directory)) {
+      var contenders = new ArrayList<TargetFactory>();
       for (var contender : AvailableTargets.named(targets)) {
         var reason = unable(contender, folders);
         if (reason == null) {
@@ -89,12 +92,12 @@ public final class EnginesBench {
           System.out.println(contender.name() + " is left out: " + reason);
         }
       }
-      System.out.println("without a sync, what was acknowledged survives:");
+      System.out.println("without a sync, an acknowledged write survives:");
       for (var contender : contenders) {
         System.out.println("- " + contender.name() + ": " + contender.survives());
       }
-      var tables = new Tables();
-      var calm = new Calm();
+      var tables = new ResultTables();
+      var calm = new MachineJitter();
       long sink = measure(contenders, folders, tables, calm);
       if (workloads.isEmpty()) {
         killEach(contenders, folders, tables);
@@ -105,7 +108,7 @@ public final class EnginesBench {
               + " heap %d MiB (%d)%n",
           rounds,
           count,
-          new Pairs(1, valueBytes).bytes(),
+          new GeneratedPairs(1, valueBytes).bytes(),
           calls,
           way.cacheBytes() >> 20,
           way.bufferBytes() >> 20,
@@ -119,7 +122,7 @@ public final class EnginesBench {
   }
 
   /// Returns the reason why this machine cannot run a target, often a missing native library.
-  private @Nullable String unable(Contender contender, Folders folders) {
+  private @Nullable String unable(TargetFactory contender, TargetDirectories folders) {
     var place = folders.fresh();
     try (var target = contender.open(place, way)) {
       var key = Bytes.of("key");
@@ -132,16 +135,20 @@ public final class EnginesBench {
     }
   }
 
-  private long measure(List<Contender> contenders, Folders folders, Tables tables, Calm calm) {
+  private long measure(
+      List<TargetFactory> contenders,
+      TargetDirectories folders,
+      ResultTables tables,
+      MachineJitter calm) {
     long sink = 0;
-    var pairs = new Pairs(count, valueBytes);
-    var fewer = new Pairs(Math.max(1000, count / 10), valueBytes);
+    var pairs = new GeneratedPairs(count, valueBytes);
+    var fewer = new GeneratedPairs(Math.max(1000, count / 10), valueBytes);
     var known = new TreeSet<String>();
     for (int round = -1; round < rounds; round++) {
       for (var contender : contenders) {
         // The first, short round is a warm-up.
-        var meter = new Meter(budget, workloads);
-        var pass = new Pass(contender, way, round < 0 ? fewer : pairs, calls, meter, folders);
+        var meter = new WorkloadMeter(budget, workloads);
+        var pass = new TargetPass(contender, way, round < 0 ? fewer : pairs, calls, meter, folders);
         long began = System.nanoTime();
         pass.run();
         known.addAll(meter.known());
@@ -166,12 +173,13 @@ public final class EnginesBench {
     return sink + calm.sink();
   }
 
-  private void killEach(List<Contender> contenders, Folders folders, Tables tables) {
-    var pairs = new Pairs(Math.min(count, KILLED_COUNT), valueBytes);
+  private void killEach(
+      List<TargetFactory> contenders, TargetDirectories folders, ResultTables tables) {
+    var pairs = new GeneratedPairs(Math.min(count, KILLED_COUNT), valueBytes);
     for (var contender : contenders) {
       if (contender.is(Trait.ON_DISK) && !contender.is(Trait.ONLY_SYNCED)) {
         var place = folders.fresh();
-        tables.add(contender, Killed.of(contender, way, pairs, place));
+        tables.add(contender, KilledStore.of(contender, way, pairs, place));
         folders.remove(place);
       }
     }

@@ -15,7 +15,7 @@ import org.lmdbjava.Txn;
 
 /// LMDB: a map of 8 GiB, a write transaction for each write, and for each thread a read transaction
 /// that is renewed for each read. Without syncs it has `MDB_NOSYNC`.
-final class LmdbTarget implements Target {
+final class LmdbTarget implements BenchTarget {
   private static final long MAP_BYTES = 8L << 30;
   private static final int MAX_VALUE = 64 << 10;
 
@@ -35,7 +35,7 @@ final class LmdbTarget implements Target {
     }
   }
 
-  LmdbTarget(Path directory, Contender.Way way) {
+  LmdbTarget(Path directory, TargetFactory.Way way) {
     var builder = Env.create().setMapSize(MAP_BYTES).setMaxDbs(1);
     env =
         way.synced()
@@ -92,7 +92,7 @@ final class LmdbTarget implements Target {
   }
 
   @Override
-  public Reader reader() {
+  public TargetReader reader() {
     return new Transaction();
   }
 
@@ -102,7 +102,7 @@ final class LmdbTarget implements Target {
     env.close();
   }
 
-  private final class Transaction implements Reader {
+  private final class Transaction implements TargetReader {
     private final ByteBuffer wanted = ByteBuffer.allocateDirect(511);
     private final Txn<ByteBuffer> txn = env.txnRead();
     private final Cursor<ByteBuffer> cursor = pairs.openCursor(txn);

@@ -11,12 +11,12 @@ import org.mapdb.DBMaker;
 import org.mapdb.Serializer;
 
 /// MapDB in a mapped file; it has a log only if writes are synced.
-final class MapDbTarget implements Target {
+final class MapDbTarget implements BenchTarget {
   private final DB db;
   private final BTreeMap<byte[], byte[]> map;
   private final boolean synced;
 
-  MapDbTarget(Path directory, Contender.Way way) {
+  MapDbTarget(Path directory, TargetFactory.Way way) {
     synced = way.synced();
     var maker = DBMaker.fileDB(directory.resolve("pairs.db").toFile()).fileMmapEnable();
     db = (synced ? maker.transactionEnable() : maker).make();
@@ -25,21 +25,21 @@ final class MapDbTarget implements Target {
 
   @Override
   public void put(Bytes key, Bytes value) {
-    map.put(Target.array(key), Target.array(value));
+    map.put(BenchTarget.array(key), BenchTarget.array(value));
     written();
   }
 
   @Override
   public void putAll(List<Bytes> keys, List<Bytes> values) {
     for (int i = 0; i < keys.size(); i++) {
-      map.put(Target.array(keys.get(i)), Target.array(values.get(i)));
+      map.put(BenchTarget.array(keys.get(i)), BenchTarget.array(values.get(i)));
     }
     written();
   }
 
   @Override
   public void delete(Bytes key) {
-    map.remove(Target.array(key));
+    map.remove(BenchTarget.array(key));
     written();
   }
 
@@ -51,13 +51,13 @@ final class MapDbTarget implements Target {
 
   @Override
   public @Nullable Bytes get(Bytes key) {
-    var value = map.get(Target.array(key));
+    var value = map.get(BenchTarget.array(key));
     return value == null ? null : Bytes.wrap(value);
   }
 
   @Override
   public long scan(Bytes from, int limit) {
-    return sum(map.tailMap(Target.array(from), true), limit);
+    return sum(map.tailMap(BenchTarget.array(from), true), limit);
   }
 
   @Override
@@ -72,14 +72,14 @@ final class MapDbTarget implements Target {
       if (left-- == 0) {
         break;
       }
-      sum += Reader.sumOf(pair.getKey(), pair.getValue());
+      sum += TargetReader.sumOf(pair.getKey(), pair.getValue());
     }
     return sum;
   }
 
   @Override
-  public Reader reader() {
-    return new Shared(this);
+  public TargetReader reader() {
+    return new SharedReader(this);
   }
 
   @Override

@@ -6,7 +6,7 @@ import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /// A map of the JDK. It keeps the arrays that it is given.
-final class MapTarget implements Target {
+final class MapTarget implements BenchTarget {
   private final Map<Bytes, Bytes> map;
 
   MapTarget(Map<Bytes, Bytes> map) {
@@ -55,8 +55,8 @@ final class MapTarget implements Target {
   }
 
   @Override
-  public Reader reader() {
-    return new Shared(this);
+  public TargetReader reader() {
+    return new SharedReader(this);
   }
 
   @Override

@@ -21,14 +21,14 @@ public final class MemtableBench {
   public static void main(String[] arguments) {
     System.out.println("memtable    entries      inserts/s   lookups/s   bytes an entry");
     for (int entries : ENTRIES) {
-      var pairs = new Pairs(entries, Pairs.VALUE_BYTES);
+      var pairs = new GeneratedPairs(entries, GeneratedPairs.VALUE_BYTES);
       for (var kind : MemtableKind.values()) {
         measure(kind, pairs);
       }
     }
   }
 
-  private static void measure(MemtableKind kind, Pairs pairs) {
+  private static void measure(MemtableKind kind, GeneratedPairs pairs) {
     int tables = Math.max(1, LEAST_OPERATIONS / pairs.count);
     double[] inserts = new double[ROUNDS];
     double[] lookups = new double[ROUNDS];
@@ -60,7 +60,7 @@ public final class MemtableBench {
         bytes);
   }
 
-  private static Memtable filled(MemtableKind kind, Pairs pairs) {
+  private static Memtable filled(MemtableKind kind, GeneratedPairs pairs) {
     var table = new Memtable(new MemtableLayout(kind, 64), 0, 0, pairs.count * BYTES_OF_ENTRY);
     long sequence = 0;
     for (int i = 0; i < pairs.count; i++) {
@@ -70,7 +70,7 @@ public final class MemtableBench {
     return table;
   }
 
-  private static void read(Memtable table, Pairs pairs) {
+  private static void read(Memtable table, GeneratedPairs pairs) {
     for (int i = 0; i < pairs.count; i++) {
       var key = pairs.reshuffled(i);
       if (table.find(key, BloomFilter.hash(key), table.sequence()) == null) {

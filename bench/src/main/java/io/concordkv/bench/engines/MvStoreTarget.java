@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
 /// The storage engine of H2. It commits in the background every second, or after a megabyte of
 /// writes; a synced write commits and syncs immediately. The store keeps the arrays that it
 /// receives.
-final class MvStoreTarget implements Target {
+final class MvStoreTarget implements BenchTarget {
   private final MVStore store;
   private final MVMap<byte[], byte[]> map;
   private final boolean synced;
 
-  MvStoreTarget(Path directory, Contender.Way way) {
+  MvStoreTarget(Path directory, TargetFactory.Way way) {
     synced = way.synced();
     var file = directory.resolve("pairs.mv").toString();
     var builder = new MVStore.Builder().fileName(file);
@@ -32,21 +32,21 @@ final class MvStoreTarget implements Target {
 
   @Override
   public void put(Bytes key, Bytes value) {
-    map.put(Target.array(key), Target.array(value));
+    map.put(BenchTarget.array(key), BenchTarget.array(value));
     written();
   }
 
   @Override
   public void putAll(List<Bytes> keys, List<Bytes> values) {
     for (int i = 0; i < keys.size(); i++) {
-      map.put(Target.array(keys.get(i)), Target.array(values.get(i)));
+      map.put(BenchTarget.array(keys.get(i)), BenchTarget.array(values.get(i)));
     }
     written();
   }
 
   @Override
   public void delete(Bytes key) {
-    map.remove(Target.array(key));
+    map.remove(BenchTarget.array(key));
     written();
   }
 
@@ -59,13 +59,13 @@ final class MvStoreTarget implements Target {
 
   @Override
   public @Nullable Bytes get(Bytes key) {
-    var value = map.get(Target.array(key));
+    var value = map.get(BenchTarget.array(key));
     return value == null ? null : Bytes.wrap(value);
   }
 
   @Override
   public long scan(Bytes from, int limit) {
-    return sum(map.cursor(Target.array(from)), limit);
+    return sum(map.cursor(BenchTarget.array(from)), limit);
   }
 
   @Override
@@ -77,14 +77,14 @@ final class MvStoreTarget implements Target {
     long sum = 0;
     for (int i = 0; i < limit && cursor.hasNext(); i++) {
       var key = cursor.next();
-      sum += Reader.sumOf(key, cursor.getValue());
+      sum += TargetReader.sumOf(key, cursor.getValue());
     }
     return sum;
   }
 
   @Override
-  public Reader reader() {
-    return new Shared(this);
+  public TargetReader reader() {
+    return new SharedReader(this);
   }
 
   @Override

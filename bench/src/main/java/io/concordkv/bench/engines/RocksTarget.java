@@ -19,7 +19,7 @@ import org.rocksdb.WriteOptions;
 
 /// RocksDB with the options that its page on basic tuning recommends: blocks of 16 KiB, filters of
 /// 10 bits, index and filters in the cache, and dynamic level sizes.
-final class RocksTarget implements Target {
+final class RocksTarget implements BenchTarget {
   private static final List<String> BUSY =
       List.of(
           "rocksdb.num-immutable-mem-table",
@@ -33,7 +33,7 @@ final class RocksTarget implements Target {
   private final RocksDB db;
   private final WriteOptions writing;
 
-  RocksTarget(Path directory, Contender.Way way, boolean log, CompressionType compression) {
+  RocksTarget(Path directory, TargetFactory.Way way, boolean log, CompressionType compression) {
     RocksDB.loadLibrary();
     var cache = own(new LRUCache(way.cacheBytes()));
     var table =
@@ -76,7 +76,7 @@ final class RocksTarget implements Target {
   @Override
   public void put(Bytes key, Bytes value) {
     try {
-      db.put(writing, Target.array(key), Target.array(value));
+      db.put(writing, BenchTarget.array(key), BenchTarget.array(value));
     } catch (RocksDBException failed) {
       throw new IllegalStateException(failed);
     }
@@ -86,7 +86,7 @@ final class RocksTarget implements Target {
   public void putAll(List<Bytes> keys, List<Bytes> values) {
     try (var batch = new WriteBatch()) {
       for (int i = 0; i < keys.size(); i++) {
-        batch.put(Target.array(keys.get(i)), Target.array(values.get(i)));
+        batch.put(BenchTarget.array(keys.get(i)), BenchTarget.array(values.get(i)));
       }
       db.write(writing, batch);
     } catch (RocksDBException failed) {
@@ -97,7 +97,7 @@ final class RocksTarget implements Target {
   @Override
   public void delete(Bytes key) {
     try {
-      db.delete(writing, Target.array(key));
+      db.delete(writing, BenchTarget.array(key));
     } catch (RocksDBException failed) {
       throw new IllegalStateException(failed);
     }
@@ -106,7 +106,7 @@ final class RocksTarget implements Target {
   @Override
   public @Nullable Bytes get(Bytes key) {
     try {
-      var value = db.get(Target.array(key));
+      var value = db.get(BenchTarget.array(key));
       return value == null ? null : Bytes.wrap(value);
     } catch (RocksDBException failed) {
       throw new IllegalStateException(failed);
@@ -118,7 +118,9 @@ final class RocksTarget implements Target {
     try (var iterator = db.newIterator()) {
       long sum = 0;
       int left = limit;
-      for (iterator.seek(Target.array(from)); left-- > 0 && iterator.isValid(); iterator.next()) {
+      for (iterator.seek(BenchTarget.array(from));
+          left-- > 0 && iterator.isValid();
+          iterator.next()) {
         sum += sum(iterator);
       }
       return sum;
@@ -138,12 +140,12 @@ final class RocksTarget implements Target {
   }
 
   private static long sum(RocksIterator iterator) {
-    return Reader.sumOf(iterator.key(), iterator.value());
+    return TargetReader.sumOf(iterator.key(), iterator.value());
   }
 
   @Override
-  public Reader reader() {
-    return new Shared(this);
+  public TargetReader reader() {
+    return new SharedReader(this);
   }
 
   @Override
@@ -154,7 +156,7 @@ final class RocksTarget implements Target {
       throw new IllegalStateException(failed);
     }
     while (BUSY.stream().anyMatch(name -> checked(() -> db.getLongProperty(name)) > 0)) {
-      Pause.brief();
+      BackgroundWait.brief();
     }
   }
 

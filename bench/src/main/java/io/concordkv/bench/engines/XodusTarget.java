@@ -16,11 +16,11 @@ import jetbrains.exodus.env.TransactionalExecutable;
 import org.jspecify.annotations.Nullable;
 
 /// Xodus, with one transaction per read or write.
-final class XodusTarget implements Target {
+final class XodusTarget implements BenchTarget {
   private final Environment environment;
   private final Store store;
 
-  XodusTarget(Path directory, Contender.Way way) {
+  XodusTarget(Path directory, TargetFactory.Way way) {
     var config =
         new EnvironmentConfig()
             .setLogDurableWrite(way.synced())
@@ -56,7 +56,7 @@ final class XodusTarget implements Target {
   }
 
   private static ArrayByteIterable iterable(Bytes bytes) {
-    return new ArrayByteIterable(Target.array(bytes));
+    return new ArrayByteIterable(BenchTarget.array(bytes));
   }
 
   @Override
@@ -111,8 +111,8 @@ final class XodusTarget implements Target {
   }
 
   @Override
-  public Reader reader() {
-    return new Shared(this);
+  public TargetReader reader() {
+    return new SharedReader(this);
   }
 
   @Override

@@ -22,7 +22,7 @@ public final class GroupsBench {
   private static final int NODES = 3;
   private static final int UNDER_WAY = 256;
   private static final int UNDER_WAY_EACH = 64;
-  private static final int REST_TICKS = 10;
+  private static final int QUIESCE_TICKS = 10;
   private static final Configuration ALL = Configuration.of(List.of(1L, 2L, 3L));
   private static final OperatingSystemMXBean PROCESS =
       (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
@@ -44,9 +44,9 @@ public final class GroupsBench {
     var directory =
         Path.of(environment.getOrDefault("BENCH_DIR", "bench/target/groups")).toAbsolutePath();
     var bench = new GroupsBench(directory, seconds * 1000);
-    bench.idle(groups, REST_TICKS);
+    bench.idle(groups, QUIESCE_TICKS);
     if (awake > 0) {
-      bench.idle(awake, REST_TICKS);
+      bench.idle(awake, QUIESCE_TICKS);
       bench.idle(awake, 0);
     }
     if (active > 0) {
@@ -54,12 +54,12 @@ public final class GroupsBench {
     }
   }
 
-  private void idle(int groups, int restTicks) {
+  private void idle(int groups, int quiesceTicks) {
     long before = usedHeap();
-    var nodes = open(groups, restTicks);
+    var nodes = open(groups, quiesceTicks);
     try {
-      if (restTicks > 0) {
-        await(() -> nodes.stream().allMatch(node -> node.asleep() == groups));
+      if (quiesceTicks > 0) {
+        await(() -> nodes.stream().allMatch(node -> node.quiesced() == groups));
       } else {
         pause(3000);
       }
@@ -73,7 +73,7 @@ public final class GroupsBench {
           "idle    %,d groups, sleep %s: %.2f %% of a core per node, %,d bytes of heap per"
               + " replica%n",
           groups,
-          restTicks > 0 ? "on" : "off",
+          quiesceTicks > 0 ? "on" : "off",
           100 * cores / NODES,
           heap);
     } finally {
@@ -82,7 +82,7 @@ public final class GroupsBench {
   }
 
   private void active(int groups) {
-    var nodes = open(groups, REST_TICKS);
+    var nodes = open(groups, QUIESCE_TICKS);
     try {
       measure(nodes, groups, 1); // warms up
       for (int active = 1; active <= groups; active *= 10) {
@@ -115,13 +115,13 @@ public final class GroupsBench {
     return count / seconds;
   }
 
-  private List<GroupsNode> open(int groups, int restTicks) {
+  private List<GroupsNode> open(int groups, int quiesceTicks) {
     deleteTree(directory);
     var network = new MemoryNetwork(1 << 20, 1 << 30);
     var nodes = new ArrayList<GroupsNode>();
     for (long id : ALL.voters()) {
       nodes.add(
-          GroupsNode.open(network, id, ALL, groups, restTicks, directory.resolve("node" + id)));
+          GroupsNode.open(network, id, ALL, groups, quiesceTicks, directory.resolve("node" + id)));
     }
     await(() -> {
       long led = 0;

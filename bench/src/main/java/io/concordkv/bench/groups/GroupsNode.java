@@ -37,7 +37,7 @@ final class GroupsNode implements AutoCloseable {
   }
 
   static GroupsNode open(
-      MemoryNetwork network, long id, Configuration all, int groups, int restTicks, Path path) {
+      MemoryNetwork network, long id, Configuration all, int groups, int quiesceTicks, Path path) {
     var env =
         RealEnv.open(
             path,
@@ -58,19 +58,19 @@ final class GroupsNode implements AutoCloseable {
           var node = new GroupsNode(env, host);
           var raft = RaftConfig.of(id);
           for (long group = 1; group <= groups; group++) {
-            node.start(raft, group, all, restTicks);
+            node.start(raft, group, all, quiesceTicks);
           }
           opened.complete(node);
         });
     return opened.join();
   }
 
-  private void start(RaftConfig raft, long group, Configuration all, int restTicks) {
+  private void start(RaftConfig raft, long group, Configuration all, int quiesceTicks) {
     int number = replicas.size();
     var machine = new CountingMachine(all, () -> counted(number));
     machines.add(machine);
     var config =
-        new ReplicaConfig(group, all, raft, 100_000, 1000, 1 << 20).withRestTicks(restTicks);
+        new ReplicaConfig(group, all, raft, 100_000, 1000, 1 << 20).withRestTicks(quiesceTicks);
     replicas.add(host.start(config, machine));
   }
 
@@ -93,8 +93,8 @@ final class GroupsNode implements AutoCloseable {
             : -1L);
   }
 
-  long asleep() {
-    return ask(() -> replicas.stream().filter(Replica::asleep).count());
+  long quiesced() {
+    return ask(() -> replicas.stream().filter(Replica::quiesced).count());
   }
 
   /// Keeps `each` commands pending in each of the first `active` groups that this node leads.

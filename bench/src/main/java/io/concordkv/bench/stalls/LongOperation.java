@@ -1,10 +1,10 @@
 package io.concordkv.bench.stalls;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.bench.Access;
-import io.concordkv.bench.Cluster;
-import io.concordkv.bench.Measurement;
-import io.concordkv.bench.Workload;
+import io.concordkv.bench.BenchCluster;
+import io.concordkv.bench.ClientWorkload;
+import io.concordkv.bench.ClusterAccess;
+import io.concordkv.bench.LoadMeasurement;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
@@ -48,7 +48,7 @@ enum LongOperation {
       "delete-range-watched",
       store -> {
         store.fill("k", store.count);
-        Watchers.ofRange(store, "k");
+        CountingWatches.ofRange(store, "k");
       },
       store -> delete(store, "k")),
   LARGE_LEASE(
@@ -73,7 +73,7 @@ enum LongOperation {
       "lease-expiry-watched",
       store -> {
         expireSoon(store);
-        Watchers.ofKeys(store, "l", tenth(store), 0);
+        CountingWatches.ofKeys(store, "l", tenth(store), 0);
       },
       LongOperation::awaitExpiry),
   LEASE_EXPIRY_NEW_LEADER(
@@ -81,7 +81,7 @@ enum LongOperation {
       store -> expireSoon(store),
       store -> {
         while (store.size("l") > tenth(store) / 2) {
-          Cluster.pause(20);
+          BenchCluster.pause(20);
         }
         store.cluster.lead(1);
         awaitExpiry(store);
@@ -153,11 +153,11 @@ enum LongOperation {
         Thread.ofVirtual()
             .start(() -> {
               while (System.nanoTime() - end < 0) {
-                Cluster.pause(1000);
+                BenchCluster.pause(1000);
                 compact(store);
               }
             });
-    Measurement.prepare(store.cluster, Workload.PUT, 100, LOAD_MILLIS);
+    LoadMeasurement.prepare(store.cluster, ClientWorkload.PUT, 100, LOAD_MILLIS);
     try {
       compactions.join();
     } catch (InterruptedException e) {
@@ -186,7 +186,7 @@ enum LongOperation {
   }
 
   private static void hash(MeasuredStore store) {
-    for (int node = 0; node < Cluster.NODES; node++) {
+    for (int node = 0; node < BenchCluster.NODES; node++) {
       var _ = store.maintenance(node).hashKV(HashKVRequest.getDefaultInstance());
     }
   }
@@ -208,7 +208,7 @@ enum LongOperation {
   }
 
   private static void defragment(MeasuredStore store) {
-    for (int node = 0; node < Cluster.NODES; node++) {
+    for (int node = 0; node < BenchCluster.NODES; node++) {
       var _ = store.maintenance(node).defragment(DefragmentRequest.getDefaultInstance());
     }
   }
@@ -216,7 +216,7 @@ enum LongOperation {
   /// Each watch begins before the puts of its key, and reads them from the history.
   private static void watchAll(MeasuredStore store) {
     int size = tenth(store);
-    Watchers.ofKeys(store, "w", size, store.revisionBeforeFill() + 1).awaitEvents(size);
+    CountingWatches.ofKeys(store, "w", size, store.revisionBeforeFill() + 1).awaitEvents(size);
   }
 
   private static void delete(MeasuredStore store, String prefix) {
@@ -247,7 +247,7 @@ enum LongOperation {
         i -> leases[i] = store.grant(0, Math.max(2, (end - System.nanoTime()) / 1_000_000_000L)));
     store.fill("l", leases.length, i -> leases[i]);
     while (end - System.nanoTime() > 3_500_000_000L) {
-      Cluster.pause(20);
+      BenchCluster.pause(20);
     }
   }
 
@@ -262,7 +262,10 @@ enum LongOperation {
   /// 20 logins at a time.
   private static void login(MeasuredStore store) {
     var request =
-        AuthenticateRequest.newBuilder().setName("client").setPassword(Access.PASSWORD).build();
+        AuthenticateRequest.newBuilder()
+            .setName("client")
+            .setPassword(ClusterAccess.PASSWORD)
+            .build();
     store.forEach(
         20,
         _ -> {

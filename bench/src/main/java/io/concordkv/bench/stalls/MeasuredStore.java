@@ -1,10 +1,10 @@
 package io.concordkv.bench.stalls;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.bench.Channels;
-import io.concordkv.bench.Cluster;
+import io.concordkv.bench.BenchCluster;
+import io.concordkv.bench.ClientChannels;
 import io.concordkv.bench.ParallelTasks;
-import io.concordkv.bench.Raw;
+import io.concordkv.bench.RawMethods;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrantRequest;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
@@ -31,15 +31,15 @@ final class MeasuredStore implements AutoCloseable {
   /// So that a value is in the store and not only a key.
   private static final ByteString VALUE = ByteString.copyFromUtf8("sixteen bytes...");
 
-  final Cluster cluster;
+  final BenchCluster cluster;
 
   /// The number of keys, leases or watches of a large operation.
   final int count;
 
-  private final Channels channels;
+  private final ClientChannels channels;
   private long revisionBeforeFill;
 
-  MeasuredStore(Cluster cluster, int count) {
+  MeasuredStore(BenchCluster cluster, int count) {
     this.cluster = cluster;
     this.count = count;
     channels = cluster.connect(1);
@@ -60,7 +60,7 @@ final class MeasuredStore implements AutoCloseable {
         .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
   }
 
-  Channels channels() {
+  ClientChannels channels() {
     return channels;
   }
 
@@ -69,7 +69,7 @@ final class MeasuredStore implements AutoCloseable {
     var answers =
         ClientCalls.blockingServerStreamingCall(
             channels.get(0),
-            Raw.of(method),
+            RawMethods.of(method),
             CallOptions.DEFAULT.withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS),
             request);
     while (answers.hasNext()) {
@@ -142,7 +142,7 @@ final class MeasuredStore implements AutoCloseable {
   void awaitEmpty(String prefix, long seconds) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
     while (size(prefix) > 0 && System.nanoTime() - deadline < 0) {
-      Cluster.pause(100);
+      BenchCluster.pause(100);
     }
   }
 

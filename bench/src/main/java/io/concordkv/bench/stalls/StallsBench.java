@@ -1,8 +1,8 @@
 package io.concordkv.bench.stalls;
 
-import io.concordkv.bench.Access;
-import io.concordkv.bench.Bench;
-import io.concordkv.bench.Cluster;
+import io.concordkv.bench.BenchCluster;
+import io.concordkv.bench.ClusterAccess;
+import io.concordkv.bench.ClusterBench;
 import io.grpc.Metadata;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ public final class StallsBench {
     try {
       var bench = new StallsBench(environment);
       if (!etcd.isEmpty()) {
-        Bench.refuseOurselves(Path.of(etcd), root);
+        ClusterBench.refuseOurselves(Path.of(etcd), root);
       }
       System.out.print(StallsReport.header());
       bench.measure("concordkv", root.resolve("bin/etcd"), Path.of(directory, "stalls"));
@@ -66,9 +66,10 @@ public final class StallsBench {
   }
 
   private void measure(String name, Path binary, Path directory) {
-    try (var cluster = Cluster.start(name, binary, directory, new Access(false, true))) {
+    try (var cluster =
+        BenchCluster.start(name, binary, directory, new ClusterAccess(false, true))) {
       try (var client = new SteadyClient(cluster.connect(1), new Metadata(), 10 * rate)) {
-        Cluster.pause(prepareMillis);
+        BenchCluster.pause(prepareMillis);
         client.take();
       }
       for (var operation : operations) {
@@ -79,17 +80,17 @@ public final class StallsBench {
     }
   }
 
-  private StallsReport.Row measure(Cluster cluster, LongOperation operation) {
+  private StallsReport.Row measure(BenchCluster cluster, LongOperation operation) {
     try (var store = new MeasuredStore(cluster, count)) {
       operation.prepare(store);
       try (var client = new SteadyClient(cluster.connect(1), operation.headers(), rate)) {
-        Cluster.pause(quietMillis);
+        BenchCluster.pause(quietMillis);
         var before = client.take();
         long from = System.nanoTime();
         operation.run(store);
         double seconds = (System.nanoTime() - from) / 1e9;
         var during = client.take();
-        Cluster.pause(quietMillis);
+        BenchCluster.pause(quietMillis);
         return new StallsReport.Row(
             operation.label, cluster.name, seconds, before, during, client.take());
       }

@@ -1,8 +1,8 @@
 package io.concordkv.bench.stalls;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.bench.Channels;
-import io.concordkv.bench.Raw;
+import io.concordkv.bench.ClientChannels;
+import io.concordkv.bench.RawMethods;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -23,11 +23,11 @@ final class SteadyClient implements AutoCloseable {
   private static final long MAX_NANOS = TimeUnit.MINUTES.toNanos(10);
   private static final int KEYS = 10;
 
-  private final Channels channels;
+  private final ClientChannels channels;
   private final Metadata headers;
   private final long intervalNanos;
-  private final MethodDescriptor<byte[], byte[]> put = Raw.of(KVGrpc.getPutMethod());
-  private final MethodDescriptor<byte[], byte[]> range = Raw.of(KVGrpc.getRangeMethod());
+  private final MethodDescriptor<byte[], byte[]> put = RawMethods.of(KVGrpc.getPutMethod());
+  private final MethodDescriptor<byte[], byte[]> range = RawMethods.of(KVGrpc.getRangeMethod());
 
   // Owned by the loop of the channels.
   private Histogram nanos = new Histogram(MAX_NANOS, 3);
@@ -40,7 +40,7 @@ final class SteadyClient implements AutoCloseable {
   /// @param headers of all requests
   /// @param channels closed with this client
   /// @param perSecond the number of requests in a second
-  SteadyClient(Channels channels, Metadata headers, int perSecond) {
+  SteadyClient(ClientChannels channels, Metadata headers, int perSecond) {
     this.channels = channels;
     this.headers = headers;
     intervalNanos = TimeUnit.SECONDS.toNanos(1) / perSecond;

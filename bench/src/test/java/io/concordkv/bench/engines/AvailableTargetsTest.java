@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.bench.engines.Contender.Trait;
-import io.concordkv.bench.engines.Contender.Way;
+import io.concordkv.bench.engines.TargetFactory.Trait;
+import io.concordkv.bench.engines.TargetFactory.Way;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,12 +21,12 @@ class AvailableTargetsTest {
   private static final int PAIRS = 600;
   private static final Way WAY = new Way(false, 4 << 20, 1 << 20);
 
-  private final Pairs pairs = new Pairs(PAIRS, Pairs.VALUE_BYTES);
+  private final GeneratedPairs pairs = new GeneratedPairs(PAIRS, GeneratedPairs.VALUE_BYTES);
   private final TreeMap<Bytes, Bytes> model = new TreeMap<>();
   private @TempDir Path directory;
 
   static Stream<String> names() {
-    return AvailableTargets.all().stream().map(Contender::name);
+    return AvailableTargets.all().stream().map(TargetFactory::name);
   }
 
   @ParameterizedTest
@@ -52,7 +52,7 @@ class AvailableTargetsTest {
   static Stream<String> namesOfThoseThatSync() {
     return AvailableTargets.all().stream()
         .filter(each -> each.is(Trait.SYNCS))
-        .map(Contender::name);
+        .map(TargetFactory::name);
   }
 
   @ParameterizedTest
@@ -75,7 +75,7 @@ class AvailableTargetsTest {
   }
 
   /// Skips a target without a native library for this machine, as a benchmark run does.
-  private Target open(Contender contender, Way way) {
+  private BenchTarget open(TargetFactory contender, Way way) {
     try {
       return contender.open(directory, way);
     } catch (LinkageError missing) {
@@ -84,13 +84,13 @@ class AvailableTargetsTest {
     }
   }
 
-  private void putEverySecond(Target target, int first) {
+  private void putEverySecond(BenchTarget target, int first) {
     for (int i = first; i < 10; i += 2) {
       target.put(pairs.shuffled(i), pairs.value(i));
     }
   }
 
-  private void change(Target target) {
+  private void change(BenchTarget target) {
     for (int i = 0; i < PAIRS / 2; i++) {
       target.put(pairs.shuffled(i), pairs.value(i));
       model.put(pairs.shuffled(i), pairs.value(i));
@@ -112,7 +112,7 @@ class AvailableTargetsTest {
     target.delete(pairs.missing(0));
   }
 
-  private void compare(Contender contender, Reader reader) {
+  private void compare(TargetFactory contender, TargetReader reader) {
     for (int i = 0; i < PAIRS; i++) {
       var key = pairs.ascending(i);
       assertThat(reader.get(key)).as("%s", key).isEqualTo(model.get(key));

@@ -2,7 +2,7 @@ package io.concordkv.cli.access;
 
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.print.AnswerPrinter;
-import io.concordkv.cli.print.Format;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ShownText;
 import java.util.List;
 import picocli.CommandLine.Parameters;
@@ -16,7 +16,7 @@ abstract class AccessCommand extends ClientCommand {
   ///
   /// @param otherwise message for another number
   List<String> arguments(int count, String otherwise) {
-    refuse(Format.TABLE);
+    refuse(OutputFormat.TABLE);
     if (arguments.size() != count) {
       throw badArguments(otherwise);
     }

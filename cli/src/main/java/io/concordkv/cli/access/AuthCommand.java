@@ -1,6 +1,6 @@
 package io.concordkv.cli.access;
 
-import io.concordkv.cli.print.Format;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.client.AuthClient;
 import io.concordkv.client.ClientException;
 import picocli.CommandLine.Command;
@@ -45,7 +45,7 @@ public final class AuthCommand {
     }
   }
 
-  @Command(name = "disable", description = "Let everybody read and write everything")
+  @Command(name = "disable", description = "Let all clients read and write all keys")
   static final class Disable extends AccessCommand {
     @Override
     public void run() {
@@ -60,7 +60,7 @@ public final class AuthCommand {
     @Override
     public void run() {
       arguments(0, "auth status command does not accept any arguments");
-      refuse(Format.FIELDS);
+      refuse(OutputFormat.FIELDS);
       var status = client().auth().status();
       answer()
           .print(

@@ -1,10 +1,10 @@
 package io.concordkv.cli.access;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.command.Keys;
+import io.concordkv.cli.command.EncodedRange;
 import io.concordkv.cli.outcome.CommandFailure;
-import io.concordkv.cli.print.Format;
 import io.concordkv.cli.print.GoText;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.proto.authpb.Permission;
 import java.util.List;
 import java.util.Locale;
@@ -85,7 +85,7 @@ public final class RoleCommand {
 
     /// @param words a key, and an end if it is a range
     PermissionRange range(List<String> words, String usage) {
-      refuse(Format.TABLE);
+      refuse(OutputFormat.TABLE);
       if (prefix && fromKey) {
         throw badArguments("--from-key and --prefix flags are mutually exclusive");
       }
@@ -93,7 +93,7 @@ public final class RoleCommand {
         throw badArguments(
             "unexpected endkey argument with " + (prefix ? "--prefix" : "--from-key") + " flag");
       }
-      var keys = Keys.of(words, prefix, fromKey, usage);
+      var keys = EncodedRange.of(words, prefix, fromKey, usage);
       // The empty key is not valid in a permission: the range of all keys begins at a zero byte.
       return new PermissionRange(
           keys.key().isEmpty() ? ByteString.copyFrom(new byte[1]) : keys.key(), keys.end());

@@ -1,7 +1,7 @@
 package io.concordkv.cli.access;
 
 import io.concordkv.cli.print.AnswerPrinter;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.proto.authpb.Permission;
 import io.concordkv.proto.etcdserverpb.AuthRoleGetResponse;
@@ -29,7 +29,7 @@ record RolePrinter(AnswerPrinter printer) {
     }
   }
 
-  private static void range(Out out, Permission permission) {
+  private static void range(ResultOutput out, Permission permission) {
     var range = new PermissionRange(permission.getKey(), permission.getRangeEnd());
     out.line("\t" + range.text() + range.prefixText());
   }

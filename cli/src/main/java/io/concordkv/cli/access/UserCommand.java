@@ -1,6 +1,6 @@
 package io.concordkv.cli.access;
 
-import io.concordkv.cli.print.Format;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.proto.etcdserverpb.AuthUserAddResponse;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -90,7 +90,7 @@ public final class UserCommand {
     @Override
     public void run() {
       var user = arguments(1, "user get command requires user name as its argument").getFirst();
-      refuse(Format.FIELDS);
+      refuse(OutputFormat.FIELDS);
       var auth = client().auth();
       var found = auth.user(user);
       if (detail) {
@@ -116,7 +116,7 @@ public final class UserCommand {
     @Override
     public void run() {
       arguments(0, "user list command requires no arguments");
-      refuse(Format.FIELDS);
+      refuse(OutputFormat.FIELDS);
       var users = client().auth().users();
       answer()
           .print(

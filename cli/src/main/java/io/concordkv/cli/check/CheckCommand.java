@@ -2,7 +2,7 @@ package io.concordkv.cli.check;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.command.ClientCommand;
-import io.concordkv.cli.command.Keys;
+import io.concordkv.cli.command.EncodedRange;
 import io.concordkv.cli.lock.SignalledEnd;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
@@ -54,7 +54,7 @@ public final class CheckCommand {
       }
       var workload = LoadSize.parse(load);
       var client = session().client(options().client(session()).withCallTimeout(CLEAN_UP));
-      var keys = Keys.of(List.of(prefix()), true, false, "");
+      var keys = EncodedRange.of(List.of(prefix()), true, false, "");
       var range = RangeRequest.newBuilder().setKey(keys.key()).setRangeEnd(keys.end());
       if (client.kv().range(range.setLimit(1).build()).getKvsCount() > 0) {
         var shown = ShownText.of(prefix());
@@ -80,7 +80,7 @@ public final class CheckCommand {
       }
     }
 
-    private void cleanUp(ConcordClient client, Keys keys) {
+    private void cleanUp(ConcordClient client, EncodedRange keys) {
       var deleted =
           client
               .kv()
@@ -107,7 +107,7 @@ public final class CheckCommand {
     }
 
     /// Prints the reasons of failed writes. Returns whether there are none.
-    boolean passes(Writers.Result result) {
+    boolean passes(RandomWriters.Result result) {
       if (result.failures().isEmpty()) {
         return true;
       }
@@ -135,7 +135,7 @@ public final class CheckCommand {
 
     @Override
     void measure(ConcordClient client, ByteString keys, LoadSize load) throws InterruptedException {
-      var writers = new Writers(client, keys, 256, 1024, load.clients);
+      var writers = new RandomWriters(client, keys, 256, 1024, load.clients);
       var bar = new ProgressBar(session().err(), "seconds");
       long begun = System.nanoTime();
       long end = begun + TimeUnit.SECONDS.toNanos(SECONDS);
@@ -201,7 +201,7 @@ public final class CheckCommand {
               "Start data scale check for work load [%d key-value pairs, 1024 bytes per key-value, %d concurrent clients]."
                   .formatted(load.pairs, load.clients))
           .flush();
-      var writers = new Writers(client, keys, 512, 512, load.clients);
+      var writers = new RandomWriters(client, keys, 512, 512, load.clients);
       var bar = new ProgressBar(session().err(), "pairs");
       for (int i = 1; i <= load.pairs; i++) {
         writers.write();

@@ -2,7 +2,7 @@ package io.concordkv.cli.command;
 
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.print.ShownText;
 import java.io.File;
 import java.io.IOException;
@@ -23,7 +23,10 @@ public final class ChildProgram {
   /// @param started receives the running program
   /// @throws CommandFailure if it cannot be started
   public static int run(
-      Session session, List<String> words, Map<String, String> variables, Consumer<Process> started)
+      CommandSession session,
+      List<String> words,
+      Map<String, String> variables,
+      Consumer<Process> started)
       throws InterruptedException {
     session.out().flush();
     boolean shared = session.out().isOfProcess();
@@ -55,7 +58,7 @@ public final class ChildProgram {
     return text.substring(text.lastIndexOf(", ") + 1).strip();
   }
 
-  private static void copy(Process program, Out out) {
+  private static void copy(Process program, ResultOutput out) {
     var buffer = new byte[8192];
     try (var from = program.getInputStream()) {
       for (int count = from.read(buffer); count >= 0; count = from.read(buffer)) {

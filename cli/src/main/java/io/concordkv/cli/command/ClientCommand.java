@@ -2,9 +2,9 @@ package io.concordkv.cli.command;
 
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Format;
 import io.concordkv.cli.print.KvPrinter;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
 import java.util.List;
@@ -31,11 +31,11 @@ public abstract class ClientCommand implements Callable<Integer> {
     return ExitCode.OK.number();
   }
 
-  private Root root() {
-    return (Root) spec.root().userObject();
+  private RootCommand root() {
+    return (RootCommand) spec.root().userObject();
   }
 
-  protected Session session() {
+  protected CommandSession session() {
     return root().session();
   }
 
@@ -43,11 +43,11 @@ public abstract class ClientCommand implements Callable<Integer> {
     return root().options();
   }
 
-  protected Format format() {
+  protected OutputFormat format() {
     return options().format(session().environment());
   }
 
-  protected Out out() {
+  protected ResultOutput out() {
     return session().out();
   }
 
@@ -72,11 +72,11 @@ public abstract class ClientCommand implements Callable<Integer> {
 
   /// Fails before any request if the command has no table output.
   protected void refuseTable() {
-    refuse(Format.TABLE);
+    refuse(OutputFormat.TABLE);
   }
 
   /// Fails before any request if the output format is one of `unsupported`.
-  protected void refuse(Format... unsupported) {
+  protected void refuse(OutputFormat... unsupported) {
     var format = format();
     if (List.of(unsupported).contains(format)) {
       throw format.unsupported();

@@ -1,7 +1,7 @@
 package io.concordkv.cli.command;
 
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.text.Numbers;
+import io.concordkv.cli.text.NumberArguments;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -27,7 +27,7 @@ final class CompactCommand extends ClientCommand {
     if (arguments.size() != 1) {
       throw badArguments("compaction command needs 1 argument");
     }
-    var revision = Numbers.signed(arguments.getFirst(), ExitCode.ERROR);
+    var revision = NumberArguments.signed(arguments.getFirst(), ExitCode.ERROR);
     client()
         .kv()
         .compact(

@@ -27,7 +27,7 @@ final class DelArguments {
 
   DeleteRangeRequest request() {
     var keys =
-        Keys.of(
+        EncodedRange.of(
             arguments,
             prefix,
             fromKey,

@@ -83,7 +83,7 @@ final class GetArguments {
 
   RangeRequest request() {
     var keys =
-        Keys.of(
+        EncodedRange.of(
             arguments,
             prefix,
             fromKey,

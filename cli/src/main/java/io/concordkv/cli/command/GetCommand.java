@@ -1,7 +1,7 @@
 package io.concordkv.cli.command;
 
-import io.concordkv.cli.print.Format;
 import io.concordkv.cli.print.KvPrinter;
+import io.concordkv.cli.print.OutputFormat;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -12,7 +12,7 @@ final class GetCommand extends ClientCommand {
   @Override
   public void run() {
     refuseTable();
-    if (arguments.valuesOnly && format() != Format.SIMPLE) {
+    if (arguments.valuesOnly && format() != OutputFormat.SIMPLE) {
       throw badArguments("print-value-only is only for `--write-out=simple`");
     }
     var answer = client().kv().range(arguments.request());

@@ -3,8 +3,8 @@ package io.concordkv.cli.command;
 import io.concordkv.cli.envfile.ClientDefaults;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Format;
-import io.concordkv.cli.text.Durations;
+import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.cli.text.GoDurations;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.Credentials;
 import io.concordkv.client.Endpoint;
@@ -110,8 +110,9 @@ public final class GlobalOptions {
     }
   }
 
-  Format format(Map<String, String> environment) {
-    return Format.parse(first(environment, writeOut, "WRITE_OUT", Format.SIMPLE.text()));
+  OutputFormat format(Map<String, String> environment) {
+    return OutputFormat.parse(
+        first(environment, writeOut, "WRITE_OUT", OutputFormat.SIMPLE.text()));
   }
 
   public boolean hex() {
@@ -119,7 +120,7 @@ public final class GlobalOptions {
   }
 
   /// Returns the options of the client. It asks for the password of a user without one.
-  public ClientOptions client(Session session) {
+  public ClientOptions client(CommandSession session) {
     var environment = session.environment();
     var found = others.endpoints(first(environment, null, "DISCOVERY_SRV", ""));
     var command = first(environment, commandTimeout, "COMMAND_TIMEOUT", "5s");
@@ -154,7 +155,7 @@ public final class GlobalOptions {
     return others.maxRequestBytes == 0 ? otherwise : others.maxRequestBytes;
   }
 
-  private Credentials credentials(Session session) {
+  private Credentials credentials(CommandSession session) {
     var environment = session.environment();
     var signed = first(environment, token, "AUTH_JWT_TOKEN", "");
     return signed.isEmpty()
@@ -210,7 +211,7 @@ public final class GlobalOptions {
   /// Parses `5s`, `200ms`, `1m30s`. A number without a unit means seconds.
   public static Duration duration(String option, String text) {
     try {
-      return Durations.parse(text);
+      return GoDurations.parse(text);
     } catch (IllegalArgumentException e) {
       throw new CommandFailure(
           ExitCode.ERROR,

@@ -21,7 +21,7 @@ final class HelpTopics implements Runnable {
 
   @Override
   public void run() {
-    var out = ((Root) spec.root().userObject()).session().out();
+    var out = ((RootCommand) spec.root().userObject()).session().out();
     if (topic.equals(List.of("exit-codes"))) {
       for (var code : ExitCode.values()) {
         out.line("%4d  %s".formatted(code.number(), code.meaning()));

@@ -3,7 +3,7 @@ package io.concordkv.cli.command;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.LeasePrinter;
-import io.concordkv.cli.text.Numbers;
+import io.concordkv.cli.text.NumberArguments;
 import io.concordkv.client.ClientException;
 import java.time.Duration;
 import java.util.List;
@@ -34,7 +34,7 @@ final class LeaseCommand {
     }
 
     long id(String otherwise) {
-      return Numbers.leaseId(only(otherwise), "bad lease ID arg");
+      return NumberArguments.leaseId(only(otherwise), "bad lease ID arg");
     }
 
     LeasePrinter leasePrinter() {
@@ -52,7 +52,7 @@ final class LeaseCommand {
       try {
         ttlSeconds = Long.parseLong(text);
       } catch (NumberFormatException e) {
-        throw badArguments("bad TTL (" + Numbers.notSigned(text) + ")");
+        throw badArguments("bad TTL (" + NumberArguments.notSigned(text) + ")");
       }
       try {
         leasePrinter().granted(client().lease().grant(ttlSeconds));

@@ -4,9 +4,9 @@ import io.concordkv.base.NetworkUrl;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ClusterPrinter;
-import io.concordkv.cli.print.Format;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.print.MemberPrinter;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.proto.v1.Replacement;
 import io.concordkv.server.wire.PeerUrls;
 import java.util.ArrayList;
@@ -133,7 +133,7 @@ final class MemberCommand {
                 + " "
                 + GoText.hexId(answer.getMember().getID()));
       }
-      if (format() == Format.SIMPLE) {
+      if (format() == OutputFormat.SIMPLE) {
         memberPrinter()
             .settings(
                 arguments.getFirst(),
@@ -212,7 +212,7 @@ final class MemberCommand {
       long gone = id(arguments.getFirst());
       var answer = client().cluster().replace(gone, peerUrls);
       memberPrinter().replaced(List.of(gone), answer);
-      if (format() == Format.SIMPLE && answer.getSuccessorsCount() == 1) {
+      if (format() == OutputFormat.SIMPLE && answer.getSuccessorsCount() == 1) {
         memberPrinter()
             .settings(
                 arguments.getLast(),

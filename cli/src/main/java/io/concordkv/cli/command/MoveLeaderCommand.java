@@ -3,7 +3,7 @@ package io.concordkv.cli.command;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.GoText;
-import io.concordkv.cli.text.Numbers;
+import io.concordkv.cli.text.NumberArguments;
 import io.concordkv.client.Endpoint;
 import io.concordkv.client.MaintenanceClient;
 import io.concordkv.proto.etcdserverpb.StatusResponse;
@@ -26,7 +26,7 @@ final class MoveLeaderCommand extends ClientCommand {
     if (arguments.size() != 1) {
       throw badArguments("move-leader command needs 1 argument");
     }
-    var target = Numbers.memberId(arguments.getFirst());
+    var target = NumberArguments.memberId(arguments.getFirst());
     var maintenance = client().maintenance();
     var leader =
         leader(maintenance)

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.text.ByteText;
-import io.concordkv.cli.text.Numbers;
+import io.concordkv.cli.text.NumberArguments;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import java.io.IOException;
 import java.io.InputStream;
@@ -34,7 +34,7 @@ final class PutArguments {
   boolean ignoreLease;
 
   PutRequest request(@Nullable InputStream in) {
-    var id = Numbers.leaseId(lease, "bad lease ID");
+    var id = NumberArguments.leaseId(lease, "bad lease ID");
     if (arguments.isEmpty()) {
       throw ClientCommand.badArguments(
           "put command needs 1 argument and input from stdin or 2 arguments");

@@ -1,7 +1,7 @@
 package io.concordkv.cli.command;
 
 import io.concordkv.cli.text.InputLines;
-import io.concordkv.cli.text.Words;
+import io.concordkv.cli.text.WordSplitter;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import java.io.IOException;
 import java.util.List;
@@ -55,7 +55,7 @@ final class TxnCommand extends ClientCommand {
       out().line(question).flush();
     }
     for (var line = lines.next(); line != null; line = lines.next()) {
-      var text = Words.trimmed(line);
+      var text = WordSplitter.trimmed(line);
       if (text.isEmpty()) {
         return;
       }

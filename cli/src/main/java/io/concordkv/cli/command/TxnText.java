@@ -4,7 +4,7 @@ import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.text.ByteText;
 import io.concordkv.cli.text.QuotedText;
-import io.concordkv.cli.text.Words;
+import io.concordkv.cli.text.WordSplitter;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.Compare.CompareResult;
 import io.concordkv.proto.etcdserverpb.Compare.CompareTarget;
@@ -150,13 +150,13 @@ public final class TxnText {
   }
 
   private static <A> A parsed(A arguments, String[] words) {
-    Commands.literal(new CommandLine(arguments)).parseArgs(words);
+    CommandRunner.literal(new CommandLine(arguments)).parseArgs(words);
     return arguments;
   }
 
   private static List<String> words(String line) {
     try {
-      return Words.of(line);
+      return WordSplitter.of(line);
     } catch (IllegalArgumentException e) {
       throw invalid("invalid txn request: " + line + " (" + e.getMessage() + ")");
     }

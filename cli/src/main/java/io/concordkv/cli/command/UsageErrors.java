@@ -47,9 +47,9 @@ final class UsageErrors {
           "verify",
           "restore");
 
-  private final Session session;
+  private final CommandSession session;
 
-  UsageErrors(Session session) {
+  UsageErrors(CommandSession session) {
     this.session = session;
   }
 

@@ -52,7 +52,7 @@ final class WatchArguments {
     if (prefix && keys.size() > 1) {
       throw ClientCommand.badArguments("`range_end` and `--prefix` are mutually exclusive");
     }
-    var range = Keys.of(keys, prefix, false, "bad number of arguments");
+    var range = EncodedRange.of(keys, prefix, false, "bad number of arguments");
     return WatchCreateRequest.newBuilder()
         .setKey(range.key())
         .setRangeEnd(range.end())

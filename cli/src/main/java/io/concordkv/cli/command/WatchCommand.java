@@ -2,10 +2,10 @@ package io.concordkv.cli.command;
 
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Format;
 import io.concordkv.cli.print.GoText;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.text.InputLines;
-import io.concordkv.cli.text.Words;
+import io.concordkv.cli.text.WordSplitter;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.Watcher;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
@@ -56,7 +56,7 @@ final class WatchCommand extends ClientCommand {
     try {
       var lines = new InputLines(session().in());
       for (var line = lines.next(); line != null; line = lines.next()) {
-        var words = Words.of(line);
+        var words = WordSplitter.of(line);
         if (words.isEmpty() || !words.getFirst().equals("watch")) {
           session().err().println("Invalid command " + line + " (only support watch)");
         } else {
@@ -75,7 +75,7 @@ final class WatchCommand extends ClientCommand {
     var line = new WatchArguments();
     try {
       var _ =
-          Commands.literal(new CommandLine(line))
+          CommandRunner.literal(new CommandLine(line))
               .parseArgs(words.subList(1, words.size()).toArray(String[]::new));
       watch(line, words);
     } catch (CommandLine.ParameterException | CommandFailure | ClientException e) {
@@ -108,7 +108,7 @@ final class WatchCommand extends ClientCommand {
   /// Prints one message as a whole, although several watches may run.
   private void print(WatchResponse message) {
     synchronized (out()) {
-      if (message.getEventsCount() == 0 && format() == Format.SIMPLE) {
+      if (message.getEventsCount() == 0 && format() == OutputFormat.SIMPLE) {
         out().line("progress notify: " + message.getHeader().getRevision()).flush();
       } else {
         printer().watch(message);

@@ -19,24 +19,24 @@ public final class AuditSettings {
   private AuditSettings() {}
 
   /// Null if there is no audit log.
-  static @Nullable AuditRules of(Settings settings) {
-    if (!settings.given(Setting.AUDIT_LOG_DIR)) {
+  static @Nullable AuditRules of(ServerSettings settings) {
+    if (!settings.given(ServerSetting.AUDIT_LOG_DIR)) {
       return null;
     }
-    long fileBytes = settings.number(Setting.AUDIT_LOG_FILE_BYTES, MIN_FILE_BYTES, 1L << 40);
-    var age = settings.duration(Setting.AUDIT_LOG_FILE_AGE);
+    long fileBytes = settings.number(ServerSetting.AUDIT_LOG_FILE_BYTES, MIN_FILE_BYTES, 1L << 40);
+    var age = settings.duration(ServerSetting.AUDIT_LOG_FILE_AGE);
     if (age.toSeconds() < 1) {
       throw new ConfigException("--audit-log-file-age must be at least 1s");
     }
-    var keyFile = settings.text(Setting.AUDIT_LOG_KEY_FILE);
+    var keyFile = settings.text(ServerSetting.AUDIT_LOG_KEY_FILE);
     return new AuditRules(
-        Path.of(settings.text(Setting.AUDIT_LOG_DIR)),
-        scope(settings.text(Setting.AUDIT_LOG)),
+        Path.of(settings.text(ServerSetting.AUDIT_LOG_DIR)),
+        scope(settings.text(ServerSetting.AUDIT_LOG)),
         fileBytes,
         age,
-        settings.number(Setting.AUDIT_LOG_TOTAL_BYTES, 2 * fileBytes, Long.MAX_VALUE / 2),
+        settings.number(ServerSetting.AUDIT_LOG_TOTAL_BYTES, 2 * fileBytes, Long.MAX_VALUE / 2),
         keyFile.isEmpty() ? null : key(Path.of(keyFile)),
-        settings.flag(Setting.AUDIT_LOG_REQUIRED));
+        settings.flag(ServerSetting.AUDIT_LOG_REQUIRED));
   }
 
   private static Scope scope(String text) {

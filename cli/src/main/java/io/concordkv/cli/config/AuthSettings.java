@@ -15,11 +15,11 @@ final class AuthSettings {
 
   private AuthSettings() {}
 
-  static AuthOptions of(Settings settings) {
+  static AuthOptions of(ServerSettings settings) {
     return new AuthOptions(
-        Math.toIntExact(settings.number(Setting.BCRYPT_COST, 0, Integer.MAX_VALUE)),
+        Math.toIntExact(settings.number(ServerSetting.BCRYPT_COST, 0, Integer.MAX_VALUE)),
         ttl(settings),
-        jwt(settings.text(Setting.AUTH_TOKEN), settings.origin(Setting.AUTH_TOKEN)));
+        jwt(settings.text(ServerSetting.AUTH_TOKEN), settings.origin(ServerSetting.AUTH_TOKEN)));
   }
 
   /// Returns null for sessions.
@@ -47,7 +47,7 @@ final class AuthSettings {
           options.getOrDefault("sign-method", ""),
           options.getOrDefault("priv-key", ""),
           options.getOrDefault("pub-key", ""),
-          Durations.parse(options.getOrDefault("ttl", "5m")),
+          SettingDurations.parse(options.getOrDefault("ttl", "5m")),
           InstantSource.system());
     } catch (NumberFormatException noDuration) {
       throw new ConfigException(origin + ": ttl must be a duration, such as 5m");
@@ -57,8 +57,8 @@ final class AuthSettings {
   }
 
   /// As in etcd, the default replaces 0.
-  private static Duration ttl(Settings settings) {
-    long seconds = settings.number(Setting.AUTH_TOKEN_TTL, 0, MAX_TTL_SECONDS);
+  private static Duration ttl(ServerSettings settings) {
+    long seconds = settings.number(ServerSetting.AUTH_TOKEN_TTL, 0, MAX_TTL_SECONDS);
     return seconds == 0 ? AuthOptions.DEFAULT.sessionTtl() : Duration.ofSeconds(seconds);
   }
 }

@@ -48,7 +48,7 @@ public record CommandWords(List<String> operands, Map<String, String> flags) {
   ///
   /// @param switches further flags that take no value
   public static CommandWords ofServer(List<String> words, String... switches) {
-    return of(words, name -> Foreign.isSwitch(name) || List.of(switches).contains(name));
+    return of(words, name -> UnsupportedFlags.isSwitch(name) || List.of(switches).contains(name));
   }
 
   /// Returns each flag with its value as one word.

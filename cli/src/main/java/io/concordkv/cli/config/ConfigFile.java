@@ -58,7 +58,7 @@ record ConfigFile(Map<String, String> values, List<String> unknown) {
   }
 
   private static String plain(String key) {
-    return Flags.known(key) ? key : key.toLowerCase(Locale.ROOT);
+    return GoFlags.known(key) ? key : key.toLowerCase(Locale.ROOT);
   }
 
   private void add(String path, String key, String written, Node node) {
@@ -78,7 +78,7 @@ record ConfigFile(Map<String, String> values, List<String> unknown) {
         }
       }
       default -> {
-        if (Flags.known(key)) {
+        if (GoFlags.known(key)) {
           values.put(key, value(key, text(path, key, node), node));
         } else {
           unknown.add(written);
@@ -103,7 +103,7 @@ record ConfigFile(Map<String, String> values, List<String> unknown) {
         }
         default -> {
           var flag = "discovery-" + name;
-          if (Flags.known(flag)) {
+          if (GoFlags.known(flag)) {
             values.put(flag, value(flag, text(path, key, node), node));
           } else {
             unknown.add(key + ": " + name);
@@ -140,7 +140,7 @@ record ConfigFile(Map<String, String> values, List<String> unknown) {
           }
           boolean bare = prefix.equals("client-") && !flag.startsWith("cert-allowed");
           var key = bare ? flag : prefix + flag;
-          if (Flags.known(key)) {
+          if (GoFlags.known(key)) {
             values.put(key, value(key, text(path, name, value), value));
           }
         });
@@ -168,7 +168,7 @@ record ConfigFile(Map<String, String> values, List<String> unknown) {
   /// Converts a value to the syntax of flags. YAML has more words for true and false.
   private static String value(String key, String text, Node node) {
     boolean plain = node instanceof ScalarNode scalar && scalar.isPlain();
-    if (plain && Foreign.isSwitch(key)) {
+    if (plain && UnsupportedFlags.isSwitch(key)) {
       return switch (text.toLowerCase(Locale.ROOT)) {
         case "y", "yes", "on", "true" -> "true";
         case "n", "no", "off", "false" -> "false";

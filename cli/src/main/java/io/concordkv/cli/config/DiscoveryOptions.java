@@ -23,76 +23,78 @@ public sealed interface DiscoveryOptions {
   record Registry(String token, ClientOptions client) implements DiscoveryOptions {}
 
   /// @throws ConfigException if several ways are configured, or one incompletely
-  static DiscoveryOptions of(Settings settings) {
-    boolean dns = settings.given(Setting.DISCOVERY_SRV);
-    boolean token = settings.given(Setting.DISCOVERY_TOKEN);
-    boolean endpoints = settings.given(Setting.DISCOVERY_ENDPOINTS);
+  static DiscoveryOptions of(ServerSettings settings) {
+    boolean dns = settings.given(ServerSetting.DISCOVERY_SRV);
+    boolean token = settings.given(ServerSetting.DISCOVERY_TOKEN);
+    boolean endpoints = settings.given(ServerSetting.DISCOVERY_ENDPOINTS);
     if (token != endpoints) {
       throw new ConfigException("--discovery-token and --discovery-endpoints need each other");
     }
-    if ((dns && token) || ((dns || token) && settings.given(Setting.INITIAL_CLUSTER))) {
+    if ((dns && token) || ((dns || token) && settings.given(ServerSetting.INITIAL_CLUSTER))) {
       throw new ConfigException(
           "choose one of --initial-cluster, --discovery-endpoints and --discovery-srv");
     }
-    if (!dns && settings.given(Setting.DISCOVERY_SRV_NAME)) {
+    if (!dns && settings.given(ServerSetting.DISCOVERY_SRV_NAME)) {
       throw new ConfigException(
-          settings.origin(Setting.DISCOVERY_SRV_NAME) + " needs --discovery-srv, the domain");
+          settings.origin(ServerSetting.DISCOVERY_SRV_NAME) + " needs --discovery-srv, the domain");
     }
     if (dns) {
       return new Dns(
-          settings.text(Setting.DISCOVERY_SRV), settings.text(Setting.DISCOVERY_SRV_NAME));
+          settings.text(ServerSetting.DISCOVERY_SRV),
+          settings.text(ServerSetting.DISCOVERY_SRV_NAME));
     }
     return token ? registry(settings) : new Named();
   }
 
-  private static DiscoveryOptions registry(Settings settings) {
+  private static DiscoveryOptions registry(ServerSettings settings) {
     try {
       var endpoints =
-          settings.list(Setting.DISCOVERY_ENDPOINTS).stream().map(Endpoint::parse).toList();
+          settings.list(ServerSetting.DISCOVERY_ENDPOINTS).stream().map(Endpoint::parse).toList();
       return new Registry(
-          settings.text(Setting.DISCOVERY_TOKEN),
+          settings.text(ServerSetting.DISCOVERY_TOKEN),
           new ClientOptions(
               endpoints,
-              positive(settings, Setting.DISCOVERY_DIAL_TIMEOUT),
-              positive(settings, Setting.DISCOVERY_REQUEST_TIMEOUT),
+              positive(settings, ServerSetting.DISCOVERY_DIAL_TIMEOUT),
+              positive(settings, ServerSetting.DISCOVERY_REQUEST_TIMEOUT),
               credentials(settings),
               tls(settings)));
     } catch (IllegalArgumentException e) {
       throw new ConfigException(
-          settings.origin(Setting.DISCOVERY_ENDPOINTS) + ": " + e.getMessage());
+          settings.origin(ServerSetting.DISCOVERY_ENDPOINTS) + ": " + e.getMessage());
     }
   }
 
-  private static Credentials credentials(Settings settings) {
-    var user = settings.text(Setting.DISCOVERY_USER);
-    var password = settings.text(Setting.DISCOVERY_PASSWORD);
+  private static Credentials credentials(ServerSettings settings) {
+    var user = settings.text(ServerSetting.DISCOVERY_USER);
+    var password = settings.text(ServerSetting.DISCOVERY_PASSWORD);
     int colon = password.isEmpty() ? user.indexOf(':') : user.length();
     if (user.isEmpty()) {
       return Credentials.none();
     }
     if (colon <= 0) {
       throw new ConfigException(
-          settings.origin(Setting.DISCOVERY_USER) + " needs --discovery-password");
+          settings.origin(ServerSetting.DISCOVERY_USER) + " needs --discovery-password");
     }
     return new Credentials.Password(
         user.substring(0, colon), password.isEmpty() ? user.substring(colon + 1) : password);
   }
 
   /// Returns null if nothing asks for TLS. Endpoints with `https://` use it in any case.
-  private static @Nullable TlsSettings tls(Settings settings) {
+  private static @Nullable TlsSettings tls(ServerSettings settings) {
     var files =
         TlsSettings.DEFAULT
-            .withAuthorities(settings.text(Setting.DISCOVERY_CACERT))
+            .withAuthorities(settings.text(ServerSetting.DISCOVERY_CACERT))
             .withCertificate(
-                settings.text(Setting.DISCOVERY_CERT), settings.text(Setting.DISCOVERY_KEY));
-    if (settings.flag(Setting.DISCOVERY_INSECURE_SKIP_TLS_VERIFY)) {
+                settings.text(ServerSetting.DISCOVERY_CERT),
+                settings.text(ServerSetting.DISCOVERY_KEY));
+    if (settings.flag(ServerSetting.DISCOVERY_INSECURE_SKIP_TLS_VERIFY)) {
       return files.withoutVerification();
     }
-    boolean plain = settings.flag(Setting.DISCOVERY_INSECURE_TRANSPORT);
+    boolean plain = settings.flag(ServerSetting.DISCOVERY_INSECURE_TRANSPORT);
     return plain && files.equals(TlsSettings.DEFAULT) ? null : files;
   }
 
-  private static Duration positive(Settings settings, Setting setting) {
+  private static Duration positive(ServerSettings settings, ServerSetting setting) {
     var time = settings.duration(setting);
     if (time.isZero()) {
       throw new ConfigException(settings.origin(setting) + " must be longer than 0");

@@ -15,15 +15,17 @@ public final class EncryptionSettings {
   private EncryptionSettings() {}
 
   /// Encrypts the files of a server if its settings name keys.
-  public static void use(Settings settings) {
-    use(settings.text(Setting.ENCRYPTION_KEY_FILE), settings.text(Setting.ENCRYPTION_KEY_COMMAND));
+  public static void use(ServerSettings settings) {
+    use(
+        settings.text(ServerSetting.ENCRYPTION_KEY_FILE),
+        settings.text(ServerSetting.ENCRYPTION_KEY_COMMAND));
   }
 
   /// Lets any other command read and write encrypted files if the environment names keys.
   public static void use(Map<String, String> environment) {
     use(
-        environment.getOrDefault(PREFIX + Setting.ENCRYPTION_KEY_FILE.name(), ""),
-        environment.getOrDefault(PREFIX + Setting.ENCRYPTION_KEY_COMMAND.name(), ""));
+        environment.getOrDefault(PREFIX + ServerSetting.ENCRYPTION_KEY_FILE.name(), ""),
+        environment.getOrDefault(PREFIX + ServerSetting.ENCRYPTION_KEY_COMMAND.name(), ""));
   }
 
   private static void use(String file, String command) {

@@ -35,7 +35,7 @@ final class FeatureGates {
       var name = equals < 0 ? gate : gate.substring(0, equals).strip();
       if (!gate.isEmpty() && !KNOWN.contains(name)) {
         throw new ConfigException(origin + ": there is no feature gate \"" + name + "\"");
-      } else if (equals > 0 && !Settings.isOff(gate.substring(equals + 1))) {
+      } else if (equals > 0 && !ServerSettings.isOff(gate.substring(equals + 1))) {
         enabled.addAll(name.equals(ALL) ? KNOWN : List.of(name));
       }
     }

@@ -8,24 +8,24 @@ import java.util.List;
 final class HttpSettings {
   private HttpSettings() {}
 
-  static HttpRules of(Settings settings) {
+  static HttpRules of(ServerSettings settings) {
     return new HttpRules(
-        settings.list(Setting.CORS),
-        settings.list(Setting.HOST_WHITELIST),
-        settings.flag(Setting.ENABLE_GRPC_GATEWAY),
-        settings.flag(Setting.ENABLE_PPROF),
+        settings.list(ServerSetting.CORS),
+        settings.list(ServerSetting.HOST_WHITELIST),
+        settings.flag(ServerSetting.ENABLE_GRPC_GATEWAY),
+        settings.flag(ServerSetting.ENABLE_PPROF),
         extensive(settings),
         new MemberMetrics(),
         List.of());
   }
 
-  private static boolean extensive(Settings settings) {
-    return switch (settings.text(Setting.METRICS)) {
+  private static boolean extensive(ServerSettings settings) {
+    return switch (settings.text(ServerSetting.METRICS)) {
       case "basic" -> false;
       case "extensive" -> true;
       default ->
           throw new ConfigException(
-              settings.origin(Setting.METRICS) + " must be basic or extensive");
+              settings.origin(ServerSetting.METRICS) + " must be basic or extensive");
     };
   }
 }

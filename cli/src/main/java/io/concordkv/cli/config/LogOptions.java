@@ -34,16 +34,17 @@ public record LogOptions(
   /// Values that mean standard error. A service manager forwards it to its journal.
   private static final List<String> USUAL = List.of("default", "stderr", "systemd/journal");
 
-  static LogOptions of(Settings settings) {
+  static LogOptions of(ServerSettings settings) {
     requireZap(settings);
-    var outputs = new TreeSet<>(settings.list(Setting.LOG_OUTPUTS));
+    var outputs = new TreeSet<>(settings.list(ServerSetting.LOG_OUTPUTS));
     boolean output = outputs.remove("stdout");
     boolean error = outputs.removeAll(USUAL);
     var files = List.copyOf(outputs);
-    var rotation = settings.flag(Setting.ENABLE_LOG_ROTATION) ? LogRotation.of(settings) : null;
+    var rotation =
+        settings.flag(ServerSetting.ENABLE_LOG_ROTATION) ? LogRotation.of(settings) : null;
     if (rotation != null && files.size() != 1) {
       throw new ConfigException(
-          settings.origin(Setting.ENABLE_LOG_ROTATION)
+          settings.origin(ServerSetting.ENABLE_LOG_ROTATION)
               + " needs exactly one file in --log-outputs, as --log-outputs=/var/log/etcd.log");
     }
     return new LogOptions(
@@ -51,24 +52,24 @@ public record LogOptions(
   }
 
   /// 0 stands for the default, as in etcd.
-  private static SlowCallRules slowCalls(Settings settings) {
-    var call = settings.duration(Setting.WARNING_UNARY_REQUEST_DURATION);
+  private static SlowCallRules slowCalls(ServerSettings settings) {
+    var call = settings.duration(ServerSetting.WARNING_UNARY_REQUEST_DURATION);
     return new SlowCallRules(
         call.isZero() ? SlowCallRules.DEFAULT.call() : call,
-        settings.duration(Setting.WARNING_APPLY_DURATION));
+        settings.duration(ServerSetting.WARNING_APPLY_DURATION));
   }
 
-  private static void requireZap(Settings settings) {
-    var logger = settings.text(Setting.LOGGER);
+  private static void requireZap(ServerSettings settings) {
+    var logger = settings.text(ServerSetting.LOGGER);
     if (!logger.equals("zap")) {
       throw new ConfigException(
           "%s: there is no logger \"%s\": leave it out, or use zap"
-              .formatted(settings.origin(Setting.LOGGER), logger));
+              .formatted(settings.origin(ServerSetting.LOGGER), logger));
     }
   }
 
-  private static boolean json(Settings settings) {
-    return switch (settings.text(Setting.LOG_FORMAT)) {
+  private static boolean json(ServerSettings settings) {
+    return switch (settings.text(ServerSetting.LOG_FORMAT)) {
       case "" -> settings.likeEtcd();
       case "json" -> true;
       case "console" -> false;
@@ -76,12 +77,13 @@ public record LogOptions(
           throw new ConfigException(
               "%s: \"%s\" is no format: choose json or console"
                   .formatted(
-                      settings.origin(Setting.LOG_FORMAT), settings.text(Setting.LOG_FORMAT)));
+                      settings.origin(ServerSetting.LOG_FORMAT),
+                      settings.text(ServerSetting.LOG_FORMAT)));
     };
   }
 
-  private static Level level(Settings settings) {
-    var text = settings.text(Setting.LOG_LEVEL);
+  private static Level level(ServerSettings settings) {
+    var text = settings.text(ServerSetting.LOG_LEVEL);
     return switch (text.toLowerCase(Locale.ROOT)) {
       case "debug" -> Level.DEBUG;
       case "info" -> Level.INFO;
@@ -90,7 +92,7 @@ public record LogOptions(
       default ->
           throw new ConfigException(
               "%s: \"%s\" is not a level: choose debug, info, warn or error"
-                  .formatted(settings.origin(Setting.LOG_LEVEL), text));
+                  .formatted(settings.origin(ServerSetting.LOG_LEVEL), text));
     };
   }
 }

@@ -16,8 +16,8 @@ public record LogRotation(
     int megabytes, int days, int backups, boolean localTime, boolean compress) {
   private static final int DEFAULT_MEGABYTES = 100;
 
-  static LogRotation of(Settings settings) {
-    var text = settings.text(Setting.LOG_ROTATION_CONFIG_JSON);
+  static LogRotation of(ServerSettings settings) {
+    var text = settings.text(ServerSetting.LOG_ROTATION_CONFIG_JSON);
     try {
       var json = JsonMapper.shared().readTree(text);
       int megabytes = number(json, "maxsize");
@@ -30,7 +30,7 @@ public record LogRotation(
     } catch (JacksonException | IllegalArgumentException e) {
       throw new ConfigException(
           "%s: \"%s\" is not of the form {\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\": false, \"compress\": false}, with numbers that are not negative"
-              .formatted(settings.origin(Setting.LOG_ROTATION_CONFIG_JSON), text));
+              .formatted(settings.origin(ServerSetting.LOG_ROTATION_CONFIG_JSON), text));
     }
   }
 

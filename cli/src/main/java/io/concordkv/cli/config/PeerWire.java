@@ -7,13 +7,13 @@ public enum PeerWire {
   /// The same frames as messages of gRPC streams, for networks that permit only gRPC.
   GRPC;
 
-  static PeerWire of(Settings settings) {
-    return switch (settings.text(Setting.PEER_TRANSPORT)) {
+  static PeerWire of(ServerSettings settings) {
+    return switch (settings.text(ServerSetting.PEER_TRANSPORT)) {
       case "tcp" -> TCP;
       case "grpc" -> GRPC;
       default ->
           throw new ConfigException(
-              settings.origin(Setting.PEER_TRANSPORT) + " must be tcp or grpc");
+              settings.origin(ServerSetting.PEER_TRANSPORT) + " must be tcp or grpc");
     };
   }
 }

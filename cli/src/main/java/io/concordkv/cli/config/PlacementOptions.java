@@ -24,23 +24,23 @@ public record PlacementOptions(
     labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
   }
 
-  static PlacementOptions of(Settings settings) {
+  static PlacementOptions of(ServerSettings settings) {
     var labels = new TreeMap<String, String>();
-    for (var label : settings.list(Setting.NODE_LABELS)) {
+    for (var label : settings.list(ServerSetting.NODE_LABELS)) {
       int equals = label.indexOf('=');
       if (equals <= 0 || equals == label.length() - 1) {
         throw new ConfigException(
             "%s: \"%s\" is not of the form zone=a"
-                .formatted(settings.origin(Setting.NODE_LABELS), label));
+                .formatted(settings.origin(ServerSetting.NODE_LABELS), label));
       }
       labels.put(label.substring(0, equals), label.substring(equals + 1));
     }
     return new PlacementOptions(
-        labels, settings.duration(Setting.REPLACE_AFTER), balancing(settings));
+        labels, settings.duration(ServerSetting.REPLACE_AFTER), balancing(settings));
   }
 
-  private static @Nullable BalancingStrategy balancing(Settings settings) {
-    var text = settings.text(Setting.BALANCING).strip().toUpperCase(Locale.ROOT);
+  private static @Nullable BalancingStrategy balancing(ServerSettings settings) {
+    var text = settings.text(ServerSetting.BALANCING).strip().toUpperCase(Locale.ROOT);
     if (text.equalsIgnoreCase(OFF)) {
       return null;
     }
@@ -51,6 +51,7 @@ public record PlacementOptions(
             new ConfigException(
                 "%s: \"%s\" is none of load, count, bytes and off"
                     .formatted(
-                        settings.origin(Setting.BALANCING), settings.text(Setting.BALANCING))));
+                        settings.origin(ServerSetting.BALANCING),
+                        settings.text(ServerSetting.BALANCING))));
   }
 }

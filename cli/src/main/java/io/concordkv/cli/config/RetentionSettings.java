@@ -9,8 +9,8 @@ final class RetentionSettings {
 
   private RetentionSettings() {}
 
-  static HistoryRetention of(Settings settings) {
-    var mode = settings.text(Setting.AUTO_COMPACTION_MODE);
+  static HistoryRetention of(ServerSettings settings) {
+    var mode = settings.text(ServerSetting.AUTO_COMPACTION_MODE);
     boolean periodic =
         switch (mode) {
           case "periodic" -> true;
@@ -18,23 +18,24 @@ final class RetentionSettings {
           default ->
               throw new ConfigException(
                   "unknown auto-compaction-mode \"%s\": %s must be periodic or revision"
-                      .formatted(mode, settings.origin(Setting.AUTO_COMPACTION_MODE)));
+                      .formatted(mode, settings.origin(ServerSetting.AUTO_COMPACTION_MODE)));
         };
     return periodic ? period(settings) : revisions(settings);
   }
 
-  private static HistoryRetention revisions(Settings settings) {
-    long count = settings.number(Setting.AUTO_COMPACTION_RETENTION, 0, Long.MAX_VALUE);
+  private static HistoryRetention revisions(ServerSettings settings) {
+    long count = settings.number(ServerSetting.AUTO_COMPACTION_RETENTION, 0, Long.MAX_VALUE);
     return count == 0 ? new HistoryRetention.All() : new HistoryRetention.Revisions(count);
   }
 
   /// Parses a retention period. A number without a unit means hours.
-  private static HistoryRetention period(Settings settings) {
-    var text = settings.text(Setting.AUTO_COMPACTION_RETENTION).strip();
+  private static HistoryRetention period(ServerSettings settings) {
+    var text = settings.text(ServerSetting.AUTO_COMPACTION_RETENTION).strip();
     Duration period =
         text.matches("[0-9]+")
-            ? Duration.ofHours(settings.number(Setting.AUTO_COMPACTION_RETENTION, 0, MAX_HOURS))
-            : settings.duration(Setting.AUTO_COMPACTION_RETENTION);
+            ? Duration.ofHours(
+                settings.number(ServerSetting.AUTO_COMPACTION_RETENTION, 0, MAX_HOURS))
+            : settings.duration(ServerSetting.AUTO_COMPACTION_RETENTION);
     return period.isZero() ? new HistoryRetention.All() : new HistoryRetention.Period(period);
   }
 }

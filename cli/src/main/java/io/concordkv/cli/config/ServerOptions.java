@@ -100,10 +100,10 @@ public record ServerOptions(
   private static final long MAX_STREAMS = 0xFFFF_FFFFL;
 
   /// @param dataDirOtherwise default data directory; `{name}` stands for the name of the member
-  public static ServerOptions of(Settings settings, String dataDirOtherwise) {
-    var name = settings.text(Setting.NAME);
-    var listenClient = urls(settings, Setting.LISTEN_CLIENT_URLS);
-    var listenPeer = peerUrls(settings, Setting.LISTEN_PEER_URLS);
+  public static ServerOptions of(ServerSettings settings, String dataDirOtherwise) {
+    var name = settings.text(ServerSetting.NAME);
+    var listenClient = urls(settings, ServerSetting.LISTEN_CLIENT_URLS);
+    var listenPeer = peerUrls(settings, ServerSetting.LISTEN_PEER_URLS);
     var listenHttp = listenHttp(settings);
     var clientTls = TlsOptions.ofClients(settings);
     var peerTls = TlsOptions.ofPeers(settings);
@@ -112,10 +112,10 @@ public record ServerOptions(
     var keyspaces = KeyspaceOptions.of(settings);
     clientTls.check(keyspaces.urls(), "--cert-file, --key-file");
     peerTls.check(listenPeer, "--peer-cert-file, --peer-key-file");
-    var advertisePeer = advertised(settings, Setting.INITIAL_ADVERTISE_PEER_URLS, listenPeer);
+    var advertisePeer = advertised(settings, ServerSetting.INITIAL_ADVERTISE_PEER_URLS, listenPeer);
     var cluster = cluster(settings, name, listenPeer, advertisePeer);
-    var heartbeat = settings.number(Setting.HEARTBEAT_INTERVAL, 1, 60_000);
-    var election = settings.number(Setting.ELECTION_TIMEOUT, 1, 600_000);
+    var heartbeat = settings.number(ServerSetting.HEARTBEAT_INTERVAL, 1, 60_000);
+    var election = settings.number(ServerSetting.ELECTION_TIMEOUT, 1, 600_000);
     if (election < 5 * heartbeat) {
       throw new ConfigException(
           "--election-timeout (%d ms) must be at least five times --heartbeat-interval (%d ms)"
@@ -123,8 +123,8 @@ public record ServerOptions(
     }
     return new ServerOptions(
         name,
-        settings.given(Setting.DATA_DIR)
-            ? settings.text(Setting.DATA_DIR)
+        settings.given(ServerSetting.DATA_DIR)
+            ? settings.text(ServerSetting.DATA_DIR)
             : dataDirOtherwise.replace("{name}", name),
         listenClient,
         advertisedToClients(settings, listenClient),
@@ -133,27 +133,28 @@ public record ServerOptions(
         PeerWire.of(settings),
         cluster,
         joining(settings),
-        settings.text(Setting.INITIAL_CLUSTER_TOKEN),
-        settings.number(Setting.SNAPSHOT_COUNT, 1, Long.MAX_VALUE),
-        settings.number(Setting.SNAPSHOT_CATCHUP_ENTRIES, 1, Long.MAX_VALUE),
+        settings.text(ServerSetting.INITIAL_CLUSTER_TOKEN),
+        settings.number(ServerSetting.SNAPSHOT_COUNT, 1, Long.MAX_VALUE),
+        settings.number(ServerSetting.SNAPSHOT_CATCHUP_ENTRIES, 1, Long.MAX_VALUE),
         Duration.ofMillis(heartbeat),
         Duration.ofMillis(election),
-        Math.toIntExact(settings.number(Setting.MAX_REQUEST_BYTES, 1024, 1 << 30)),
-        Math.toIntExact(settings.number(Setting.MAX_TXN_OPS, 1, NodeConfig.MAX_OPERATIONS)),
-        settings.number(Setting.QUOTA_BACKEND_BYTES, Long.MIN_VALUE, Long.MAX_VALUE),
-        settings.flag(Setting.STRICT_RECONFIG_CHECK),
-        Math.toIntExact(settings.number(Setting.MAX_LEARNERS, 1, 1000)),
-        settings.number(Setting.LEARNER_PROMOTION_MARGIN, 0, 1_000_000),
-        Math.toIntExact(settings.number(Setting.ELECTION_PRIORITY, 0, RaftConfig.HIGHEST_PRIORITY)),
+        Math.toIntExact(settings.number(ServerSetting.MAX_REQUEST_BYTES, 1024, 1 << 30)),
+        Math.toIntExact(settings.number(ServerSetting.MAX_TXN_OPS, 1, NodeConfig.MAX_OPERATIONS)),
+        settings.number(ServerSetting.QUOTA_BACKEND_BYTES, Long.MIN_VALUE, Long.MAX_VALUE),
+        settings.flag(ServerSetting.STRICT_RECONFIG_CHECK),
+        Math.toIntExact(settings.number(ServerSetting.MAX_LEARNERS, 1, 1000)),
+        settings.number(ServerSetting.LEARNER_PROMOTION_MARGIN, 0, 1_000_000),
         Math.toIntExact(
-            settings.number(Setting.LEADER_LEASE_DRIFT, 0, LeaderRules.MAX_DRIFT_PERCENT)),
+            settings.number(ServerSetting.ELECTION_PRIORITY, 0, RaftConfig.HIGHEST_PRIORITY)),
+        Math.toIntExact(
+            settings.number(ServerSetting.LEADER_LEASE_DRIFT, 0, LeaderRules.MAX_DRIFT_PERCENT)),
         RetentionSettings.of(settings),
         ComparisonSettings.of(settings),
         ComparisonSettings.leaseCheckpoints(settings),
         watchProgress(settings),
         listenHttp,
-        settings.given(Setting.LISTEN_CLIENT_HTTP_URLS)
-            ? urls(settings, Setting.LISTEN_CLIENT_HTTP_URLS)
+        settings.given(ServerSetting.LISTEN_CLIENT_HTTP_URLS)
+            ? urls(settings, ServerSetting.LISTEN_CLIENT_HTTP_URLS)
             : List.of(),
         connections(settings),
         AuthSettings.of(settings),
@@ -166,43 +167,43 @@ public record ServerOptions(
         keyspaces);
   }
 
-  private static Duration watchProgress(Settings settings) {
-    var interval = settings.duration(Setting.WATCH_PROGRESS_NOTIFY_INTERVAL);
+  private static Duration watchProgress(ServerSettings settings) {
+    var interval = settings.duration(ServerSetting.WATCH_PROGRESS_NOTIFY_INTERVAL);
     if (interval.isZero()) {
       return WatchOptions.DEFAULT.progressInterval();
     }
     return interval.compareTo(SHORTEST_PROGRESS) < 0 ? SHORTEST_PROGRESS : interval;
   }
 
-  private static List<ListenUrl> listenHttp(Settings settings) {
-    return Stream.of(Setting.LISTEN_METRICS_URLS, Setting.LISTEN_CLIENT_HTTP_URLS)
+  private static List<ListenUrl> listenHttp(ServerSettings settings) {
+    return Stream.of(ServerSetting.LISTEN_METRICS_URLS, ServerSetting.LISTEN_CLIENT_HTTP_URLS)
         .filter(settings::given)
         .flatMap(setting -> urls(settings, setting).stream())
         .distinct()
         .toList();
   }
 
-  private static ConnectionRules connections(Settings settings) {
-    long streams = settings.number(Setting.MAX_CONCURRENT_STREAMS, 0, MAX_STREAMS);
-    var shortestPing = settings.duration(Setting.GRPC_KEEPALIVE_MIN_TIME);
+  private static ConnectionRules connections(ServerSettings settings) {
+    long streams = settings.number(ServerSetting.MAX_CONCURRENT_STREAMS, 0, MAX_STREAMS);
+    var shortestPing = settings.duration(ServerSetting.GRPC_KEEPALIVE_MIN_TIME);
     return new ConnectionRules(
         streams == 0 ? Integer.MAX_VALUE : (int) Math.min(streams, Integer.MAX_VALUE),
         shortestPing.isZero() ? UNTOLD_PING : shortestPing,
-        settings.duration(Setting.GRPC_KEEPALIVE_INTERVAL),
-        settings.duration(Setting.GRPC_KEEPALIVE_TIMEOUT));
+        settings.duration(ServerSetting.GRPC_KEEPALIVE_INTERVAL),
+        settings.duration(ServerSetting.GRPC_KEEPALIVE_TIMEOUT));
   }
 
-  private static boolean joining(Settings settings) {
-    return switch (settings.text(Setting.INITIAL_CLUSTER_STATE)) {
+  private static boolean joining(ServerSettings settings) {
+    return switch (settings.text(ServerSetting.INITIAL_CLUSTER_STATE)) {
       case "new" -> false;
       case "existing" -> true;
       default ->
           throw new ConfigException(
-              settings.origin(Setting.INITIAL_CLUSTER_STATE) + " must be new or existing");
+              settings.origin(ServerSetting.INITIAL_CLUSTER_STATE) + " must be new or existing");
     };
   }
 
-  private static List<ListenUrl> urls(Settings settings, Setting setting) {
+  private static List<ListenUrl> urls(ServerSettings settings, ServerSetting setting) {
     var origin = settings.origin(setting);
     var urls = settings.list(setting).stream().map(url -> ListenUrl.parse(url, origin)).toList();
     if (urls.isEmpty()) {
@@ -211,14 +212,14 @@ public record ServerOptions(
     return urls;
   }
 
-  private static List<ListenUrl> peerUrls(Settings settings, Setting setting) {
+  private static List<ListenUrl> peerUrls(ServerSettings settings, ServerSetting setting) {
     var origin = settings.origin(setting);
     urls(settings, setting).forEach(url -> ListenUrl.parsePeer(url.toString(), origin));
     return urls(settings, setting);
   }
 
   private static List<String> advertised(
-      Settings settings, Setting setting, List<ListenUrl> listen) {
+      ServerSettings settings, ServerSetting setting, List<ListenUrl> listen) {
     if (!settings.given(setting)) {
       return listen.stream()
           .map(url -> (url.everywhere() ? url.withHost("localhost") : url).toString())
@@ -230,10 +231,10 @@ public record ServerOptions(
   /// Returns the advertised client URLs. The default is the listen addresses. Clients cannot
   /// connect to `0.0.0.0`: for a configuration file, the address of this machine replaces it, as in
   /// etcd; flags and variables require an explicit URL.
-  private static List<String> advertisedToClients(Settings settings, List<ListenUrl> listen) {
-    if (settings.given(Setting.ADVERTISE_CLIENT_URLS)
+  private static List<String> advertisedToClients(ServerSettings settings, List<ListenUrl> listen) {
+    if (settings.given(ServerSetting.ADVERTISE_CLIENT_URLS)
         || listen.stream().noneMatch(ListenUrl::everywhere)) {
-      return advertised(settings, Setting.ADVERTISE_CLIENT_URLS, listen);
+      return advertised(settings, ServerSetting.ADVERTISE_CLIENT_URLS, listen);
     }
     var reachable = listen.stream().filter(url -> !url.everywhere() && !url.isLocal()).toList();
     if (!reachable.isEmpty()) {
@@ -241,23 +242,24 @@ public record ServerOptions(
     }
     var wildcard = listen.stream().filter(ListenUrl::everywhere).findFirst().orElseThrow();
     var host =
-        settings.fromFile(Setting.LISTEN_CLIENT_URLS)
+        settings.fromFile(ServerSetting.LISTEN_CLIENT_URLS)
             ? DefaultHost.find()
             : Optional.<String>empty();
     if (host.isEmpty()) {
       throw new ConfigException(
           "%s is every address of this machine, so clients do not know where to connect: --advertise-client-urls is required, as %s"
-              .formatted(settings.origin(Setting.LISTEN_CLIENT_URLS), wildcard.withHost("HOST")));
+              .formatted(
+                  settings.origin(ServerSetting.LISTEN_CLIENT_URLS), wildcard.withHost("HOST")));
     }
     return List.of(wildcard.withHost(host.get()).toString());
   }
 
   private static Map<String, List<String>> cluster(
-      Settings settings, String name, List<ListenUrl> listen, List<String> advertised) {
+      ServerSettings settings, String name, List<ListenUrl> listen, List<String> advertised) {
     var members = new LinkedHashMap<String, List<String>>();
     var owners = new HashMap<String, String>();
-    var origin = settings.origin(Setting.INITIAL_CLUSTER);
-    for (var part : settings.list(Setting.INITIAL_CLUSTER)) {
+    var origin = settings.origin(ServerSetting.INITIAL_CLUSTER);
+    for (var part : settings.list(ServerSetting.INITIAL_CLUSTER)) {
       var equals = part.indexOf('=');
       if (equals <= 0) {
         throw new ConfigException(origin + ": \"" + part + "\" is not of the form name=url");
@@ -280,7 +282,7 @@ public record ServerOptions(
       throw new ConfigException(
           origin + " does not name this member, \"" + name + "\"; it names " + members.keySet());
     }
-    if (!settings.given(Setting.INITIAL_ADVERTISE_PEER_URLS)) {
+    if (!settings.given(ServerSetting.INITIAL_ADVERTISE_PEER_URLS)) {
       checkOwnName(origin, name, own, listen, owners);
     } else if (!places(own).equals(places(advertised))) {
       throw new ConfigException(
@@ -336,18 +338,18 @@ public record ServerOptions(
       listen = List.copyOf(listen);
     }
 
-    static KeyspaceOptions of(Settings settings) {
-      var domain = settings.text(Setting.KEYSPACE_DOMAIN).toLowerCase(Locale.ROOT);
+    static KeyspaceOptions of(ServerSettings settings) {
+      var domain = settings.text(ServerSetting.KEYSPACE_DOMAIN).toLowerCase(Locale.ROOT);
       if (!domain.isEmpty() && !DOMAIN.matcher(domain).matches()) {
         throw new ConfigException(
-            settings.origin(Setting.KEYSPACE_DOMAIN)
+            settings.origin(ServerSetting.KEYSPACE_DOMAIN)
                 + ": \""
                 + domain
                 + "\" is not a domain such as kv.example.com");
       }
-      var origin = settings.origin(Setting.KEYSPACE_LISTEN);
+      var origin = settings.origin(ServerSetting.KEYSPACE_LISTEN);
       var listen = new ArrayList<Address>();
-      for (var part : settings.list(Setting.KEYSPACE_LISTEN)) {
+      for (var part : settings.list(ServerSetting.KEYSPACE_LISTEN)) {
         int equals = part.indexOf('=');
         var name = equals < 0 ? "" : part.substring(0, equals).strip();
         if (!KeyspaceDescriptor.isValidName(name)) {
@@ -361,13 +363,13 @@ public record ServerOptions(
           domain, listen, PlacementOptions.of(settings), deadlocks(settings));
     }
 
-    private static DeadlockRule deadlocks(Settings settings) {
-      return switch (settings.text(Setting.DEADLOCKS)) {
+    private static DeadlockRule deadlocks(ServerSettings settings) {
+      return switch (settings.text(ServerSetting.DEADLOCKS)) {
         case "prevent" -> DeadlockRule.PREVENT;
         case "detect" -> DeadlockRule.DETECT;
         default ->
             throw new ConfigException(
-                settings.origin(Setting.DEADLOCKS) + " must be prevent or detect");
+                settings.origin(ServerSetting.DEADLOCKS) + " must be prevent or detect");
       };
     }
 

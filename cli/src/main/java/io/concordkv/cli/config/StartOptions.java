@@ -5,10 +5,10 @@ package io.concordkv.cli.config;
 /// @param walDir directory of the log; empty: `wal` in the data directory
 /// @param forceNewCluster whether the member becomes the only one of its cluster
 public record StartOptions(String walDir, boolean forceNewCluster, DiscoveryOptions discovery) {
-  static StartOptions of(Settings settings) {
+  static StartOptions of(ServerSettings settings) {
     return new StartOptions(
-        settings.text(Setting.WAL_DIR),
-        settings.flag(Setting.FORCE_NEW_CLUSTER),
+        settings.text(ServerSetting.WAL_DIR),
+        settings.flag(ServerSetting.FORCE_NEW_CLUSTER),
         DiscoveryOptions.of(settings));
   }
 }

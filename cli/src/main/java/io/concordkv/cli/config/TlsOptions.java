@@ -35,49 +35,56 @@ public record TlsOptions(
         own, own.withoutVerification(), authenticated, logins, false, validityYears);
   }
 
-  static TlsOptions ofClients(Settings settings) {
-    var files =
-        TlsSettings.DEFAULT
-            .withCertificate(settings.text(Setting.CERT_FILE), settings.text(Setting.KEY_FILE))
-            .withAuthorities(settings.text(Setting.TRUSTED_CA_FILE))
-            .withRevocations(settings.text(Setting.CLIENT_CRL_FILE))
-            .withAllowed(
-                settings.list(Setting.CLIENT_CERT_ALLOWED_CN),
-                settings.list(Setting.CLIENT_CERT_ALLOWED_HOSTNAME));
-    boolean logins = settings.flag(Setting.CLIENT_CERT_AUTH);
-    return of(settings, files, files, Setting.CERT_FILE, logins, Setting.AUTO_TLS);
-  }
-
-  static TlsOptions ofPeers(Settings settings) {
+  static TlsOptions ofClients(ServerSettings settings) {
     var files =
         TlsSettings.DEFAULT
             .withCertificate(
-                settings.text(Setting.PEER_CERT_FILE), settings.text(Setting.PEER_KEY_FILE))
-            .withAuthorities(settings.text(Setting.PEER_TRUSTED_CA_FILE))
-            .withRevocations(settings.text(Setting.PEER_CRL_FILE))
-            .withAddressChecked(!settings.flag(Setting.PEER_SKIP_CLIENT_SAN_VERIFICATION))
+                settings.text(ServerSetting.CERT_FILE), settings.text(ServerSetting.KEY_FILE))
+            .withAuthorities(settings.text(ServerSetting.TRUSTED_CA_FILE))
+            .withRevocations(settings.text(ServerSetting.CLIENT_CRL_FILE))
             .withAllowed(
-                settings.list(Setting.PEER_CERT_ALLOWED_CN),
-                settings.list(Setting.PEER_CERT_ALLOWED_HOSTNAME));
+                settings.list(ServerSetting.CLIENT_CERT_ALLOWED_CN),
+                settings.list(ServerSetting.CLIENT_CERT_ALLOWED_HOSTNAME));
+    boolean logins = settings.flag(ServerSetting.CLIENT_CERT_AUTH);
+    return of(settings, files, files, ServerSetting.CERT_FILE, logins, ServerSetting.AUTO_TLS);
+  }
+
+  static TlsOptions ofPeers(ServerSettings settings) {
+    var files =
+        TlsSettings.DEFAULT
+            .withCertificate(
+                settings.text(ServerSetting.PEER_CERT_FILE),
+                settings.text(ServerSetting.PEER_KEY_FILE))
+            .withAuthorities(settings.text(ServerSetting.PEER_TRUSTED_CA_FILE))
+            .withRevocations(settings.text(ServerSetting.PEER_CRL_FILE))
+            .withAddressChecked(!settings.flag(ServerSetting.PEER_SKIP_CLIENT_SAN_VERIFICATION))
+            .withAllowed(
+                settings.list(ServerSetting.PEER_CERT_ALLOWED_CN),
+                settings.list(ServerSetting.PEER_CERT_ALLOWED_HOSTNAME));
     var dialing =
-        settings.given(Setting.PEER_CLIENT_CERT_FILE)
-                || settings.given(Setting.PEER_CLIENT_KEY_FILE)
+        settings.given(ServerSetting.PEER_CLIENT_CERT_FILE)
+                || settings.given(ServerSetting.PEER_CLIENT_KEY_FILE)
             ? files.withCertificate(
-                settings.text(Setting.PEER_CLIENT_CERT_FILE),
-                settings.text(Setting.PEER_CLIENT_KEY_FILE))
+                settings.text(ServerSetting.PEER_CLIENT_CERT_FILE),
+                settings.text(ServerSetting.PEER_CLIENT_KEY_FILE))
             : files;
-    boolean authenticated = settings.flag(Setting.PEER_CLIENT_CERT_AUTH);
+    boolean authenticated = settings.flag(ServerSetting.PEER_CLIENT_CERT_AUTH);
     return of(
-        settings, files, dialing, Setting.PEER_CERT_FILE, authenticated, Setting.PEER_AUTO_TLS);
+        settings,
+        files,
+        dialing,
+        ServerSetting.PEER_CERT_FILE,
+        authenticated,
+        ServerSetting.PEER_AUTO_TLS);
   }
 
   private static TlsOptions of(
-      Settings settings,
+      ServerSettings settings,
       TlsSettings files,
       TlsSettings dialing,
-      Setting certificate,
+      ServerSetting certificate,
       boolean logins,
-      Setting automatic) {
+      ServerSetting automatic) {
     if (!files.allowedNames().isEmpty() && !files.allowedHosts().isEmpty()) {
       throw new ConfigException(
           "the other side of %s may be limited to common names or to host names, not to both"
@@ -90,15 +97,15 @@ public record TlsOptions(
         logins || !files.authoritiesFile().isEmpty(),
         logins,
         settings.flag(automatic) && files.certFile().isEmpty() && files.keyFile().isEmpty(),
-        Math.toIntExact(settings.number(Setting.SELF_SIGNED_CERT_VALIDITY, 1, MAX_YEARS)));
+        Math.toIntExact(settings.number(ServerSetting.SELF_SIGNED_CERT_VALIDITY, 1, MAX_YEARS)));
   }
 
-  private static TlsProtocols protocols(Settings settings) {
+  private static TlsProtocols protocols(ServerSettings settings) {
     try {
       return TlsProtocols.of(
-          settings.text(Setting.TLS_MIN_VERSION),
-          settings.text(Setting.TLS_MAX_VERSION),
-          settings.list(Setting.CIPHER_SUITES));
+          settings.text(ServerSetting.TLS_MIN_VERSION),
+          settings.text(ServerSetting.TLS_MAX_VERSION),
+          settings.list(ServerSetting.CIPHER_SUITES));
     } catch (TlsException e) {
       throw new ConfigException(String.valueOf(e.getMessage()));
     }

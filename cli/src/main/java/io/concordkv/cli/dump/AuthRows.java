@@ -1,13 +1,13 @@
 package io.concordkv.cli.dump;
 
 import io.concordkv.node.auth.AuthChange;
-import io.concordkv.node.auth.Permission;
+import io.concordkv.node.auth.RolePermission;
 
 /// Prints changes of users and roles, without passwords and tokens.
 final class AuthRows {
   private AuthRows() {}
 
-  static void print(Row row, AuthChange change) {
+  static void print(OutputRow row, AuthChange change) {
     switch (change) {
       case AuthChange.Enable() -> row.text("change", "enable");
       case AuthChange.Disable() -> row.text("change", "disable");
@@ -36,11 +36,11 @@ final class AuthRows {
     }
   }
 
-  private static String type(Permission permission) {
+  private static String type(RolePermission permission) {
     return switch (permission.type()) {
-      case Permission.READ -> "read";
-      case Permission.WRITE -> "write";
-      case Permission.READ_WRITE -> "readwrite";
+      case RolePermission.READ -> "read";
+      case RolePermission.WRITE -> "write";
+      case RolePermission.READ_WRITE -> "readwrite";
       default -> "none";
     };
   }

@@ -3,11 +3,11 @@ package io.concordkv.cli.dump;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileException;
-import io.concordkv.cli.command.Commands;
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandRunner;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.print.ResultOutput;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import picocli.CommandLine;
@@ -37,7 +37,7 @@ public final class DumpCommand implements Runnable {
   }
 
   /// Returns the command with its subcommands.
-  public static CommandLine line(Session session) {
+  public static CommandLine line(CommandSession session) {
     var line = new CommandLine(new DumpCommand());
     line.addSubcommand(new WalCommand(session));
     line.addSubcommand(new DumpSnapshotCommand(session));
@@ -45,7 +45,7 @@ public final class DumpCommand implements Runnable {
     line.addSubcommand(new ValuesCommand(session));
     line.addSubcommand(new ManifestCommand(session));
     line.addSubcommand(new PbCommand(session));
-    return Commands.literal(line);
+    return CommandRunner.literal(line);
   }
 
   /// Base class of the subcommands.
@@ -56,13 +56,13 @@ public final class DumpCommand implements Runnable {
         description = "readable lines or JSON lines (default: text)")
     private String output = "text";
 
-    private final Session session;
+    private final CommandSession session;
 
-    Part(Session session) {
+    Part(CommandSession session) {
       this.session = session;
     }
 
-    abstract void run(Out out);
+    abstract void run(ResultOutput out);
 
     @Override
     public final Integer call() {
@@ -80,7 +80,7 @@ public final class DumpCommand implements Runnable {
       return ExitCode.OK.number();
     }
 
-    final Session session() {
+    final CommandSession session() {
       return session;
     }
 
@@ -100,8 +100,8 @@ public final class DumpCommand implements Runnable {
       };
     }
 
-    final Supplier<Row> rows() {
-      return json() ? Row::json : Row::text;
+    final Supplier<OutputRow> rows() {
+      return json() ? OutputRow::json : OutputRow::text;
     }
 
     static CommandFailure notOne(Object path, String what) {

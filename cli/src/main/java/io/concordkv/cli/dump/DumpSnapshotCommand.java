@@ -1,10 +1,10 @@
 package io.concordkv.cli.dump;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.node.shard.StoredPair;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,12 +25,12 @@ final class DumpSnapshotCommand extends DumpCommand.Part {
   @Parameters(paramLabel = "DIR|FILE", description = "a data directory, or a chunk of a snapshot")
   private Path path = Path.of("");
 
-  DumpSnapshotCommand(Session session) {
+  DumpSnapshotCommand(CommandSession session) {
     super(session);
   }
 
   @Override
-  void run(Out out) {
+  void run(ResultOutput out) {
     var printer = new PairRows(out, rows());
     if (Files.isRegularFile(path)) {
       StoredPair.readChunk(content(path), printer::print);

@@ -4,9 +4,9 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.cli.dump.LogSurvey.Era;
 import io.concordkv.cli.dump.LogSurvey.Fate;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.command.Envelope;
+import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.raft.Configuration;
 import io.concordkv.raft.ConfigurationEntry;
@@ -21,12 +21,16 @@ import org.jspecify.annotations.Nullable;
 
 /// Prints each entry and each other record of a log on a line.
 final class LogPrinter implements LogSurvey.Visitor {
-  private final Out out;
-  private final Supplier<Row> rows;
-  private final Revisions revisions;
+  private final ResultOutput out;
+  private final Supplier<OutputRow> rows;
+  private final LoggedRevisions revisions;
   private final boolean committedOnly;
 
-  LogPrinter(Out out, Supplier<Row> rows, Revisions revisions, boolean committedOnly) {
+  LogPrinter(
+      ResultOutput out,
+      Supplier<OutputRow> rows,
+      LoggedRevisions revisions,
+      boolean committedOnly) {
     this.out = out;
     this.rows = rows;
     this.revisions = revisions;
@@ -64,12 +68,12 @@ final class LogPrinter implements LogSurvey.Visitor {
     }
   }
 
-  private Row mark(long group, String kind, SnapshotMark mark) {
+  private OutputRow mark(long group, String kind, SnapshotMark mark) {
     var row = rows.get().number("group", group).number("index", mark.last().index());
     return configuration(row.number("term", mark.last().term()).kind(kind), mark.configuration());
   }
 
-  static Row configuration(Row row, Configuration configuration) {
+  static OutputRow configuration(OutputRow row, Configuration configuration) {
     row.ids("voters", configuration.voters());
     several(row, "outgoing", configuration.outgoing());
     several(row, "learners", configuration.learners());
@@ -77,7 +81,7 @@ final class LogPrinter implements LogSurvey.Visitor {
     return several(row, "witnesses", configuration.witnesses());
   }
 
-  private static Row several(Row row, String name, SortedSet<Long> ids) {
+  private static OutputRow several(OutputRow row, String name, SortedSet<Long> ids) {
     return ids.isEmpty() ? row : row.ids(name, ids);
   }
 
@@ -102,7 +106,7 @@ final class LogPrinter implements LogSurvey.Visitor {
     print(row);
   }
 
-  private static void configuration(Row row, Entry entry) {
+  private static void configuration(OutputRow row, Entry entry) {
     row.kind("configuration");
     try {
       var decoded = ConfigurationEntry.decode(entry.payload());
@@ -115,7 +119,7 @@ final class LogPrinter implements LogSurvey.Visitor {
     }
   }
 
-  private static void change(Row row, Envelope envelope) {
+  private static void change(OutputRow row, CommandEnvelope envelope) {
     switch (envelope.command()) {
       case Command.Found(var founders) ->
           row.text("change", "found")
@@ -162,8 +166,8 @@ final class LogPrinter implements LogSurvey.Visitor {
         .formatted(each.member(), each.successor(), String.join(",", each.peerUrls()));
   }
 
-  private void command(Row row, long group, Era era, Entry entry, Fate fate) {
-    Envelope envelope;
+  private void command(OutputRow row, long group, Era era, Entry entry, Fate fate) {
+    CommandEnvelope envelope;
     try {
       envelope = EnvelopeCodec.decode(entry.payload());
     } catch (ConcordException | CorruptionError notOfAShard) {
@@ -197,7 +201,7 @@ final class LogPrinter implements LogSurvey.Visitor {
         }
       }
       case Command.Change(var change) -> {
-        var request = Requests.of(change);
+        var request = LoggedRequests.of(change);
         row.kind("command").message(request.name(), request.message());
         if (fate == Fate.COMMITTED) {
           outcome(row, revisions.of(group, era, entry));
@@ -206,7 +210,7 @@ final class LogPrinter implements LogSurvey.Visitor {
     }
   }
 
-  private static void outcome(Row row, StoredState.@Nullable Applied applied) {
+  private static void outcome(OutputRow row, StoredState.@Nullable Applied applied) {
     if (applied == null) {
       row.unknown("revision");
       return;
@@ -217,7 +221,7 @@ final class LogPrinter implements LogSurvey.Visitor {
     }
   }
 
-  private void print(Row row) {
+  private void print(OutputRow row) {
     out.line(row.toString());
   }
 }

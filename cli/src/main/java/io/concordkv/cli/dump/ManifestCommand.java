@@ -1,9 +1,9 @@
 package io.concordkv.cli.dump;
 
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.storage.engine.lsm.manifest.Manifest;
 import io.concordkv.storage.engine.lsm.table.TableFormat;
 import java.nio.file.Files;
@@ -22,12 +22,12 @@ final class ManifestCommand extends DumpCommand.Part {
   @Parameters(paramLabel = "DIR", description = "a data directory, or its state directory")
   private Path path = Path.of("");
 
-  ManifestCommand(Session session) {
+  ManifestCommand(CommandSession session) {
     super(session);
   }
 
   @Override
-  void run(Out out) {
+  void run(ResultOutput out) {
     if (!Files.exists(path)) {
       throw new CommandFailure(ExitCode.IO, "there is no " + path);
     }

@@ -3,7 +3,7 @@ package io.concordkv.cli.dump;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.mvcc.store.StoredRow;
 import io.concordkv.node.shard.Member;
 import io.concordkv.node.shard.StoredPair;
@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Prints the key-value pairs of an engine in decoded form.
 final class PairRows {
-  private final Out out;
-  private final Supplier<Row> rows;
+  private final ResultOutput out;
+  private final Supplier<OutputRow> rows;
 
-  PairRows(Out out, Supplier<Row> rows) {
+  PairRows(ResultOutput out, Supplier<OutputRow> rows) {
     this.out = out;
     this.rows = rows;
   }
@@ -54,7 +54,7 @@ final class PairRows {
     out.line(row.toString());
   }
 
-  private static void member(Row row, @Nullable Member member) {
+  private static void member(OutputRow row, @Nullable Member member) {
     if (member != null) {
       row.text("name", member.name())
           .texts("peerUrls", member.peerUrls())
@@ -63,14 +63,14 @@ final class PairRows {
     }
   }
 
-  private static void applied(Row row, @Nullable SnapshotMark mark) {
+  private static void applied(OutputRow row, @Nullable SnapshotMark mark) {
     if (mark != null) {
       row.number("index", mark.last().index()).number("term", mark.last().term());
       LogPrinter.configuration(row, mark.configuration());
     }
   }
 
-  private static void keyspace(Row row, StoredRow of) {
+  private static void keyspace(OutputRow row, StoredRow of) {
     switch (of) {
       case StoredRow.Version(var pair, int sub, boolean tombstone) -> {
         row.kind(tombstone ? "tombstone" : "key")

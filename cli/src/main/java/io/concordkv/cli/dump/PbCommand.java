@@ -6,10 +6,10 @@ import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.TextFormat;
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.v3electionpb.CampaignRequest;
@@ -41,15 +41,15 @@ final class PbCommand extends DumpCommand.Part {
       description = "the encoded message; - reads standard input")
   private Path path = Path.of("");
 
-  PbCommand(Session session) {
+  PbCommand(CommandSession session) {
     super(session);
   }
 
   @Override
-  void run(Out out) {
+  void run(ResultOutput out) {
     var message = message(descriptor());
     if (json()) {
-      out.line(Row.jsonOf(message));
+      out.line(OutputRow.jsonOf(message));
     } else {
       out.text(TextFormat.printer().printToString(message));
     }

@@ -3,10 +3,10 @@ package io.concordkv.cli.dump;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileException;
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.storage.engine.lsm.manifest.Manifest;
 import io.concordkv.storage.engine.lsm.table.Table;
 import io.concordkv.storage.engine.lsm.table.TableFormat;
@@ -41,12 +41,12 @@ final class SstCommand extends DumpCommand.Part {
   @Option(names = "--no-pairs", description = "properties, filter and index only")
   private boolean noPairs;
 
-  SstCommand(Session session) {
+  SstCommand(CommandSession session) {
     super(session);
   }
 
   @Override
-  void run(Out out) {
+  void run(ResultOutput out) {
     CorruptionError first = null;
     for (var file : files()) {
       try {
@@ -118,7 +118,7 @@ final class SstCommand extends DumpCommand.Part {
     return TableFormat.id(file.getFileName().toString());
   }
 
-  private void table(Out out, Path file) {
+  private void table(ResultOutput out, Path file) {
     var absolute = file.toAbsolutePath().normalize();
     var directory = absolute.getParent();
     var above = directory == null ? null : directory.getParent();
@@ -153,7 +153,7 @@ final class SstCommand extends DumpCommand.Part {
     }
   }
 
-  private void layout(Out out, TableLayout layout) {
+  private void layout(ResultOutput out, TableLayout layout) {
     filter(out, "filter", layout.filter());
     filter(out, "prefix-filter", layout.prefixes());
     for (var range : layout.ranges()) {
@@ -167,7 +167,7 @@ final class SstCommand extends DumpCommand.Part {
     layout.blocks().forEach(block -> part(out, "block", block));
   }
 
-  private void filter(Out out, String kind, BloomFilter.@Nullable Statistics filter) {
+  private void filter(ResultOutput out, String kind, BloomFilter.@Nullable Statistics filter) {
     if (filter != null) {
       out.line(
           rows()
@@ -181,7 +181,7 @@ final class SstCommand extends DumpCommand.Part {
     }
   }
 
-  private void part(Out out, String kind, TableLayout.Part part) {
+  private void part(ResultOutput out, String kind, TableLayout.Part part) {
     out.line(
         rows()
             .get()
@@ -193,7 +193,7 @@ final class SstCommand extends DumpCommand.Part {
             .toString());
   }
 
-  private void pairs(Out out, Table table, long entries) {
+  private void pairs(ResultOutput out, Table table, long entries) {
     var printer = new PairRows(out, rows());
     var run = table.run(false);
     long count = 0;

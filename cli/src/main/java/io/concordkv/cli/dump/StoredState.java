@@ -9,14 +9,14 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.store.ChangeOnly;
-import io.concordkv.mvcc.store.Loaded;
+import io.concordkv.mvcc.store.LoadedValues;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.mvcc.store.MvccStore.Prepared;
 import io.concordkv.node.auth.AuthStore;
 import io.concordkv.node.auth.OperationRules;
 import io.concordkv.node.auth.UserSessions;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.command.Envelope;
+import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.intent.StoredTransactions;
 import io.concordkv.raft.LogPosition;
 import io.concordkv.storage.engine.Engine;
@@ -88,7 +88,7 @@ final class StoredState implements AutoCloseable {
   /// Applies a change of keys or users as the next one.
   ///
   /// @return the revision that it made, or 0, and the error if it was rejected
-  Applied apply(Envelope envelope) {
+  Applied apply(CommandEnvelope envelope) {
     var keyspace = keyspace();
     return switch (envelope.command()) {
       case Command.Change(var change) -> {
@@ -114,7 +114,7 @@ final class StoredState implements AutoCloseable {
     };
   }
 
-  private Applied applyStep(Envelope envelope, MvccStore keyspace) {
+  private Applied applyStep(CommandEnvelope envelope, MvccStore keyspace) {
     var plan = transactions(keyspace).plan(envelope);
     var loaded = load(plan.reads(), keyspace);
     var batch = new WriteBatch();
@@ -136,7 +136,7 @@ final class StoredState implements AutoCloseable {
     return transactions;
   }
 
-  private static Loaded load(List<Mutation> changes, MvccStore keyspace) {
+  private static LoadedValues load(List<Mutation> changes, MvccStore keyspace) {
     return switch (keyspace.prepare(changes)) {
       case Prepared.Ready(var ready) -> ready;
       case Prepared.ToLoad(var load) -> load.get();

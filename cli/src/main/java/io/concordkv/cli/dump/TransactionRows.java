@@ -8,7 +8,7 @@ import java.util.Objects;
 final class TransactionRows {
   private TransactionRows() {}
 
-  static void print(Row row, Command.TransactionStep step) {
+  static void print(OutputRow row, Command.TransactionStep step) {
     switch (step) {
       case Command.Prepare(var transaction, _, var part) ->
           part(row.text("step", "prepare").text("transaction", transaction.toString()), part);
@@ -28,8 +28,8 @@ final class TransactionRows {
     }
   }
 
-  private static void part(Row row, Operation.GuardedCommit part) {
-    var request = Requests.of(part);
+  private static void part(OutputRow row, Operation.GuardedCommit part) {
+    var request = LoggedRequests.of(part);
     row.message(request.name(), request.message());
   }
 }

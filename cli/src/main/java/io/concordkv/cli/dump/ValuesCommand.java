@@ -1,10 +1,10 @@
 package io.concordkv.cli.dump;
 
 import io.concordkv.base.CorruptionError;
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.storage.engine.lsm.table.ValueFile;
 import io.concordkv.storage.engine.lsm.table.ValueFileFormat;
 import io.concordkv.storage.engine.lsm.table.ValueFileUsage;
@@ -26,12 +26,12 @@ final class ValuesCommand extends DumpCommand.Part {
   @Parameters(paramLabel = "FILE", description = "a value file")
   private Path path = Path.of("");
 
-  ValuesCommand(Session session) {
+  ValuesCommand(CommandSession session) {
     super(session);
   }
 
   /// Adds the statistics that a table has about a value file.
-  static Row use(Row row, ValueFileUsage use) {
+  static OutputRow use(OutputRow row, ValueFileUsage use) {
     return row.kind("values")
         .number("file", use.file())
         .number("fileBytes", use.fileBytes())
@@ -39,7 +39,7 @@ final class ValuesCommand extends DumpCommand.Part {
   }
 
   @Override
-  void run(Out out) {
+  void run(ResultOutput out) {
     if (!Files.isRegularFile(path)) {
       throw new CommandFailure(ExitCode.IO, "there is no file " + path);
     }

@@ -2,8 +2,8 @@ package io.concordkv.cli.dump;
 
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileException;
-import io.concordkv.cli.command.Session;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.storage.wal.WalSnapshot;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -31,19 +31,19 @@ final class WalCommand extends DumpCommand.Part {
   @Option(names = "--committed", description = "committed entries only")
   private boolean committedOnly;
 
-  WalCommand(Session session) {
+  WalCommand(CommandSession session) {
     super(session);
   }
 
   @Override
-  void run(Out out) {
+  void run(ResultOutput out) {
     var where = LogPlace.of(path.toAbsolutePath().normalize());
     for (int tried = 1; ; tried++) {
       try (var state = state(where);
           var picture = where.picture()) {
         var survey = new LogSurvey();
         picture.read(survey);
-        try (var revisions = new Revisions(where.data(), state, survey)) {
+        try (var revisions = new LoggedRevisions(where.data(), state, survey)) {
           if (!revisions.fits() && where.segment() == null && tried < TRIES) {
             continue;
           }
@@ -84,13 +84,13 @@ final class WalCommand extends DumpCommand.Part {
           note(
               "the group of records behind "
                   + at
-                  + " is not whole: it is being written, or was when the node stopped; nobody was"
-                  + " told of it");
+                  + " is incomplete: the node is writing it, or stopped while writing it. It was"
+                  + " never acknowledged");
       case LOST ->
           throw new CorruptionError(
               picture.file(),
               picture.offset(),
-              "what was acknowledged behind it cannot be read, or the file \"acked\" is missing");
+              "acknowledged records behind it cannot be read, or the file \"acked\" is missing");
     }
   }
 }

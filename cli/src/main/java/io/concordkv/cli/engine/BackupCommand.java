@@ -1,6 +1,6 @@
 package io.concordkv.cli.engine;
 
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ProgressBar;
@@ -62,9 +62,9 @@ final class BackupCommand implements Callable<Integer> {
   @Parameters(index = "1", paramLabel = "BACKUP", description = "the new directory")
   private Path target = Path.of("");
 
-  private final Session session;
+  private final CommandSession session;
 
-  BackupCommand(Session session) {
+  BackupCommand(CommandSession session) {
     this.session = session;
   }
 
@@ -75,7 +75,7 @@ final class BackupCommand implements Callable<Integer> {
           ExitCode.INVALID_INPUT, store + " is not the directory of an embedded store");
     }
     var how = BackupOptions.DEFAULT.withRate(rate);
-    var made = Told.of(() -> make(archive.of(store, how)));
+    var made = StoreFailures.of(() -> make(archive.of(store, how)));
     session
         .out()
         .line(

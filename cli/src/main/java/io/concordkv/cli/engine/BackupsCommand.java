@@ -3,9 +3,9 @@ package io.concordkv.cli.engine;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileException;
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Table;
+import io.concordkv.cli.print.TextTable;
 import io.concordkv.embedded.Backups;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -35,19 +35,19 @@ final class BackupsCommand implements Callable<Integer> {
   @Parameters(paramLabel = "DIR", description = "the directory of the backups")
   private Path directory = Path.of("");
 
-  private final Session session;
+  private final CommandSession session;
 
-  BackupsCommand(Session session) {
+  BackupsCommand(CommandSession session) {
     this.session = session;
   }
 
   @Override
   public Integer call() {
     var table =
-        new Table("#", "name", "kind", "engine", "time", "commits", "bytes", "base", "state");
+        new TextTable("#", "name", "kind", "engine", "time", "commits", "bytes", "base", "state");
     boolean usable = true;
     int number = 0;
-    for (var entry : Told.of(() -> Backups.list(directory))) {
+    for (var entry : StoreFailures.of(() -> Backups.list(directory))) {
       number++;
       var problem = entry.problem().isEmpty() && verify ? verify(entry) : entry.problem();
       usable &= problem.isEmpty();

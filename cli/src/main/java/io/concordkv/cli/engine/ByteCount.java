@@ -1,6 +1,6 @@
 package io.concordkv.cli.engine;
 
-import io.concordkv.cli.print.Terminal;
+import io.concordkv.cli.print.TerminalCheck;
 import java.io.PrintStream;
 import java.util.Locale;
 
@@ -9,7 +9,7 @@ final class ByteCount {
   private static final long EVERY_BYTES = 16 << 20;
 
   private final PrintStream err;
-  private final boolean terminal = Terminal.isThere();
+  private final boolean terminal = TerminalCheck.isThere();
   private long shown;
 
   ByteCount(PrintStream err) {

@@ -1,6 +1,6 @@
 package io.concordkv.cli.engine;
 
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ProgressBar;
@@ -44,9 +44,9 @@ final class CompactStoreCommand implements Callable<Integer> {
   @Parameters(paramLabel = "DIR", description = "the directory of the store")
   private Path directory = Path.of("");
 
-  private final Session session;
+  private final CommandSession session;
 
-  CompactStoreCommand(Session session) {
+  CompactStoreCommand(CommandSession session) {
     this.session = session;
   }
 
@@ -57,7 +57,7 @@ final class CompactStoreCommand implements Callable<Integer> {
           ExitCode.INVALID_INPUT, directory + " is not the directory of an embedded store");
     }
     long before = bytes();
-    Told.of(this::compact);
+    StoreFailures.of(this::compact);
     long after = bytes();
     session.out().line("gave back %,d of %,d bytes".formatted(Math.max(0, before - after), before));
     return ExitCode.OK.number();

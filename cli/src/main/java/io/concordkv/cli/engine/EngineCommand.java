@@ -1,7 +1,7 @@
 package io.concordkv.cli.engine;
 
-import io.concordkv.cli.command.Commands;
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandRunner;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.storage.engine.Engines;
@@ -24,7 +24,7 @@ public final class EngineCommand implements Runnable {
   }
 
   /// Returns the command with its subcommands.
-  public static CommandLine line(Session session) {
+  public static CommandLine line(CommandSession session) {
     var line = new CommandLine(new EngineCommand());
     line.addSubcommand(new ListAll(session));
     line.addSubcommand(new Show(session));
@@ -37,7 +37,7 @@ public final class EngineCommand implements Runnable {
     line.addSubcommand(new PruneCommand(session));
     line.addSubcommand(new VerifyCommand(session));
     line.addSubcommand(new RepairCommand(session));
-    return Commands.literal(line);
+    return CommandRunner.literal(line);
   }
 
   /// Removes the inherited options about clusters and their answers, which these commands do not
@@ -54,9 +54,9 @@ public final class EngineCommand implements Runnable {
 
   @Command(name = "list", mixinStandardHelpOptions = true, description = "List the engines")
   static final class ListAll implements Callable<Integer> {
-    private final Session session;
+    private final CommandSession session;
 
-    ListAll(Session session) {
+    ListAll(CommandSession session) {
       this.session = session;
     }
 
@@ -79,9 +79,9 @@ public final class EngineCommand implements Runnable {
     @Parameters(paramLabel = "ENGINE", description = "name of the engine (see engine list)")
     private String engine = "";
 
-    private final Session session;
+    private final CommandSession session;
 
-    Show(Session session) {
+    Show(CommandSession session) {
       this.session = session;
     }
 

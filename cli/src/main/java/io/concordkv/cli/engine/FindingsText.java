@@ -3,8 +3,8 @@ package io.concordkv.cli.engine;
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Format;
 import io.concordkv.cli.print.JsonText;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.storage.engine.Findings;
 import io.concordkv.storage.engine.KeyRange;
 import java.util.ArrayList;
@@ -14,7 +14,7 @@ import java.util.List;
 final class FindingsText {
   private FindingsText() {}
 
-  static boolean isJson(Format format) {
+  static boolean isJson(OutputFormat format) {
     return switch (format) {
       case JSON -> true;
       case SIMPLE -> false;

@@ -1,6 +1,6 @@
 package io.concordkv.cli.engine;
 
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.embedded.BackupOptions;
@@ -40,9 +40,9 @@ final class IngestCommand implements Callable<Integer> {
       description = "prepared tables whose keys do not overlap, in any order")
   private List<Path> files = new ArrayList<>();
 
-  private final Session session;
+  private final CommandSession session;
 
-  IngestCommand(Session session) {
+  IngestCommand(CommandSession session) {
     this.session = session;
   }
 
@@ -52,7 +52,7 @@ final class IngestCommand implements Callable<Integer> {
       throw new CommandFailure(
           ExitCode.INVALID_INPUT, directory + " is not the directory of an embedded store");
     }
-    Told.of(() -> {
+    StoreFailures.of(() -> {
       var options = Options.DEFAULT.withBackup(archive.of(directory, BackupOptions.DEFAULT));
       try (var db = ConcordDb.open(directory, options)) {
         db.ingest(files);

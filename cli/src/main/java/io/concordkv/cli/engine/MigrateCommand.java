@@ -1,6 +1,6 @@
 package io.concordkv.cli.engine;
 
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ProgressBar;
@@ -56,9 +56,9 @@ final class MigrateCommand implements Callable<Integer> {
   @Parameters(paramLabel = "DIR", description = "the directory of the store")
   private Path directory = Path.of("");
 
-  private final Session session;
+  private final CommandSession session;
 
-  MigrateCommand(Session session) {
+  MigrateCommand(CommandSession session) {
     this.session = session;
   }
 
@@ -80,7 +80,7 @@ final class MigrateCommand implements Callable<Integer> {
   private long move(Options options) {
     var bar = new ProgressBar(session.err(), "pairs");
     var copied = new AtomicLong();
-    return Told.of(() -> {
+    return StoreFailures.of(() -> {
       var archived = options.withBackup(archive.of(directory, BackupOptions.DEFAULT));
       try (var db = ConcordDb.open(directory, archived)) {
         db.migrate(

@@ -1,6 +1,6 @@
 package io.concordkv.cli.engine;
 
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.embedded.Backups;
 import java.nio.file.Path;
@@ -24,15 +24,15 @@ final class PruneCommand implements Callable<Integer> {
       description = "the oldest backup to restore together with the archive")
   private Path backup = Path.of("");
 
-  private final Session session;
+  private final CommandSession session;
 
-  PruneCommand(Session session) {
+  PruneCommand(CommandSession session) {
     this.session = session;
   }
 
   @Override
   public Integer call() {
-    int removed = Told.of(() -> Backups.prune(archive, backup));
+    int removed = StoreFailures.of(() -> Backups.prune(archive, backup));
     session.out().line("removed " + removed + " pieces of the log");
     return ExitCode.OK.number();
   }

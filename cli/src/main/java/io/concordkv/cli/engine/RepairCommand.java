@@ -1,10 +1,10 @@
 package io.concordkv.cli.engine;
 
 import io.concordkv.base.env.FileException;
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Format;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.embedded.Salvage;
 import java.nio.file.Path;
 import java.util.Map;
@@ -57,15 +57,15 @@ final class RepairCommand implements Callable<Integer> {
   @Parameters(paramLabel = "DIR", description = "the directory of the damaged store or engine")
   private Path directory = Path.of("");
 
-  private final Session session;
+  private final CommandSession session;
 
-  RepairCommand(Session session) {
+  RepairCommand(CommandSession session) {
     this.session = session;
   }
 
   @Override
   public Integer call() {
-    boolean json = FindingsText.isJson(Format.parse(format));
+    boolean json = FindingsText.isJson(OutputFormat.parse(format));
     var progress = new ByteCount(session.err());
     Salvage result;
     try {

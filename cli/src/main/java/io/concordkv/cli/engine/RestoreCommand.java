@@ -1,6 +1,6 @@
 package io.concordkv.cli.engine;
 
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ProgressBar;
@@ -50,16 +50,16 @@ final class RestoreCommand implements Callable<Integer> {
   @Parameters(index = "1", paramLabel = "STORE", description = "the new directory")
   private Path target = Path.of("");
 
-  private final Session session;
+  private final CommandSession session;
 
-  RestoreCommand(Session session) {
+  RestoreCommand(CommandSession session) {
     this.session = session;
   }
 
   @Override
   public Integer call() {
     var until = until();
-    var restored = Told.of(() -> restore(until));
+    var restored = StoreFailures.of(() -> restore(until));
     session
         .out()
         .line(
@@ -68,9 +68,7 @@ final class RestoreCommand implements Callable<Integer> {
     if (until instanceof Until.Time(var wanted) && restored.atEnd()) {
       session
           .out()
-          .line(
-              "that is all there is: what was written from then until %s, if anything, is not in the archive"
-                  .formatted(wanted));
+          .line("that is all there is: the archive has no later commit up to %s".formatted(wanted));
     }
     return ExitCode.OK.number();
   }

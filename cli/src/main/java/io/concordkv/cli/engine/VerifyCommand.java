@@ -1,10 +1,10 @@
 package io.concordkv.cli.engine;
 
 import io.concordkv.base.env.FileException;
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Format;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.embedded.Verification;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
@@ -40,15 +40,15 @@ final class VerifyCommand implements Callable<Integer> {
   @Parameters(paramLabel = "DIR", description = "the directory of the store or the engine")
   private Path directory = Path.of("");
 
-  private final Session session;
+  private final CommandSession session;
 
-  VerifyCommand(Session session) {
+  VerifyCommand(CommandSession session) {
     this.session = session;
   }
 
   @Override
   public Integer call() {
-    boolean json = FindingsText.isJson(Format.parse(format));
+    boolean json = FindingsText.isJson(OutputFormat.parse(format));
     var progress = new ByteCount(session.err());
     Verification result;
     try {

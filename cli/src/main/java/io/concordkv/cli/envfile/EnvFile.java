@@ -2,7 +2,7 @@ package io.concordkv.cli.envfile;
 
 import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.config.ConfigText;
-import io.concordkv.cli.config.Settings;
+import io.concordkv.cli.config.ServerSettings;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 ///
 /// @param path for messages
 /// @param values by name in upper case, each with file and line
-record EnvFile(String path, Map<String, Settings.Value> values) {
+record EnvFile(String path, Map<String, ServerSettings.Value> values) {
   private static final Pattern LINE =
       Pattern.compile(
           "(?i)(?:(?:export|set)[\\s\\h]+)?([a-z_][a-z0-9_-]*)[\\s\\h]*=(.*)", Pattern.DOTALL);
@@ -65,7 +65,7 @@ record EnvFile(String path, Map<String, Settings.Value> values) {
     var name = parts.group(1).toUpperCase(Locale.ROOT).replace('-', '_');
     var origin = place + ": " + name;
     values.remove(name);
-    values.put(name, new Settings.Value(value(strip(parts.group(2)), origin), origin));
+    values.put(name, new ServerSettings.Value(value(strip(parts.group(2)), origin), origin));
   }
 
   private static String value(String text, String origin) {

@@ -1,8 +1,8 @@
 package io.concordkv.cli.envfile;
 
 import io.concordkv.cli.config.ConfigException;
-import io.concordkv.cli.config.Nearest;
-import io.concordkv.cli.config.Settings;
+import io.concordkv.cli.config.NameSuggestion;
+import io.concordkv.cli.config.ServerSettings;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ public final class LocalSettings {
   /// Name of the file in the directory of the program.
   public static final String FILE = "config.env";
 
-  private final Map<LocalSetting, Settings.Value> values = new EnumMap<>(LocalSetting.class);
+  private final Map<LocalSetting, ServerSettings.Value> values = new EnumMap<>(LocalSetting.class);
   private final Set<LocalSetting> ofFile = EnumSet.noneOf(LocalSetting.class);
   private final List<String> notes = new ArrayList<>();
 
@@ -42,7 +42,7 @@ public final class LocalSettings {
     for (var setting : LocalSetting.values()) {
       var text = environment.getOrDefault(setting.name(), "").strip();
       if (!text.isEmpty()) {
-        settings.put(setting, new Settings.Value(text, setting.name()));
+        settings.put(setting, new ServerSettings.Value(text, setting.name()));
       }
     }
     flags.forEach((flag, text) -> {
@@ -51,12 +51,12 @@ public final class LocalSettings {
               .orElseThrow(() ->
                   new ConfigException(
                       "unknown flag --" + flag + "; see concord cluster --help for all flags"));
-      settings.put(setting, new Settings.Value(text, "--" + flag));
+      settings.put(setting, new ServerSettings.Value(text, "--" + flag));
     });
     return settings;
   }
 
-  private void put(LocalSetting setting, Settings.Value value) {
+  private void put(LocalSetting setting, ServerSettings.Value value) {
     values.put(setting, value);
     ofFile.remove(setting);
   }
@@ -80,8 +80,8 @@ public final class LocalSettings {
 
   private static String similar(String name) {
     return Arrays.stream(LocalSetting.values())
-        .min(Comparator.comparingInt(each -> Nearest.distance(name, each.name())))
-        .filter(each -> Nearest.distance(name, each.name()) <= name.length() / 3)
+        .min(Comparator.comparingInt(each -> NameSuggestion.distance(name, each.name())))
+        .filter(each -> NameSuggestion.distance(name, each.name()) <= name.length() / 3)
         .map(each -> " (did you mean " + each + "?)")
         .orElse("; config.example.env lists all names");
   }
@@ -112,7 +112,7 @@ public final class LocalSettings {
 
   public Optional<String> text(LocalSetting setting) {
     return Optional.ofNullable(values.get(setting))
-        .map(Settings.Value::text)
+        .map(ServerSettings.Value::text)
         .filter(text -> !text.isEmpty());
   }
 

@@ -7,7 +7,7 @@ import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.discovery.DnsClients;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.text.Durations;
+import io.concordkv.cli.text.GoDurations;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -103,7 +103,7 @@ public final class GatewayCommand {
     if (members.contains(listen)) {
       throw bad("--listen-addr " + listen + " is also an endpoint: connections would never arrive");
     }
-    var delay = Durations.parse(words.flags().getOrDefault("retry-delay", "1m"));
+    var delay = GoDurations.parse(words.flags().getOrDefault("retry-delay", "1m"));
     try (var socket = new ServerSocket()) {
       socket.setReuseAddress(true);
       socket.bind(new InetSocketAddress(listen.getHostString(), listen.getPort()));

@@ -1,7 +1,7 @@
 package io.concordkv.cli.keyspace;
 
 import io.concordkv.cli.command.ClientCommand;
-import io.concordkv.cli.print.Format;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.client.KeyspaceClient;
 import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.KeyspaceSettings;
@@ -129,7 +129,7 @@ public final class KeyspaceCommand {
     @Override
     public void run() {
       var created = create();
-      if (format() == Format.SIMPLE) {
+      if (format() == OutputFormat.SIMPLE) {
         out().line("Keyspace " + created.getName() + " created");
       } else {
         keyspacePrinter().details(List.of(created));
@@ -179,7 +179,7 @@ public final class KeyspaceCommand {
           changes
               ? keyspaces().alter(name(), settings)
               : keyspaces().place(name(), members.stream().map(Alter::id).toList());
-      if (format() == Format.SIMPLE) {
+      if (format() == OutputFormat.SIMPLE) {
         out().line("Keyspace " + altered.getName() + " altered");
       } else {
         keyspacePrinter().details(List.of(altered));
@@ -204,7 +204,7 @@ public final class KeyspaceCommand {
     public void run() {
       var name = name();
       keyspaces().compact(name);
-      if (format() == Format.SIMPLE) {
+      if (format() == OutputFormat.SIMPLE) {
         out().line("History of " + name + " deleted");
       }
     }
@@ -216,7 +216,7 @@ public final class KeyspaceCommand {
     public void run() {
       var name = name();
       keyspaces().drop(name);
-      if (format() == Format.SIMPLE) {
+      if (format() == OutputFormat.SIMPLE) {
         out().line("Keyspace " + name + " dropped");
       }
     }

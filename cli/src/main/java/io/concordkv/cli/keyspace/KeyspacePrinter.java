@@ -1,11 +1,11 @@
 package io.concordkv.cli.keyspace;
 
 import io.concordkv.cli.print.FieldsText;
-import io.concordkv.cli.print.Format;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.print.JsonText;
-import io.concordkv.cli.print.Out;
-import io.concordkv.cli.print.Table;
+import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.cli.print.ResultOutput;
+import io.concordkv.cli.print.TextTable;
 import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.ListKeyspacesResponse;
 import io.concordkv.proto.v1.Shard;
@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /// Prints keyspaces.
-record KeyspacePrinter(Out out, Format format) {
+record KeyspacePrinter(ResultOutput out, OutputFormat format) {
   /// One line for each keyspace.
   void list(List<Keyspace> keyspaces) {
-    if (format == Format.SIMPLE) {
+    if (format == OutputFormat.SIMPLE) {
       keyspaces.forEach(keyspace -> out.line(keyspace.getName()));
     } else {
       details(keyspaces);
@@ -56,7 +56,7 @@ record KeyspacePrinter(Out out, Format format) {
   }
 
   private void table(List<Keyspace> keyspaces) {
-    var table = new Table("name", "id", "shards", "replicas", "quota bytes", "leaderless");
+    var table = new TextTable("name", "id", "shards", "replicas", "quota bytes", "leaderless");
     for (var keyspace : keyspaces) {
       table.row(
           keyspace.getName(),

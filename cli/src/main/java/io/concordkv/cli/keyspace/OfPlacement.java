@@ -1,7 +1,7 @@
 package io.concordkv.cli.keyspace;
 
 import io.concordkv.cli.command.ClientCommand;
-import io.concordkv.cli.print.Format;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.client.PlacementClient;
 import io.concordkv.proto.v1.Node;
 import java.util.List;
@@ -51,7 +51,7 @@ abstract class OfPlacement extends ClientCommand {
 
   /// Prints one line, if the output format is for people.
   void tell(String line) {
-    if (format() == Format.SIMPLE) {
+    if (format() == OutputFormat.SIMPLE) {
       out().line(line);
     }
   }

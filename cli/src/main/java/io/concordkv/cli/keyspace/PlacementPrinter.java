@@ -2,11 +2,11 @@ package io.concordkv.cli.keyspace;
 
 import com.google.protobuf.Message;
 import io.concordkv.cli.print.FieldsText;
-import io.concordkv.cli.print.Format;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.print.JsonText;
-import io.concordkv.cli.print.Out;
-import io.concordkv.cli.print.Table;
+import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.cli.print.ResultOutput;
+import io.concordkv.cli.print.TextTable;
 import io.concordkv.proto.v1.BalanceResponse;
 import io.concordkv.proto.v1.ListNodesResponse;
 import io.concordkv.proto.v1.ListShardsResponse;
@@ -17,13 +17,13 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /// Prints members, shards and moves.
-record PlacementPrinter(Out out, Format format) {
+record PlacementPrinter(ResultOutput out, OutputFormat format) {
   void nodes(List<Node> nodes) {
     switch (format) {
       case JSON, PROTOBUF -> message(ListNodesResponse.newBuilder().addAllNodes(nodes).build());
       case FIELDS -> nodes.forEach(this::fields);
       case SIMPLE, TABLE -> {
-        var table = new Table("id", "name", "state", "labels", "replicas", "leaders", "bytes");
+        var table = new TextTable("id", "name", "state", "labels", "replicas", "leaders", "bytes");
         for (var node : nodes) {
           table.row(
               GoText.hexId(node.getId()),
@@ -66,7 +66,7 @@ record PlacementPrinter(Out out, Format format) {
       case JSON, PROTOBUF -> message(ListShardsResponse.newBuilder().addAllShards(shards).build());
       case FIELDS -> shards.forEach(this::fields);
       case SIMPLE, TABLE -> {
-        var table = new Table("id", "keyspace", "leader", "members", "moves to", "bytes");
+        var table = new TextTable("id", "keyspace", "leader", "members", "moves to", "bytes");
         for (var shard : shards) {
           table.row(
               Long.toUnsignedString(shard.getId()),
@@ -121,7 +121,7 @@ record PlacementPrinter(Out out, Format format) {
   }
 
   private void message(Message message) {
-    if (format == Format.JSON) {
+    if (format == OutputFormat.JSON) {
       out.line(JsonText.of(message));
     } else {
       out.bytes(message.toByteString());

@@ -1,6 +1,6 @@
 package io.concordkv.cli.keyspace;
 
-import io.concordkv.cli.print.Format;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.proto.v1.BalanceRequest.Strategy;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -59,7 +59,7 @@ public final class ShardCommand {
     public void run() {
       requireNoArguments();
       var moves = placement().balance(strategy);
-      if (moves.isEmpty() && format() == Format.SIMPLE) {
+      if (moves.isEmpty() && format() == OutputFormat.SIMPLE) {
         out().line("All members are balanced");
       } else {
         placementPrinter().moves(moves);

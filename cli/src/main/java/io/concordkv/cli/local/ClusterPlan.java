@@ -1,7 +1,7 @@
 package io.concordkv.cli.local;
 
 import io.concordkv.cli.config.DefaultHost;
-import io.concordkv.cli.config.Setting;
+import io.concordkv.cli.config.ServerSetting;
 import io.concordkv.cli.envfile.LocalSetting;
 import io.concordkv.cli.envfile.LocalSettings;
 import java.io.IOException;
@@ -23,10 +23,11 @@ final class ClusterPlan {
   private static final int MAX_PORT = 65_535;
 
   /// Default of `--snapshot-count`.
-  private static final long SNAPSHOT_ENTRIES = Long.parseLong(Setting.SNAPSHOT_COUNT.otherwise());
+  private static final long SNAPSHOT_ENTRIES =
+      Long.parseLong(ServerSetting.SNAPSHOT_COUNT.otherwise());
 
   private static final long CATCH_UP_ENTRIES =
-      Long.parseLong(Setting.SNAPSHOT_CATCHUP_ENTRIES.otherwise());
+      Long.parseLong(ServerSetting.SNAPSHOT_CATCHUP_ENTRIES.otherwise());
 
   /// Distance between the client and peer ports if only one of them is set.
   private static final int PEER_DISTANCE = 1000;
@@ -107,7 +108,7 @@ final class ClusterPlan {
     var nodes = new ArrayList<LocalNode>();
     var taken = new HashSet<Integer>();
     for (int wanted : PORTS.subList(0, count())) {
-      int port = Ports.pairFrom(address, wanted, taken);
+      int port = FreePorts.pairFrom(address, wanted, taken);
       if (port != wanted) {
         System.out.println("note: port " + wanted + " or the next is taken; using " + port);
       }

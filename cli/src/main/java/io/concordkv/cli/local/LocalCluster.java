@@ -72,7 +72,7 @@ final class LocalCluster {
         continue;
       }
       for (int port : List.of(node.port(), node.peerPort())) {
-        if (!Ports.free(plan.listenAddress(), port)) {
+        if (!FreePorts.free(plan.listenAddress(), port)) {
           throw new CommandFailure(
               ExitCode.ERROR,
               "port %d of %s is taken by another program: stop that program, or choose other ports for a new cluster (SERVER_CLIENT_PORT_BASE, SERVER_PEER_PORT_BASE)"

@@ -8,8 +8,8 @@ import org.slf4j.helpers.BasicMarkerFactory;
 import org.slf4j.spi.MDCAdapter;
 import org.slf4j.spi.SLF4JServiceProvider;
 
-/// Connects SLF4J to Logback with the configuration of [Logging]. The libraries would otherwise
-/// search all jars for providers and configurations, which takes a sixth of a start.
+/// Connects SLF4J to Logback with the configuration of [LogConfigurator]. The libraries would
+/// otherwise search all jars for providers and configurations, which takes a sixth of a start.
 public final class LogProvider implements SLF4JServiceProvider {
   private final LoggerContext loggers = new LoggerContext();
   private final IMarkerFactory markers = new BasicMarkerFactory();
@@ -26,7 +26,7 @@ public final class LogProvider implements SLF4JServiceProvider {
   public void initialize() {
     loggers.setName("default");
     loggers.setMDCAdapter(values);
-    var configuration = new Logging();
+    var configuration = new LogConfigurator();
     configuration.setContext(loggers);
     configuration.configure(loggers);
     loggers.start();

@@ -2,7 +2,7 @@ package io.concordkv.cli.maintenance;
 
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.print.AnswerPrinter;
-import io.concordkv.cli.print.Format;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.proto.etcdserverpb.AlarmResponse;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -19,7 +19,7 @@ public final class AlarmCommand {
     private List<String> arguments = List.of();
 
     void checkArguments(String otherwise) {
-      refuse(Format.TABLE);
+      refuse(OutputFormat.TABLE);
       if (!arguments.isEmpty()) {
         throw badArguments(otherwise);
       }

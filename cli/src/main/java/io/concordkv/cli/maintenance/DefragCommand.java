@@ -47,7 +47,7 @@ public final class DefragCommand extends ClientCommand {
         session().client(limited ? given : given.withCallTimeout(PATIENCE)).maintenance();
     int failed = 0;
     for (var endpoint : endpoints) {
-      var reply = Reply.of(endpoint, maintenance::defragment);
+      var reply = EndpointReply.of(endpoint, maintenance::defragment);
       var took = GoText.duration(reply.nanos());
       if (reply.failure() == null) {
         out().line("Finished defragmenting etcd member[" + endpoint + "]. took " + took).flush();

@@ -2,7 +2,7 @@ package io.concordkv.cli.maintenance;
 
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.print.AnswerPrinter;
-import io.concordkv.cli.print.Format;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.proto.etcdserverpb.DowngradeRequest.DowngradeAction;
 import java.util.List;
@@ -25,7 +25,7 @@ public final class DowngradeCommand {
     private List<String> arguments = List.of();
 
     void send(DowngradeAction action) {
-      refuse(Format.TABLE, Format.FIELDS);
+      refuse(OutputFormat.TABLE, OutputFormat.FIELDS);
       boolean versioned = action != DowngradeAction.CANCEL;
       if (versioned && (arguments.isEmpty() || arguments.getFirst().isEmpty())) {
         throw badArguments("TARGET_VERSION not provided");

@@ -5,7 +5,7 @@ import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ClusterPrinter;
-import io.concordkv.cli.print.Format;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
@@ -44,7 +44,7 @@ public final class EndpointCommand {
     private List<String> arguments = List.of();
 
     List<Endpoint> endpoints() {
-      refuse(Format.PROTOBUF);
+      refuse(OutputFormat.PROTOBUF);
       if (!arguments.isEmpty()) {
         throw badArguments("the endpoints stand in --endpoints=" + String.join(",", arguments));
       }
@@ -58,7 +58,7 @@ public final class EndpointCommand {
     /// Reports the endpoints without an answer.
     ///
     /// @param what name of the missing data
-    void tellFailures(List<? extends Reply<?>> replies, String what) {
+    void tellFailures(List<? extends EndpointReply<?>> replies, String what) {
       out().flush();
       var failed = replies.stream().filter(reply -> reply.failure() != null).toList();
       for (var reply : failed) {
@@ -87,7 +87,7 @@ public final class EndpointCommand {
       var endpoints = endpoints();
       var options = options().client(session());
       var replies =
-          Reply.ofAll(
+          EndpointReply.ofAll(
               endpoints,
               endpoint -> {
                 try (var client = ConcordClient.open(options.withEndpoints(List.of(endpoint)))) {
@@ -140,7 +140,7 @@ public final class EndpointCommand {
       var endpoints = endpoints();
       var maintenance =
           session().client(options().client(session()).withEndpoints(endpoints)).maintenance();
-      var replies = Reply.ofAll(endpoints, maintenance::status);
+      var replies = EndpointReply.ofAll(endpoints, maintenance::status);
       var answers = new LinkedHashMap<Endpoint, StatusResponse>();
       for (var reply : replies) {
         if (reply.failure() == null) {
@@ -167,7 +167,8 @@ public final class EndpointCommand {
       var endpoints = endpoints();
       var maintenance =
           session().client(options().client(session()).withEndpoints(endpoints)).maintenance();
-      var replies = Reply.ofAll(endpoints, endpoint -> maintenance.hashKv(endpoint, revision));
+      var replies =
+          EndpointReply.ofAll(endpoints, endpoint -> maintenance.hashKv(endpoint, revision));
       healthPrinter().hashes(replies);
       tellFailures(replies, "hash");
     }

@@ -1,26 +1,26 @@
 package io.concordkv.cli.maintenance;
 
 import io.concordkv.cli.print.FieldsText;
-import io.concordkv.cli.print.Format;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.print.JsonText;
-import io.concordkv.cli.print.Out;
-import io.concordkv.cli.print.Table;
+import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.cli.print.ResultOutput;
+import io.concordkv.cli.print.TextTable;
 import io.concordkv.proto.etcdserverpb.HashKVResponse;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.Objects;
 
 /// Prints the health and the hashes of endpoints.
-record HealthPrinter(Out out, PrintStream err, Format format) {
+record HealthPrinter(ResultOutput out, PrintStream err, OutputFormat format) {
   /// Returns the problem of an endpoint, or an empty text.
-  static String problem(Reply<String> reply) {
+  static String problem(EndpointReply<String> reply) {
     return reply.failure() == null
         ? Objects.requireNonNullElse(reply.answer(), "")
         : reply.reason();
   }
 
-  void print(List<Reply<String>> replies) {
+  void print(List<EndpointReply<String>> replies) {
     switch (format) {
       case SIMPLE -> replies.forEach(this::simple);
       case FIELDS -> {
@@ -47,7 +47,7 @@ record HealthPrinter(Out out, PrintStream err, Format format) {
         out.line(json.close(']').toString());
       }
       case TABLE -> {
-        var table = new Table("endpoint", "health", "took", "error");
+        var table = new TextTable("endpoint", "health", "took", "error");
         replies.forEach(reply ->
             table.row(
                 reply.endpoint(),
@@ -60,7 +60,7 @@ record HealthPrinter(Out out, PrintStream err, Format format) {
     }
   }
 
-  private void simple(Reply<String> reply) {
+  private void simple(EndpointReply<String> reply) {
     if (problem(reply).isEmpty()) {
       out.line(
           reply.endpoint()
@@ -71,7 +71,7 @@ record HealthPrinter(Out out, PrintStream err, Format format) {
     }
   }
 
-  void hashes(List<Reply<HashKVResponse>> all) {
+  void hashes(List<EndpointReply<HashKVResponse>> all) {
     var replies = all.stream().filter(reply -> reply.failure() == null).toList();
     switch (format) {
       case SIMPLE ->
@@ -97,7 +97,7 @@ record HealthPrinter(Out out, PrintStream err, Format format) {
         out.line(json.close(']').toString());
       }
       case TABLE -> {
-        var table = new Table("endpoint", "hash", "hash revision");
+        var table = new TextTable("endpoint", "hash", "hash revision");
         replies.forEach(
             reply -> table.row(reply.endpoint(), hash(reply), reply.value().getHashRevision()));
         table.print(out);
@@ -106,7 +106,7 @@ record HealthPrinter(Out out, PrintStream err, Format format) {
     }
   }
 
-  private static String hash(Reply<HashKVResponse> reply) {
+  private static String hash(EndpointReply<HashKVResponse> reply) {
     return Integer.toUnsignedString(reply.value().getHash());
   }
 }

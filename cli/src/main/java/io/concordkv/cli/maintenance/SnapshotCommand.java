@@ -3,8 +3,8 @@ package io.concordkv.cli.maintenance;
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Format;
 import io.concordkv.cli.print.JsonText;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ProgressBar;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.client.ClientException;
@@ -54,7 +54,7 @@ public final class SnapshotCommand implements Runnable {
 
     @Override
     public void run() throws IOException, InterruptedException {
-      refuse(Format.TABLE, Format.PROTOBUF);
+      refuse(OutputFormat.TABLE, OutputFormat.PROTOBUF);
       if (arguments.size() != 1 || arguments.getFirst().isEmpty()) {
         throw badArguments("snapshot save expects one argument <filename>");
       }
@@ -78,7 +78,7 @@ public final class SnapshotCommand implements Runnable {
         var saved = maintenance.saveSnapshot(endpoint, name, base);
         out()
             .line(
-                format() == Format.JSON
+                format() == OutputFormat.JSON
                     ? JsonText.of(saved)
                     : "Snapshot saved at %s, up to log entry %d: %d files, %d of them new"
                         .formatted(

@@ -48,7 +48,7 @@ final class EtcdMigration implements AutoCloseable {
   private final MigrationLog log;
   private final MigrationTarget target;
   private final KeyComparison comparison;
-  private final MigrationProgress progress;
+  private final MigrationStatusLines progress;
   private final LeaseTransfer leases;
   private MigrationState state;
   private ChangeStream changes;
@@ -80,7 +80,7 @@ final class EtcdMigration implements AutoCloseable {
     this.comparison = comparison;
     this.leases = leases;
     this.log = log;
-    this.progress = new MigrationProgress(log, count());
+    this.progress = new MigrationStatusLines(log, count());
     if (state.phase() == Phase.COPYING && state.next().equals(span.start())) {
       // Nothing is copied yet. A watch from now on cannot lose changes to a compaction.
       this.changes = new ChangeStream(source, span, 0);
@@ -126,7 +126,7 @@ final class EtcdMigration implements AutoCloseable {
   /// Copies and follows until the target has all changes. Returns at the first moment at which it
   /// equals the source.
   void catchUp() throws InterruptedException {
-    while (!inStep()) {
+    while (!caughtUp()) {
       step();
     }
   }
@@ -135,13 +135,13 @@ final class EtcdMigration implements AutoCloseable {
   void follow() throws InterruptedException {
     while (true) {
       step();
-      if (inStep()) {
-        progress.inStep(sourceRevision);
+      if (caughtUp()) {
+        progress.caughtUp(sourceRevision);
       }
     }
   }
 
-  private boolean inStep() {
+  private boolean caughtUp() {
     return state.phase() != Phase.COPYING
         && state.revision() > sourceRevision
         && state.revision() > state.settled();
@@ -177,7 +177,7 @@ final class EtcdMigration implements AutoCloseable {
       restart("etcd is at an older revision than before, as after a restored backup");
       return;
     }
-    if (!inStep()) {
+    if (!caughtUp()) {
       changes.requestProgress();
     }
     if (state.phase() != Phase.COPYING) {
@@ -206,7 +206,7 @@ final class EtcdMigration implements AutoCloseable {
   }
 
   private void apply(ChangeStream.Batch batch) throws InterruptedException {
-    var writes = new ArrayList<Change>(batch.changes().size());
+    var writes = new ArrayList<KeyChange>(batch.changes().size());
     for (var pair : batch.changes()) {
       if (!pair.getKey().equals(MigrationTarget.RECORD)) {
         writes.add(change(pair));
@@ -223,18 +223,18 @@ final class EtcdMigration implements AutoCloseable {
     state = after;
   }
 
-  private Change change(KeyValue pair) throws InterruptedException {
+  private KeyChange change(KeyValue pair) throws InterruptedException {
     if (pair.getVersion() == 0) {
-      return new Change(pair.getKey(), null, 0);
+      return new KeyChange(pair.getKey(), null, 0);
     }
-    return new Change(pair.getKey(), pair.getValue(), leaseInTarget(pair.getLease()));
+    return new KeyChange(pair.getKey(), pair.getValue(), leaseInTarget(pair.getLease()));
   }
 
   private long leaseInTarget(long lease) throws InterruptedException {
     return state.phase() == Phase.FINISHING ? leases.inTarget(lease) : 0;
   }
 
-  private void store(List<Change> writes, MigrationState after) throws InterruptedException {
+  private void store(List<KeyChange> writes, MigrationState after) throws InterruptedException {
     target.write(writes, after);
     storedNanos = System.nanoTime();
   }
@@ -271,7 +271,7 @@ final class EtcdMigration implements AutoCloseable {
       if (compared && recent.isEmpty()) {
         leases.renewAll();
         check();
-        if (inStep()) {
+        if (caughtUp()) {
           return state.revision() - 1;
         }
         continue;
@@ -294,7 +294,7 @@ final class EtcdMigration implements AutoCloseable {
               ExitCode.ERROR,
               "the clusters were different in "
                   + MAX_COMPARISONS
-                  + " comparisons. Stop everybody who writes to the target, and repeat this"
+                  + " comparisons. Stop all clients that write to the target, and repeat this"
                   + " command");
         }
         compared = compareAll();
@@ -326,7 +326,7 @@ final class EtcdMigration implements AutoCloseable {
     if (different > 0) {
       log.line(
           different
-              + " keys were different and are corrected. Does anybody else write to the target?");
+              + " keys were different and are corrected. Does another client write to the target?");
     }
     progress.compareComplete();
     return different == 0;

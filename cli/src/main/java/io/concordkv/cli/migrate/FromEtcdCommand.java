@@ -1,8 +1,8 @@
 package io.concordkv.cli.migrate;
 
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.command.GlobalOptions;
-import io.concordkv.cli.command.Root;
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.text.ByteText;
@@ -110,9 +110,9 @@ final class FromEtcdCommand implements Callable<Integer> {
               + " takes (default: only if it takes at most 100,000)")
   private boolean raiseRevision;
 
-  private final Root root;
+  private final RootCommand root;
 
-  FromEtcdCommand(Root root) {
+  FromEtcdCommand(RootCommand root) {
     this.root = root;
   }
 
@@ -157,7 +157,8 @@ final class FromEtcdCommand implements Callable<Integer> {
     return (toCert + toKey).isEmpty() ? tls : tls.withCertificate(toCert, toKey);
   }
 
-  private void run(Session session, MigrationLog log, PatientClient source, PatientClient target)
+  private void run(
+      CommandSession session, MigrationLog log, PatientClient source, PatientClient target)
       throws InterruptedException {
     var span = KeySpan.of(ByteText.encode(prefix));
     var header = EtcdMigration.headerOf(source);
@@ -207,7 +208,7 @@ final class FromEtcdCommand implements Callable<Integer> {
     }
   }
 
-  private static void copyUsers(Session session, PatientClient source, PatientClient target)
+  private static void copyUsers(CommandSession session, PatientClient source, PatientClient target)
       throws InterruptedException {
     UserTransfer.Result result;
     try {
@@ -275,7 +276,11 @@ final class FromEtcdCommand implements Callable<Integer> {
   }
 
   private static void printPlan(
-      Session session, PatientClient source, PatientClient target, KeySpan span, boolean resumes)
+      CommandSession session,
+      PatientClient source,
+      PatientClient target,
+      KeySpan span,
+      boolean resumes)
       throws InterruptedException {
     var out = session.out();
     long keys = new MigrationTarget(source).countKeys(span);
@@ -296,7 +301,7 @@ final class FromEtcdCommand implements Callable<Integer> {
   }
 
   private static void printResult(
-      Session session, PatientClient target, KeySpan span, long revision, long leases)
+      CommandSession session, PatientClient target, KeySpan span, long revision, long leases)
       throws InterruptedException {
     var header = EtcdMigration.headerOf(target);
     if (span.prefix().isEmpty()) {
@@ -305,7 +310,7 @@ final class FromEtcdCommand implements Callable<Integer> {
     var out = session.out();
     out.line("Every key is equal at revision " + revision + " of etcd. Leases: " + leases + ".");
     out.line("It is safe to switch: start all clients with --endpoints=" + target.endpoints());
-    out.line("Do not write to etcd any more: nobody copies its changes from now on.");
+    out.line("Do not write to etcd any more: its changes are no longer copied.");
     long reached = header.getRevision();
     out.line(
         reached > revision
@@ -321,7 +326,7 @@ final class FromEtcdCommand implements Callable<Integer> {
 
   /// Deletes the history of the migration. A client that continues a watch at an old revision then
   /// gets an error instead of wrong events.
-  private static void compact(Session session, PatientClient target, long revision)
+  private static void compact(CommandSession session, PatientClient target, long revision)
       throws InterruptedException {
     try {
       var request = CompactionRequest.newBuilder().setRevision(revision).build();

@@ -26,7 +26,7 @@ final class KeyComparison {
   /// @param revision revision at which the source was read
   /// @param next start of the next page; null: this was the last one
   record Page(
-      List<Change> changes, long values, long keys, long revision, @Nullable ByteString next) {}
+      List<KeyChange> changes, long values, long keys, long revision, @Nullable ByteString next) {}
 
   /// Number of changes after which a page ends early. Between two keys of the source, the target
   /// can have any number of others.
@@ -49,7 +49,7 @@ final class KeyComparison {
     var pairs = page.getKvsList();
     var next = page.getMore() ? KeySpan.after(pairs.getLast().getKey()) : null;
     var copies = new Copies(from, next == null ? end : next);
-    var changes = new ArrayList<Change>();
+    var changes = new ArrayList<KeyChange>();
     long asOf = revision == 0 ? page.getHeader().getRevision() : revision;
     long values = 0;
     long keys = 0;
@@ -70,7 +70,7 @@ final class KeyComparison {
       boolean equal = copy != null && copy.getValue().equals(pair.getValue());
       long lease = leases.inTarget(pair.getLease());
       if (copy == null || !equal || copy.getLease() != lease) {
-        changes.add(new Change(pair.getKey(), pair.getValue(), lease));
+        changes.add(new KeyChange(pair.getKey(), pair.getValue(), lease));
         values += equal ? 0 : 1;
       }
       if (copy != null) {
@@ -87,7 +87,7 @@ final class KeyComparison {
   }
 
   /// Deletes keys of the target before `key`, which the source does not have, up to [#MAX_CHANGES].
-  private static long deleteBefore(@Nullable ByteString key, Copies copies, List<Change> changes)
+  private static long deleteBefore(@Nullable ByteString key, Copies copies, List<KeyChange> changes)
       throws InterruptedException {
     long deleted = 0;
     for (var copy = copies.peek();
@@ -95,7 +95,7 @@ final class KeyComparison {
             && changes.size() < MAX_CHANGES
             && (key == null || ORDER.compare(copy.getKey(), key) < 0);
         copy = copies.peek()) {
-      changes.add(new Change(copy.getKey(), null, 0));
+      changes.add(new KeyChange(copy.getKey(), null, 0));
       deleted++;
       copies.advance();
     }

@@ -1,7 +1,7 @@
 package io.concordkv.cli.migrate;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.command.Keys;
+import io.concordkv.cli.command.EncodedRange;
 
 /// The keys of a migration: all keys, or those with a prefix.
 ///
@@ -14,7 +14,7 @@ record KeySpan(ByteString prefix, ByteString start, ByteString end) {
   static KeySpan of(ByteString prefix) {
     return prefix.isEmpty()
         ? new KeySpan(prefix, ZERO, ZERO)
-        : new KeySpan(prefix, prefix, Keys.afterPrefix(prefix));
+        : new KeySpan(prefix, prefix, EncodedRange.afterPrefix(prefix));
   }
 
   /// Returns the smallest key after `key`.

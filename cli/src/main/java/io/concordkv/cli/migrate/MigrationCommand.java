@@ -1,7 +1,7 @@
 package io.concordkv.cli.migrate;
 
-import io.concordkv.cli.command.Commands;
-import io.concordkv.cli.command.Root;
+import io.concordkv.cli.command.CommandRunner;
+import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import picocli.CommandLine;
@@ -21,9 +21,9 @@ public final class MigrationCommand implements Runnable {
   }
 
   /// Returns the command with its subcommands.
-  public static CommandLine line(Root root) {
+  public static CommandLine line(RootCommand root) {
     var line = new CommandLine(new MigrationCommand());
     line.addSubcommand(new FromEtcdCommand(root));
-    return Commands.literal(line);
+    return CommandRunner.literal(line);
   }
 }

@@ -81,7 +81,7 @@ final class MigrationTarget {
 
   /// Writes `changes` to different keys, and then `after`. Changes that fit in one transaction
   /// become visible at once. Otherwise a failure may leave some of them, with the former state.
-  void write(List<Change> changes, MigrationState after) throws InterruptedException {
+  void write(List<KeyChange> changes, MigrationState after) throws InterruptedException {
     while (true) {
       var parts = split(changes);
       try {
@@ -97,8 +97,8 @@ final class MigrationTarget {
   }
 
   /// Splits changes into parts that fit in a transaction. The result has at least one part.
-  private List<List<Change>> split(List<Change> changes) {
-    var parts = new ArrayList<List<Change>>();
+  private List<List<KeyChange>> split(List<KeyChange> changes) {
+    var parts = new ArrayList<List<KeyChange>>();
     int from = 0;
     long bytes = 0;
     for (int i = 0; i < changes.size(); i++) {
@@ -115,14 +115,16 @@ final class MigrationTarget {
 
   /// Writes changes without the state. If they are written twice, the result is the same, because
   /// the state has not changed in between.
-  private void writePart(List<Change> changes) throws InterruptedException {
-    var request = guarded().addAllSuccess(changes.stream().map(Change::operation).toList()).build();
+  private void writePart(List<KeyChange> changes) throws InterruptedException {
+    var request =
+        guarded().addAllSuccess(changes.stream().map(KeyChange::operation).toList()).build();
     while (!succeeds(request, changes)) {
       requireOwnRecord(record());
     }
   }
 
-  private void writeLast(List<Change> changes, MigrationState state) throws InterruptedException {
+  private void writeLast(List<KeyChange> changes, MigrationState state)
+      throws InterruptedException {
     writes++;
     var value = state.written(run, writes).encode();
     var request =
@@ -130,7 +132,7 @@ final class MigrationTarget {
             .addSuccess(
                 RequestOp.newBuilder()
                     .setRequestPut(PutRequest.newBuilder().setKey(RECORD).setValue(value)))
-            .addAllSuccess(changes.stream().map(Change::operation).toList())
+            .addAllSuccess(changes.stream().map(KeyChange::operation).toList())
             .build();
     while (!succeeds(request, changes)) {
       var record = record();
@@ -144,7 +146,8 @@ final class MigrationTarget {
 
   /// Returns false if the transaction was refused, or if its outcome is unknown. The state shows
   /// which of the two.
-  private boolean succeeds(TxnRequest request, List<Change> changes) throws InterruptedException {
+  private boolean succeeds(TxnRequest request, List<KeyChange> changes)
+      throws InterruptedException {
     try {
       var answer = cluster.call(client -> client.kv().txn(request));
       if (answer.getSucceeded() && request.getSuccess(0).getRequestPut().getKey().equals(RECORD)) {
@@ -205,7 +208,7 @@ final class MigrationTarget {
     if (String.valueOf(refused.getMessage()).contains("too many operations")) {
       maxOperations = changes.size() / 2;
     } else {
-      maxBytes = changes.stream().mapToLong(Change::bytes).sum() / 2;
+      maxBytes = changes.stream().mapToLong(KeyChange::bytes).sum() / 2;
     }
   }
 
@@ -247,9 +250,9 @@ final class MigrationTarget {
 
   /// A transaction exceeds a limit of the cluster.
   private static final class TooLarge extends RuntimeException {
-    private final transient List<Change> changes;
+    private final transient List<KeyChange> changes;
 
-    TooLarge(List<Change> changes, String message) {
+    TooLarge(List<KeyChange> changes, String message) {
       super(message, null, false, false);
       this.changes = changes;
     }

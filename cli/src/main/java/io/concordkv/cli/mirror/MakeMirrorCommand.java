@@ -2,8 +2,8 @@ package io.concordkv.cli.mirror;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.command.ClientCommand;
+import io.concordkv.cli.command.EncodedRange;
 import io.concordkv.cli.command.GlobalOptions;
-import io.concordkv.cli.command.Keys;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.text.ByteText;
@@ -130,7 +130,7 @@ public final class MakeMirrorCommand extends ClientCommand {
   }
 
   private void mirror(ByteString from, MirrorTarget target) throws InterruptedException {
-    var keys = Keys.of(List.of(prefix), true, false, "");
+    var keys = EncodedRange.of(List.of(prefix), true, false, "");
     long next = revision > 0 ? revision : copy(keys, target) + 1;
     var request =
         WatchCreateRequest.newBuilder()
@@ -154,7 +154,7 @@ public final class MakeMirrorCommand extends ClientCommand {
   }
 
   /// Copies the present pairs and returns their revision.
-  private long copy(Keys keys, MirrorTarget target) throws InterruptedException {
+  private long copy(EncodedRange keys, MirrorTarget target) throws InterruptedException {
     var next = keys.key();
     long at = 0;
     while (true) {

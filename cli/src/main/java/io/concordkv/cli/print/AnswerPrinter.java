@@ -4,7 +4,7 @@ import com.google.protobuf.Message;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 
 /// Prints answers whose JSON form is the message itself.
-public record AnswerPrinter(Out out, Format format, boolean hex) {
+public record AnswerPrinter(ResultOutput out, OutputFormat format, boolean hex) {
   /// Prints an answer that has only a header.
   public void changed(Message answer, ResponseHeader header, String simple) {
     print(answer, () -> out.line(simple), () -> fields(header));

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /// Prints answers about members.
-public record ClusterPrinter(Out out, Format format, boolean hex) {
+public record ClusterPrinter(ResultOutput out, OutputFormat format, boolean hex) {
   public void members(MemberListResponse answer) {
     switch (format) {
       case SIMPLE ->
@@ -25,7 +25,7 @@ public record ClusterPrinter(Out out, Format format, boolean hex) {
       case TABLE -> {
         boolean witnesses = witnesses(answer);
         var titles = List.of("ID", "Status", "Name", "Peer Addrs", "Client Addrs", "Is Learner");
-        var table = new Table(more(titles, witnesses, "Is Witness").toArray(new String[0]));
+        var table = new TextTable(more(titles, witnesses, "Is Witness").toArray(new String[0]));
         answer.getMembersList().forEach(member -> table.row(cells(member, witnesses).toArray()));
         table.print(out);
       }
@@ -54,7 +54,7 @@ public record ClusterPrinter(Out out, Format format, boolean hex) {
     return more(cells, witnesses, Boolean.toString(member.getIsWitness()));
   }
 
-  static void fields(Out out, FieldsText fields, Member member) {
+  static void fields(ResultOutput out, FieldsText fields, Member member) {
     fields.unsigned("ID", member.getID()).quoted("Name", member.getName());
     member.getPeerURLsList().forEach(url -> fields.quoted("PeerURL", url));
     member.getClientURLsList().forEach(url -> fields.quoted("ClientURL", url));
@@ -120,7 +120,7 @@ public record ClusterPrinter(Out out, Format format, boolean hex) {
                 "Errors",
                 "Downgrade Target Version",
                 "Downgrade Enabled");
-        var table = new Table(more(titles, witnesses, "Is Witness").toArray(new String[0]));
+        var table = new TextTable(more(titles, witnesses, "Is Witness").toArray(new String[0]));
         answers.forEach(
             (endpoint, status) -> table.row(cells(endpoint, status, witnesses).toArray()));
         table.print(out);

@@ -6,10 +6,10 @@ import io.concordkv.proto.mvccpb.KeyValue;
 
 /// Prints lines of the form `"Name" : value`.
 public final class FieldsText {
-  private final Out out;
+  private final ResultOutput out;
   private final boolean hex;
 
-  public FieldsText(Out out, boolean hex) {
+  public FieldsText(ResultOutput out, boolean hex) {
     this.out = out;
     this.hex = hex;
   }

@@ -16,8 +16,8 @@ import io.concordkv.proto.mvccpb.KeyValue;
 ///
 /// @param valuesOnly omit the keys in the simple format
 public record KvPrinter(
-    Out out, Format format, boolean hex, boolean valuesOnly, boolean countOnly) {
-  public KvPrinter(Out out, Format format, boolean hex) {
+    ResultOutput out, OutputFormat format, boolean hex, boolean valuesOnly, boolean countOnly) {
+  public KvPrinter(ResultOutput out, OutputFormat format, boolean hex) {
     this(out, format, hex, false, false);
   }
 
@@ -183,6 +183,6 @@ public record KvPrinter(
   }
 
   public static CommandFailure noTable() {
-    return Format.TABLE.unsupported();
+    return OutputFormat.TABLE.unsupported();
   }
 }

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 
 /// Prints answers about leases. Unlike all others, their JSON has the header fields at the top
 /// level.
-public record LeasePrinter(Out out, Format format) {
+public record LeasePrinter(ResultOutput out, OutputFormat format) {
   public void granted(LeaseGrantResponse answer) {
     switch (format) {
       case SIMPLE ->

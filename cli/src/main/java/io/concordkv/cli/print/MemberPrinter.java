@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /// Prints answers about changes of the members.
-public record MemberPrinter(Out out, Format format) {
+public record MemberPrinter(ResultOutput out, OutputFormat format) {
   public void added(MemberAddResponse answer) {
     var member = answer.getMember();
     var as =
@@ -35,7 +35,7 @@ public record MemberPrinter(Out out, Format format) {
   }
 
   public void replaced(List<Long> gone, ReplaceMembersResponse answer) {
-    if (format != Format.SIMPLE) {
+    if (format != OutputFormat.SIMPLE) {
       changed(0, "", answer.getHeader(), answer, answer.getMembersList());
       return;
     }

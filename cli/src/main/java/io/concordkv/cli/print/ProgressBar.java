@@ -17,7 +17,7 @@ public final class ProgressBar {
   public ProgressBar(PrintStream err, String unit) {
     this.err = err;
     this.unit = unit;
-    terminal = Terminal.isThere();
+    terminal = TerminalCheck.isThere();
   }
 
   public void show(long done, long all) {

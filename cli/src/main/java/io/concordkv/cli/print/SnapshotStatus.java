@@ -4,12 +4,12 @@ import io.concordkv.node.etcdfile.EtcdSnapshotFile;
 
 /// Prints the status of a snapshot file as `etcdutl snapshot status` does.
 public record SnapshotStatus(EtcdSnapshotFile.Status status) {
-  public void print(Format format) {
-    print(format, new Out(System.out));
+  public void print(OutputFormat format) {
+    print(format, new ResultOutput(System.out));
     System.out.flush();
   }
 
-  public void print(Format format, Out out) {
+  public void print(OutputFormat format, ResultOutput out) {
     var hash = Integer.toHexString(status.hash());
     var size = GoText.humanBytes(status.totalBytes());
     switch (format) {
@@ -48,7 +48,7 @@ public record SnapshotStatus(EtcdSnapshotFile.Status status) {
                 .raw("Version", status.version());
       }
       case TABLE ->
-          new Table("hash", "revision", "total keys", "total size", "version")
+          new TextTable("hash", "revision", "total keys", "total size", "version")
               .row(hash, status.revision(), status.totalKeys(), size, status.version())
               .print(out);
       case PROTOBUF -> throw format.unsupported();

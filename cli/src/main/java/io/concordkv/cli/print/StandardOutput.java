@@ -44,6 +44,6 @@ public final class StandardOutput extends OutputStream {
   public int finish(int exit, PrintStream err) {
     System.out.flush();
     var why = failure;
-    return why == null || exit != ExitCode.OK.number() ? exit : Out.failed(why).tell(err);
+    return why == null || exit != ExitCode.OK.number() ? exit : ResultOutput.failed(why).tell(err);
   }
 }

@@ -20,7 +20,7 @@ import io.concordkv.server.audit.AuditLog;
 import io.concordkv.server.keyspace.KeyspaceRules;
 import io.concordkv.server.metrics.MeasuredEnv;
 import io.concordkv.server.secure.ServerTls;
-import io.concordkv.server.wire.Limits;
+import io.concordkv.server.wire.RequestLimits;
 import io.concordkv.transport.peer.PeerTransport.Expulsion;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -78,7 +78,8 @@ final class RunningServer implements AutoCloseable {
       encrypted.requireKeys("");
     }
     var requests =
-        RequestLimit.of(options.maxRequestBytes(), Limits.DEFAULT.requestBytes(), heapBytes());
+        RequestLimit.of(
+            options.maxRequestBytes(), RequestLimits.DEFAULT.requestBytes(), heapBytes());
     if (!requests.problem().isEmpty()) {
       LOG.warn(requests.problem());
     }
@@ -93,7 +94,7 @@ final class RunningServer implements AutoCloseable {
     node.observeDamage(problem -> LOG.error("data {}", problem));
     node.whenReady(() -> node.placement().publish(options.keyspaces().placement().labels()));
     var whole = new CompletableFuture<Boolean>();
-    node.whenWhole(() -> whole.complete(true));
+    node.whenStatePresent(() -> whole.complete(true));
     whole.join();
     var server =
         ConcordServer.open(node, serverConfig(options, requests.bytes(), tls), loop, audit);
@@ -133,7 +134,7 @@ final class RunningServer implements AutoCloseable {
         members.urls(),
         options.advertiseClient(),
         !options.joining() && (named || !settled),
-        options.joining() && !settled ? Joining.find(options, tls) : null);
+        options.joining() && !settled ? ClusterJoin.find(options, tls) : null);
   }
 
   private static long heapBytes() {
@@ -152,7 +153,7 @@ final class RunningServer implements AutoCloseable {
             base.maxEntryBytes(),
             base.maxApplyLag(),
             base.maxPending(),
-            base.restTicks(),
+            base.quiesceTicks(),
             base.raft(),
             base.wal(),
             base.lsm(),
@@ -168,7 +169,7 @@ final class RunningServer implements AutoCloseable {
                 options.leaseDriftPercent(),
                 options.electionPriority(),
                 options.keyspaces().deadlocks()),
-            base.upkeep()
+            base.background()
                 .withRetention(options.retention())
                 .withComparison(options.comparison())
                 .withLeaseCheckpoints(options.leaseCheckpoints())
@@ -179,10 +180,10 @@ final class RunningServer implements AutoCloseable {
   private static ServerConfig serverConfig(
       ServerOptions options, int requestBytes, @Nullable ServerTls tls) {
     var limits =
-        new Limits(
+        new RequestLimits(
             requestBytes,
             options.maxTxnOperations(),
-            options.quotaBytes() == 0 ? Limits.DEFAULT.quotaBytes() : options.quotaBytes());
+            options.quotaBytes() == 0 ? RequestLimits.DEFAULT.quotaBytes() : options.quotaBytes());
     var gateway = options.listenGateway();
     var probes = options.listenHttp().stream().filter(url -> !gateway.contains(url)).toList();
     return ServerConfig.of(ListenAddresses.ofClients(options), tls)

@@ -3,11 +3,11 @@ package io.concordkv.cli.process;
 import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.config.EncryptionSettings;
 import io.concordkv.cli.config.ServerOptions;
-import io.concordkv.cli.config.Setting;
-import io.concordkv.cli.config.Settings;
+import io.concordkv.cli.config.ServerSetting;
+import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.gateway.GatewayCommand;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.outcome.Version;
+import io.concordkv.cli.outcome.ProgramVersion;
 import java.util.List;
 import java.util.Map;
 
@@ -32,8 +32,8 @@ public record ServerCommand(String name, List<String> prefixes, String dataDir, 
       return GatewayCommand.run(arguments);
     }
     if (has(arguments, "version")) {
-      System.out.println("etcd Version: " + Version.API);
-      System.out.println("ConcordKV Version: " + Version.own());
+      System.out.println("etcd Version: " + ProgramVersion.API);
+      System.out.println("ConcordKV Version: " + ProgramVersion.own());
       return ExitCode.OK.number();
     }
     if (has(arguments, "help") || arguments.contains("-h")) {
@@ -56,7 +56,7 @@ public record ServerCommand(String name, List<String> prefixes, String dataDir, 
 
   /// Reads the settings of a server and prints warnings about them.
   Start read(List<String> arguments, Map<String, String> environment) {
-    var settings = Settings.of(arguments, environment, prefixes, fileAlone);
+    var settings = ServerSettings.of(arguments, environment, prefixes, fileAlone);
     settings.warnings().forEach(warning -> System.err.println("warning: " + warning));
     var options = ServerOptions.of(settings, dataDir);
     EncryptionSettings.use(settings);
@@ -71,7 +71,7 @@ public record ServerCommand(String name, List<String> prefixes, String dataDir, 
 
   private String usage() {
     var text = new StringBuilder("Usage: " + name + " [flags]\n\n");
-    for (var setting : Setting.values()) {
+    for (var setting : ServerSetting.values()) {
       var otherwise = setting.otherwise().isEmpty() ? "" : " (" + setting.otherwise() + ")";
       text.append("  --%-30s %s%s%n".formatted(setting.key(), setting.meaning(), otherwise));
     }

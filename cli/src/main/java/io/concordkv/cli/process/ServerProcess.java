@@ -4,9 +4,9 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileException;
 import io.concordkv.cli.config.ServerOptions;
-import io.concordkv.cli.logging.Logging;
+import io.concordkv.cli.logging.LogConfigurator;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.outcome.Version;
+import io.concordkv.cli.outcome.ProgramVersion;
 import io.concordkv.tls.TlsException;
 import io.concordkv.transport.peer.PeerTransport.Expulsion;
 import java.io.UncheckedIOException;
@@ -61,7 +61,7 @@ final class ServerProcess {
 
   /// Prepares the logs and the data directory, and then does the same as [#open].
   static RunningServer start(ServerOptions options, List<String> notes, Runnable ready) {
-    Logging.use(options.logging());
+    LogConfigurator.use(options.logging());
     notes.forEach(LOG::info);
     if (!options.start().walDir().isEmpty()) {
       WalDirectory.link(Path.of(options.dataDir()), options.start().walDir());
@@ -76,8 +76,8 @@ final class ServerProcess {
   static RunningServer open(ServerOptions options, Runnable ready) {
     LOG.info(
         "starting version={} api={} name={} data-dir={} pid={}",
-        Version.own(),
-        Version.API,
+        ProgramVersion.own(),
+        ProgramVersion.API,
         options.name(),
         options.dataDir(),
         ProcessHandle.current().pid());
@@ -129,7 +129,7 @@ final class ServerProcess {
             }
             case LOST_ITS_DATA -> {
               LOG.error(
-                  "the others know this member with other data: what it had promised is lost, so it"
+                  "the others know this member with other data: its votes and entries are lost, so it"
                       + " may not take part, and stops. Remove it, add it again, and start it with"
                       + " an empty data directory and --initial-cluster-state existing");
               yield ExitCode.ERROR;

@@ -7,10 +7,10 @@ import io.concordkv.base.env.RealEnv;
 import io.concordkv.cli.config.CommandWords;
 import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.config.ServerOptions;
-import io.concordkv.cli.config.Settings;
+import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Format;
+import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.SnapshotStatus;
 import io.concordkv.node.DataDirectoryLock;
 import io.concordkv.node.SnapshotRestoration;
@@ -65,8 +65,8 @@ public final class SnapshotFiles {
     return EtcdctlFlags.last(words);
   }
 
-  private static Format format(@Nullable String given) {
-    return Format.parse(
+  private static OutputFormat format(@Nullable String given) {
+    return OutputFormat.parse(
         given != null ? given : System.getenv().getOrDefault("ETCDCTL_WRITE_OUT", "simple"));
   }
 
@@ -146,7 +146,7 @@ public final class SnapshotFiles {
         }
       }
     }
-    var settings = Settings.of(given.flagWords(), Map.of(), List.of());
+    var settings = ServerSettings.of(given.flagWords(), Map.of(), List.of());
     var options = ServerOptions.of(settings, "");
     if (options.dataDir().isEmpty()) {
       throw bad("--data-dir is missing: the data directory of the new member");
@@ -210,8 +210,7 @@ public final class SnapshotFiles {
     }
     try (var entries = Files.list(target)) {
       if (entries.findAny().isPresent()) {
-        throw bad(
-            target + " is not empty: restore into a new directory, or remove what is left there");
+        throw bad(target + " is not empty: restore into a new directory, or remove its files");
       }
     } catch (IOException e) {
       throw new UncheckedIOException("cannot look into " + target, e);

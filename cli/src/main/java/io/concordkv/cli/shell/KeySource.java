@@ -1,8 +1,8 @@
 package io.concordkv.cli.shell;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.command.GlobalOptions;
-import io.concordkv.cli.command.Session;
 import io.concordkv.cli.text.ByteText;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import java.util.List;
@@ -15,10 +15,10 @@ final class KeySource {
   private static final int LIMIT = 50;
   private static final long BUDGET_MILLIS = 200;
 
-  private final Session session;
+  private final CommandSession session;
   private final GlobalOptions options;
 
-  KeySource(Session session, GlobalOptions options) {
+  KeySource(CommandSession session, GlobalOptions options) {
     this.session = session;
     this.options = options;
   }

@@ -1,6 +1,6 @@
 package io.concordkv.cli.shell;
 
-import io.concordkv.cli.text.Words;
+import io.concordkv.cli.text.WordSplitter;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -52,7 +52,7 @@ final class PasswordFreeHistory extends DefaultHistory {
 
   private static List<String> words(String line) {
     try {
-      return Words.of(line);
+      return WordSplitter.of(line);
     } catch (IllegalArgumentException openQuote) {
       return List.of(line.split("[\\s'\"]+", -1));
     }

@@ -4,8 +4,8 @@ import io.concordkv.cli.access.AuthCommand;
 import io.concordkv.cli.access.RoleCommand;
 import io.concordkv.cli.access.UserCommand;
 import io.concordkv.cli.check.CheckCommand;
-import io.concordkv.cli.command.Commands;
-import io.concordkv.cli.command.Root;
+import io.concordkv.cli.command.CommandRunner;
+import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.dump.DumpCommand;
 import io.concordkv.cli.engine.EngineCommand;
 import io.concordkv.cli.keyspace.KeyspaceCommand;
@@ -30,10 +30,10 @@ import picocli.CommandLine;
 public final class SharedCommands {
   private SharedCommands() {}
 
-  public static CommandLine line(Root root) {
+  public static CommandLine line(RootCommand root) {
     var engine = EngineCommand.line(root.session());
     var line =
-        Commands.line(
+        CommandRunner.line(
                 root,
                 new UserCommand(),
                 new RoleCommand(),

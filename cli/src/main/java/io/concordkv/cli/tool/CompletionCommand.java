@@ -1,6 +1,6 @@
 package io.concordkv.cli.tool;
 
-import io.concordkv.cli.command.Root;
+import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import java.util.List;
@@ -36,7 +36,7 @@ public final class CompletionCommand implements Runnable {
   @Override
   public void run() {
     var line = spec.root().commandLine();
-    var out = ((Root) spec.root().userObject()).session().out();
+    var out = ((RootCommand) spec.root().userObject()).session().out();
     if (arguments.size() != 1) {
       throw new CommandFailure(ExitCode.ERROR, "say which shell: bash, zsh, fish or powershell");
     }

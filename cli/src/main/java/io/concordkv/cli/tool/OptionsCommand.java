@@ -1,6 +1,6 @@
 package io.concordkv.cli.tool;
 
-import io.concordkv.cli.command.Root;
+import io.concordkv.cli.command.RootCommand;
 import org.jspecify.annotations.NullUnmarked;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -16,7 +16,7 @@ public final class OptionsCommand implements Runnable {
 
   @Override
   public void run() {
-    var out = ((Root) spec.root().userObject()).session().out();
+    var out = ((RootCommand) spec.root().userObject()).session().out();
     out.line("The following options can be passed to any command:").line("");
     out.text(spec.root().commandLine().getHelp().optionList());
   }

@@ -1,7 +1,7 @@
 package io.concordkv.cli.tool;
 
 import io.concordkv.cli.command.ClientCommand;
-import io.concordkv.cli.outcome.Version;
+import io.concordkv.cli.outcome.ProgramVersion;
 import picocli.CommandLine.Command;
 
 /// Prints the versions in the form that scripts for etcdctl expect, and then that of this program.
@@ -9,8 +9,10 @@ import picocli.CommandLine.Command;
 public final class VersionCommand extends ClientCommand {
   @Override
   public void run() {
-    out().line("etcdctl version: " + Version.API);
-    out().line("API version: " + Version.API.substring(0, Version.API.lastIndexOf('.')));
-    out().line("concord version: " + Version.own());
+    out().line("etcdctl version: " + ProgramVersion.API);
+    out()
+        .line(
+            "API version: " + ProgramVersion.API.substring(0, ProgramVersion.API.lastIndexOf('.')));
+    out().line("concord version: " + ProgramVersion.own());
   }
 }

@@ -1,10 +1,10 @@
 package io.concordkv.cli.training;
 
-import io.concordkv.cli.command.Root;
-import io.concordkv.cli.command.Session;
+import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.envfile.ClientDefaults;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.shell.SharedCommands;
 import java.io.IOException;
 import java.io.InputStream;
@@ -50,9 +50,9 @@ public final class TrainingCommands {
 
   private static void command(String... words) {
     var nowhere = new PrintStream(OutputStream.nullOutputStream(), true);
-    var out = new Out(OutputStream.nullOutputStream());
-    try (var session = new Session(InputStream.nullInputStream(), out, nowhere, Map.of())) {
-      SharedCommands.line(new Root(session)).execute(words);
+    var out = new ResultOutput(OutputStream.nullOutputStream());
+    try (var session = new CommandSession(InputStream.nullInputStream(), out, nowhere, Map.of())) {
+      SharedCommands.line(new RootCommand(session)).execute(words);
     }
   }
 }

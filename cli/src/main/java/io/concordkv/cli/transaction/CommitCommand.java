@@ -5,7 +5,7 @@ import io.concordkv.cli.command.TxnText;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.text.InputLines;
-import io.concordkv.cli.text.Words;
+import io.concordkv.cli.text.WordSplitter;
 import io.concordkv.client.transaction.TransactionPriority;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.Condition;
@@ -55,7 +55,7 @@ final class CommitCommand extends ClientCommand {
   /// Returns the next line; empty at the end of the input.
   private static String next(InputLines lines) throws IOException {
     var line = lines.next();
-    return line == null ? "" : Words.trimmed(line);
+    return line == null ? "" : WordSplitter.trimmed(line);
   }
 
   private static String keyspace(String line) {
@@ -68,7 +68,7 @@ final class CommitCommand extends ClientCommand {
   }
 
   private static String rest(String line) {
-    return Words.trimmed(line.substring(keyspace(line).length()));
+    return WordSplitter.trimmed(line.substring(keyspace(line).length()));
   }
 
   private static Write write(String line) {

@@ -2,18 +2,18 @@ package io.concordkv.cli.transaction;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.print.FieldsText;
-import io.concordkv.cli.print.Format;
 import io.concordkv.cli.print.JsonText;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.print.ShownText;
-import io.concordkv.cli.print.Table;
+import io.concordkv.cli.print.TextTable;
 import io.concordkv.proto.v1.ListTransactionsResponse;
 import io.concordkv.proto.v1.OpenTransaction;
 import java.util.List;
 import java.util.stream.Collectors;
 
 /// Prints transactions that hold locks.
-record TransactionPrinter(Out out, Format format) {
+record TransactionPrinter(ResultOutput out, OutputFormat format) {
   void list(List<OpenTransaction> transactions) {
     switch (format) {
       case SIMPLE -> transactions.forEach(this::line);
@@ -21,7 +21,7 @@ record TransactionPrinter(Out out, Format format) {
       case JSON -> out.line(JsonText.of(message(transactions)));
       case PROTOBUF -> out.bytes(message(transactions).toByteString());
       case TABLE -> {
-        var table = new Table("transaction", "keyspace", "shard", "age ms", "keys");
+        var table = new TextTable("transaction", "keyspace", "shard", "age ms", "keys");
         for (var each : transactions) {
           table.row(
               each.getId(), each.getKeyspace(), each.getShard(), each.getAgeMillis(), keys(each));

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.outcome.CommandFailure;
-import io.concordkv.cli.text.Durations;
+import io.concordkv.cli.text.GoDurations;
 import io.concordkv.proto.etcdserverpb.Compare.CompareResult;
 import io.concordkv.proto.etcdserverpb.Compare.CompareTarget;
 import java.time.Duration;
@@ -96,18 +96,18 @@ final class TxnTextTest {
   @Test
   void the_end_of_a_prefix_skips_bytes_with_the_maximum_value() {
     var prefix = ByteString.copyFrom(new byte[] {'a', (byte) 0xff});
-    assertThat(Keys.afterPrefix(prefix).toStringUtf8()).isEqualTo("b");
-    assertThat(Keys.afterPrefix(ByteString.copyFrom(new byte[] {(byte) 0xff})))
+    assertThat(EncodedRange.afterPrefix(prefix).toStringUtf8()).isEqualTo("b");
+    assertThat(EncodedRange.afterPrefix(ByteString.copyFrom(new byte[] {(byte) 0xff})))
         .isEqualTo(ByteString.copyFrom(new byte[1]));
-    assertThat(Keys.of(List.of(""), true, false, "").key())
+    assertThat(EncodedRange.of(List.of(""), true, false, "").key())
         .isEqualTo(ByteString.copyFrom(new byte[1]));
   }
 
   @Test
   void durations_have_the_format_of_go() {
-    assertThat(Durations.parse("1m30s")).isEqualTo(Duration.ofSeconds(90));
-    assertThat(Durations.parse("200ms")).isEqualTo(Duration.ofMillis(200));
-    assertThat(Durations.parse("5")).isEqualTo(Duration.ofSeconds(5));
-    assertThatThrownBy(() -> Durations.parse("5x")).hasMessageContaining("expected a duration");
+    assertThat(GoDurations.parse("1m30s")).isEqualTo(Duration.ofSeconds(90));
+    assertThat(GoDurations.parse("200ms")).isEqualTo(Duration.ofMillis(200));
+    assertThat(GoDurations.parse("5")).isEqualTo(Duration.ofSeconds(5));
+    assertThatThrownBy(() -> GoDurations.parse("5x")).hasMessageContaining("expected a duration");
   }
 }

@@ -40,8 +40,8 @@ final class ConfigFileTest {
     return ServerOptions.of(settings(text, true), "data");
   }
 
-  private Settings settings(String text, boolean fileAlone) {
-    return Settings.of(
+  private ServerSettings settings(String text, boolean fileAlone) {
+    return ServerSettings.of(
         List.of("--config-file", file(text).toString()), Map.of(), List.of("ETCD_"), fileAlone);
   }
 
@@ -189,7 +189,7 @@ final class ConfigFileTest {
   @Test
   void for_etcd_the_file_replaces_flags_and_variables() {
     var settings =
-        Settings.of(
+        ServerSettings.of(
             List.of("--name=flag", "--config-file=" + file("data-dir: file\n")),
             Map.of("ETCD_DATA_DIR", "variable", "ETCD_SNAPSHOT_COUNT", "7"),
             List.of("ETCD_"),
@@ -209,10 +209,11 @@ final class ConfigFileTest {
     var other = Files.writeString(directory.resolve("other.yaml"), "name: other\n").toString();
     var environment = Map.of("ETCD_CONFIG_FILE", other);
     var prefixes = List.of("ETCD_");
-    var byVariable = Settings.of(List.of(), environment, prefixes);
-    assertThat(byVariable.text(Setting.NAME)).isEqualTo("other");
+    var byVariable = ServerSettings.of(List.of(), environment, prefixes);
+    assertThat(byVariable.text(ServerSetting.NAME)).isEqualTo("other");
     var flag = List.of("--config=" + file("name: n1"));
-    assertThat(Settings.of(flag, environment, prefixes).text(Setting.NAME)).isEqualTo("n1");
+    assertThat(ServerSettings.of(flag, environment, prefixes).text(ServerSetting.NAME))
+        .isEqualTo("n1");
   }
 
   @Test

@@ -68,7 +68,7 @@ final class EtcdFlagsTest {
 
   private static List<String> notes(
       List<String> arguments, Map<String, String> environment, EtcdFlag flag) {
-    var settings = Settings.of(arguments, environment, List.of("ETCD_"), true);
+    var settings = ServerSettings.of(arguments, environment, List.of("ETCD_"), true);
     assertThat(settings.warnings()).as(flag.toString()).isEmpty();
     var _ = ServerOptions.of(settings, "{name}.etcd");
     return settings.notes();
@@ -99,8 +99,8 @@ final class EtcdFlagsTest {
     var file = new StringBuilder();
     all.forEach((name, value) -> {
       arguments.add("--" + name + "=" + value);
-      separate.add("-" + name + (Foreign.isSwitch(name) ? "=" + value : ""));
-      if (!Foreign.isSwitch(name)) {
+      separate.add("-" + name + (UnsupportedFlags.isSwitch(name) ? "=" + value : ""));
+      if (!UnsupportedFlags.isSwitch(name)) {
         separate.add(value);
       }
       environment.put("ETCD_" + name.toUpperCase(Locale.ROOT).replace('-', '_'), value);

@@ -15,7 +15,7 @@ final class TlsOptionsTest {
   private static final String SECURE = "--listen-client-urls=https://127.0.0.1:2379";
 
   private static ServerOptions options(Map<String, String> variables, String... flags) {
-    return ServerOptions.of(Settings.of(List.of(flags), variables, List.of("ETCD_")), "data");
+    return ServerOptions.of(ServerSettings.of(List.of(flags), variables, List.of("ETCD_")), "data");
   }
 
   private static ServerOptions options(String... flags) {

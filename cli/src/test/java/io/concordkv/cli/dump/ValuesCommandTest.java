@@ -3,8 +3,8 @@ package io.concordkv.cli.dump;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.cli.command.Session;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Options;
 import java.io.ByteArrayOutputStream;
@@ -30,9 +30,9 @@ final class ValuesCommandTest {
     var out = new ByteArrayOutputStream();
     var err = new ByteArrayOutputStream();
     try (var session =
-        new Session(
+        new CommandSession(
             InputStream.nullInputStream(),
-            new Out(out),
+            new ResultOutput(out),
             new PrintStream(err, true, StandardCharsets.UTF_8),
             Map.of())) {
       int exit = DumpCommand.line(session).execute(words);

@@ -3,7 +3,7 @@ package io.concordkv.cli.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.ServerUnderTest;
-import io.concordkv.sim.chaos.Chaos;
+import io.concordkv.sim.chaos.ChaosSeries;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Test;
 final class ChaosIT {
   @Test
   void processes_stay_consistent_under_faults() {
-    var chaos = new Chaos(Path.of("target", "chaos"), ServerUnderTest.command(List.of("server")));
+    var chaos =
+        new ChaosSeries(Path.of("target", "chaos"), ServerUnderTest.command(List.of("server")));
 
     var report = chaos.run(1, Duration.ofSeconds(15));
 

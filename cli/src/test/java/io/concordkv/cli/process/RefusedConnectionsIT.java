@@ -9,7 +9,7 @@ import ch.qos.logback.core.AppenderBase;
 import io.concordkv.cli.Eventually;
 import io.concordkv.cli.Sockets;
 import io.concordkv.cli.config.ServerOptions;
-import io.concordkv.cli.config.Settings;
+import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.tls.TlsContext;
@@ -98,7 +98,7 @@ final class RefusedConnectionsIT {
   private TestAuthority files;
 
   private static RunningServer open(List<String> flags) {
-    var options = ServerOptions.of(Settings.of(flags, Map.of(), List.of("ETCD_")), "data");
+    var options = ServerOptions.of(ServerSettings.of(flags, Map.of(), List.of("ETCD_")), "data");
     return RunningServer.open(
         options,
         failure -> LoggerFactory.getLogger(RefusedConnectionsIT.class).error("stopped", failure),

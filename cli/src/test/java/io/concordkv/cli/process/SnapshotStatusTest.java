@@ -2,8 +2,8 @@ package io.concordkv.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.print.Format;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.print.SnapshotStatus;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
 import java.io.ByteArrayOutputStream;
@@ -12,20 +12,20 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class SnapshotStatusTest {
-  private static String printed(Format format) {
+  private static String printed(OutputFormat format) {
     var out = new ByteArrayOutputStream();
     new SnapshotStatus(new EtcdSnapshotFile.Status(0xff76bfae, 5, 2, 57344, "3.6.0"))
-        .print(format, new Out(out));
+        .print(format, new ResultOutput(out));
     return out.toString(StandardCharsets.UTF_8);
   }
 
   @Test
   void every_format_has_the_values_of_etcdutl() {
-    assertThat(printed(Format.SIMPLE)).isEqualTo("ff76bfae, 5, 2, 57 kB, 3.6.0\n");
-    assertThat(printed(Format.JSON))
+    assertThat(printed(OutputFormat.SIMPLE)).isEqualTo("ff76bfae, 5, 2, 57 kB, 3.6.0\n");
+    assertThat(printed(OutputFormat.JSON))
         .isEqualTo(
             "{\"hash\":4285972398,\"revision\":5,\"totalKey\":2,\"totalSize\":57344,\"version\":\"3.6.0\"}\n");
-    assertThat(printed(Format.FIELDS))
+    assertThat(printed(OutputFormat.FIELDS))
         .isEqualTo(
             """
             "Hash" : 4285972398
@@ -34,7 +34,7 @@ final class SnapshotStatusTest {
             "Size" : 57344
             "Version" : 3.6.0
             """);
-    assertThat(printed(Format.TABLE))
+    assertThat(printed(OutputFormat.TABLE))
         .contains("│   HASH   │ REVISION │ TOTAL KEYS │ TOTAL SIZE │ VERSION │")
         .contains("│ ff76bfae │        5 │          2 │      57 kB │   3.6.0 │");
   }

@@ -2,9 +2,9 @@ package io.concordkv.cli.shell;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.command.GlobalOptions;
-import io.concordkv.cli.command.Session;
-import io.concordkv.cli.print.Out;
+import io.concordkv.cli.print.ResultOutput;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -27,12 +27,13 @@ final class ShellTest {
 
   private int script(String commands) {
     var in = new ByteArrayInputStream(commands.getBytes(StandardCharsets.UTF_8));
-    return new Script(session(in, Map.of()), new GlobalOptions()).run();
+    return new ScriptRunner(session(in, Map.of()), new GlobalOptions()).run();
   }
 
-  private Session session(InputStream in, Map<String, String> environment) {
+  private CommandSession session(InputStream in, Map<String, String> environment) {
     var printer = new PrintStream(err, true, StandardCharsets.UTF_8);
-    return new Session(in, new Out(OutputStream.nullOutputStream()), printer, environment);
+    return new CommandSession(
+        in, new ResultOutput(OutputStream.nullOutputStream()), printer, environment);
   }
 
   private String complaints() {
@@ -62,7 +63,7 @@ final class ShellTest {
     try (var terminal =
         new ExternalTerminal(
             "test", "xterm", typist.keyboard(), typist.display(), StandardCharsets.UTF_8)) {
-      new Prompt(session, new GlobalOptions()).talk(terminal);
+      new InteractivePrompt(session, new GlobalOptions()).talk(terminal);
     }
     return typist.screen();
   }

@@ -31,7 +31,7 @@ public final class Elections {
           lease ->
               new Leadership(
                   client,
-                  Candidacy.win(client, lease, name, value, Duration.ofNanos(Long.MAX_VALUE)),
+                  QueuedCandidacy.win(client, lease, name, value, Duration.ofNanos(Long.MAX_VALUE)),
                   lease));
     } catch (TimeoutException e) {
       throw new IllegalStateException(e);
@@ -40,7 +40,7 @@ public final class Elections {
 
   /// Returns the present leader with its key and value.
   public Optional<LeaderResponse> leader(String name) {
-    var answer = client.kv().range(first(Candidacy.prefix(name)));
+    var answer = client.kv().range(first(QueuedCandidacy.prefix(name)));
     return answer.getKvsList().stream()
         .findFirst()
         .map(pair -> LeaderResponse.newBuilder().setHeader(answer.getHeader()).setKv(pair).build());
@@ -48,13 +48,13 @@ public final class Elections {
 
   /// Follows the leaders of an election and their values.
   public LeaderObserver observe(String name) {
-    return new LeaderObserver(client, Candidacy.prefix(name));
+    return new LeaderObserver(client, QueuedCandidacy.prefix(name));
   }
 
   static RangeRequest first(ByteString prefix) {
     return RangeRequest.newBuilder()
         .setKey(prefix)
-        .setRangeEnd(Candidacy.end(prefix))
+        .setRangeEnd(QueuedCandidacy.end(prefix))
         .setSortTarget(RangeRequest.SortTarget.CREATE)
         .setSortOrder(RangeRequest.SortOrder.ASCEND)
         .setLimit(1)

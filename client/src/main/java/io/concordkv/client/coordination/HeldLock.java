@@ -5,10 +5,10 @@ import java.util.concurrent.CompletableFuture;
 
 /// A lock that this client holds until it closes the lock or loses its lease.
 public final class HeldLock implements AutoCloseable {
-  private final Candidacy candidacy;
+  private final QueuedCandidacy candidacy;
   private final Lease lease;
 
-  HeldLock(Candidacy candidacy, Lease lease) {
+  HeldLock(QueuedCandidacy candidacy, Lease lease) {
     this.candidacy = candidacy;
     this.lease = lease;
   }

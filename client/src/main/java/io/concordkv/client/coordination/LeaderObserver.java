@@ -51,7 +51,7 @@ public final class LeaderObserver implements AutoCloseable {
       watch(answer.getKvs(0).getKey(), ByteString.EMPTY, next);
       return;
     }
-    try (var first = watch(prefix, Candidacy.end(prefix), next)) {
+    try (var first = watch(prefix, QueuedCandidacy.end(prefix), next)) {
       while (first.next().getEventsList().stream()
           .noneMatch(event -> event.getType() == Event.EventType.PUT)) {}
     } catch (ClientException.Compacted e) {

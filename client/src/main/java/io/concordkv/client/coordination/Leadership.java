@@ -11,10 +11,10 @@ import java.util.concurrent.CompletableFuture;
 /// The leadership of this client, until it resigns or loses its lease.
 public final class Leadership implements AutoCloseable {
   private final ConcordClient client;
-  private final Candidacy candidacy;
+  private final QueuedCandidacy candidacy;
   private final Lease lease;
 
-  Leadership(ConcordClient client, Candidacy candidacy, Lease lease) {
+  Leadership(ConcordClient client, QueuedCandidacy candidacy, Lease lease) {
     this.client = client;
     this.candidacy = candidacy;
     this.lease = lease;

@@ -44,6 +44,7 @@ public final class Locks {
         client,
         timeToLive,
         lease ->
-            new HeldLock(Candidacy.win(client, lease, name, ByteString.EMPTY, patience), lease));
+            new HeldLock(
+                QueuedCandidacy.win(client, lease, name, ByteString.EMPTY, patience), lease));
   }
 }

@@ -3,8 +3,8 @@ package io.concordkv.embedded.access;
 import io.concordkv.base.crypt.EncryptedFileSystem;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.RealEnv;
-import io.concordkv.embedded.files.Directory;
 import io.concordkv.embedded.files.DirectoryLock;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.store.Store;
 import io.concordkv.embedded.store.StoreConfig;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public record StoreRuntime(
     Env env,
     Path directory,
-    @Nullable Directory archive,
+    @Nullable FileSystemDirectory archive,
     Store store,
     LoopCalls calls,
     SharedViews views,
@@ -34,7 +34,7 @@ public record StoreRuntime(
   public static StoreRuntime open(
       Path directory,
       StoreConfig config,
-      @Nullable Directory archive,
+      @Nullable FileSystemDirectory archive,
       Function<Throwable, RuntimeException> failed,
       Supplier<RuntimeException> closed) {
     var calls = new LoopCalls();

@@ -6,7 +6,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.embedded.backup.BackupManifest.Base;
 import io.concordkv.embedded.backup.BackupManifest.Named;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.files.StoreLayout;
 import io.concordkv.embedded.log.ArchivedSegment;
@@ -48,10 +48,10 @@ public final class BackupJob {
 
   private final Env env;
   private final StoreConfig config;
-  private final @Nullable Directory archive;
+  private final @Nullable FileSystemDirectory archive;
   private final Source source;
   private final BackupWriter writer;
-  private final Directory parent;
+  private final FileSystemDirectory parent;
   private final String name;
   private final StoreIdentity store;
 
@@ -60,7 +60,7 @@ public final class BackupJob {
   public BackupJob(
       Env env,
       StoreConfig config,
-      @Nullable Directory archive,
+      @Nullable FileSystemDirectory archive,
       Source source,
       BackupLocation at,
       LongConsumer pace,
@@ -100,7 +100,7 @@ public final class BackupJob {
       throw new CorruptionError(
           "the store is damaged, so there is no backup of it: " + damage.getMessage());
     }
-    var copy = new Directory(env.files(), CheckpointJob.DIRECTORY);
+    var copy = new FileSystemDirectory(env.files(), CheckpointJob.DIRECTORY);
     try {
       var engine =
           StoreIdentity.read(env.files(), copy.pathOf(StoreIdentity.NAME)).current().engine();
@@ -120,7 +120,7 @@ public final class BackupJob {
     }
   }
 
-  private BackupManifest backUpLog(Named base, Directory from) {
+  private BackupManifest backUpLog(Named base, FileSystemDirectory from) {
     long published = source.publishedCommit();
     var failure = source.archiveLog();
     if (failure.isPresent()) {
@@ -162,7 +162,7 @@ public final class BackupJob {
   }
 
   private BackupManifest write(
-      Directory from,
+      FileSystemDirectory from,
       List<String> names,
       @Nullable Named base,
       BackupManifest.Kind kind,

@@ -2,12 +2,12 @@ package io.concordkv.embedded.backup;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import java.nio.file.Path;
 
 /// The directory of a backup: its parent, where the backups that it is based on lie too, and its
 /// name there.
-public record BackupLocation(Directory parent, String name) {
+public record BackupLocation(FileSystemDirectory parent, String name) {
   public static BackupLocation of(Path directory) {
     var path = directory.toAbsolutePath().normalize();
     var parent = path.getParent();
@@ -16,7 +16,7 @@ public record BackupLocation(Directory parent, String name) {
       throw new ConcordException(
           ErrorCode.BAD_SETTING, directory + " cannot be the directory of a backup or a store");
     }
-    return new BackupLocation(Directory.of(parent), name.toString());
+    return new BackupLocation(FileSystemDirectory.of(parent), name.toString());
   }
 
   /// The name of the backup `base`, which has to lie beside this one.

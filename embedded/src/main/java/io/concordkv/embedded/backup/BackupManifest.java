@@ -6,7 +6,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.embedded.files.ChecksummedFile;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.log.LogArchive;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -75,7 +75,7 @@ public record BackupManifest(
     files = List.copyOf(files);
   }
 
-  public void write(Directory backup) {
+  public void write(FileSystemDirectory backup) {
     var out = FORMAT.begin().u64(id).u64(store).u8(KINDS.indexOf(kind)).flag(base != null);
     if (base != null) {
       out.text(base.name).u64(base.id);
@@ -91,7 +91,7 @@ public record BackupManifest(
 
   /// Reads the manifest of the backup `name` in `parent`. Throws a [ConcordException] if there is
   /// none, and a [CorruptionError] if it is damaged.
-  public static BackupManifest read(Directory parent, String name) {
+  public static BackupManifest read(FileSystemDirectory parent, String name) {
     var backup = parent.child(name);
     if (!backup.contains(NAME)) {
       throw new ConcordException(
@@ -138,7 +138,7 @@ public record BackupManifest(
         && name.indexOf('\\') < 0;
   }
 
-  private static Kind kind(int number, Directory backup) {
+  private static Kind kind(int number, FileSystemDirectory backup) {
     if (number >= KINDS.size()) {
       throw new CorruptionError("the backup in " + backup.describe() + " has an unknown kind");
     }
@@ -162,7 +162,7 @@ public record BackupManifest(
 
   /// The backup `name` and those that it is based on, starting with the full one. Throws a
   /// [CorruptionError] if a base is missing or is another backup.
-  public static List<Named> chain(Directory parent, String name) {
+  public static List<Named> chain(FileSystemDirectory parent, String name) {
     var chain = new ArrayList<Named>();
     var manifest = read(parent, name);
     chain.add(new Named(name, manifest));
@@ -197,7 +197,7 @@ public record BackupManifest(
 
   /// Removes from the archive what no restore of that backup or a newer one needs. Returns the
   /// number of removed segments.
-  public static int prune(LogArchive archive, Directory parent, String name) {
+  public static int prune(LogArchive archive, FileSystemDirectory parent, String name) {
     var chain = chain(parent, name);
     // The backup may have been interrupted before its manifest was durable.
     parent.sync();

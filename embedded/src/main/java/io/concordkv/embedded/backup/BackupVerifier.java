@@ -1,7 +1,7 @@
 package io.concordkv.embedded.backup;
 
 import io.concordkv.base.CorruptionError;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreLayout;
 import io.concordkv.embedded.log.ArchivedSegment;
 import io.concordkv.storage.engine.Engines;
@@ -16,7 +16,7 @@ final class BackupVerifier {
 
   /// Checks the checksums in a file of an engine that was just copied. It is read again, from the
   /// cache of the operating system.
-  static void verifyFile(String engine, Directory directory, String name) {
+  static void verifyFile(String engine, FileSystemDirectory directory, String name) {
     var findings = new Findings(_ -> {});
     Engines.installed()
         .provider(engine)
@@ -31,7 +31,7 @@ final class BackupVerifier {
   }
 
   /// Reads an archived segment of the log of that store.
-  static void verifySegment(Directory directory, ArchivedSegment segment, long store) {
+  static void verifySegment(FileSystemDirectory directory, ArchivedSegment segment, long store) {
     try (var reader = new ArchivedSegment.Reader(directory, segment, store)) {
       while (reader.next() != null) {
         // Reading verifies each group.
@@ -45,7 +45,7 @@ final class BackupVerifier {
   /// @param directories the directory of each file
   /// @param read receives the number of bytes of each file that was read
   static void verifyEngine(
-      String engine, SortedMap<String, Directory> directories, LongConsumer read) {
+      String engine, SortedMap<String, FileSystemDirectory> directories, LongConsumer read) {
     var provider = Engines.installed().provider(engine);
     if (provider.hasCheck()) {
       var reported = new long[1];

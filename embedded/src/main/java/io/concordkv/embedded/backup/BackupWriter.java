@@ -3,7 +3,7 @@ package io.concordkv.embedded.backup;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem.Mode;
 import io.concordkv.embedded.backup.BackupManifest.FileEntry;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -14,15 +14,17 @@ import org.jspecify.annotations.Nullable;
 /// Writes a backup: first a mark that it is incomplete, then its files, then its manifest. The next
 /// backup of the same name replaces an incomplete one.
 final class BackupWriter {
-  private static final String UNFINISHED_MARK = BackupManifest.NAME + Directory.UNFINISHED;
+  private static final String UNFINISHED_MARK =
+      BackupManifest.NAME + FileSystemDirectory.UNFINISHED;
 
-  private final Directory parent;
+  private final FileSystemDirectory parent;
   private final String name;
   private final FileCopier copier;
   private final ProgressMeter meter;
 
   /// @param pace receives the bytes of each read, and may block to limit the rate
-  BackupWriter(Directory parent, String name, LongConsumer pace, ProgressMeter.Listener progress) {
+  BackupWriter(
+      FileSystemDirectory parent, String name, LongConsumer pace, ProgressMeter.Listener progress) {
     this.parent = parent;
     this.name = name;
     meter = new ProgressMeter(progress);
@@ -39,7 +41,7 @@ final class BackupWriter {
   /// @param check verifies each copied file
   /// @param factory makes the manifest
   BackupManifest write(
-      Directory source,
+      FileSystemDirectory source,
       List<String> names,
       @Nullable BackupManifest base,
       FileCheck check,
@@ -66,7 +68,7 @@ final class BackupWriter {
 
   /// Verifies a copied file.
   interface FileCheck {
-    void check(Directory directory, String name);
+    void check(FileSystemDirectory directory, String name);
   }
 
   /// Makes the manifest for the copied files.
@@ -74,7 +76,7 @@ final class BackupWriter {
     BackupManifest create(List<FileEntry> files);
   }
 
-  private void begin(Directory backup) {
+  private void begin(FileSystemDirectory backup) {
     boolean free =
         !backup.exists()
             || backup.contains(UNFINISHED_MARK)
@@ -104,7 +106,10 @@ final class BackupWriter {
   }
 
   private FileEntry store(
-      Directory source, Directory target, String file, @Nullable FileEntry known) {
+      FileSystemDirectory source,
+      FileSystemDirectory target,
+      String file,
+      @Nullable FileEntry known) {
     if (known != null && known.length() == source.size(file)) {
       var read = copier.digest(source, file);
       if (read.sameContent(known)) {

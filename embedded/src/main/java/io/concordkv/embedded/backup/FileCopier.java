@@ -3,7 +3,7 @@ package io.concordkv.embedded.backup;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileSystem.Mode;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -18,7 +18,7 @@ record FileCopier(LongConsumer onRead) {
   private static final int BUFFER_BYTES = 256 << 10;
 
   /// Copies a file and syncs the copy. Blocks.
-  BackupManifest.FileEntry copy(Directory from, Directory to, String name) {
+  BackupManifest.FileEntry copy(FileSystemDirectory from, FileSystemDirectory to, String name) {
     try (var source = from.files().open(from.pathOf(name), Mode.READ);
         var target = to.files().open(to.pathOf(name), Mode.CREATE)) {
       var sha256 = sha256();
@@ -36,7 +36,7 @@ record FileCopier(LongConsumer onRead) {
   }
 
   /// Reads a file for its digest. Blocks.
-  BackupManifest.FileEntry digest(Directory from, String name) {
+  BackupManifest.FileEntry digest(FileSystemDirectory from, String name) {
     try (var source = from.files().open(from.pathOf(name), Mode.READ)) {
       var sha256 = sha256();
       var buffer = ByteBuffer.allocate(BUFFER_BYTES);
@@ -52,7 +52,9 @@ record FileCopier(LongConsumer onRead) {
 
   /// Throws if the file that was read differs from the manifest.
   static void check(
-      Directory directory, BackupManifest.FileEntry stored, BackupManifest.FileEntry read) {
+      FileSystemDirectory directory,
+      BackupManifest.FileEntry stored,
+      BackupManifest.FileEntry read) {
     if (!read.sameContent(stored)) {
       throw new CorruptionError(
           directory.files().describe(directory.pathOf(stored.name())),

@@ -3,7 +3,7 @@ package io.concordkv.embedded.backup;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.log.ArchivedSegment;
 import io.concordkv.embedded.log.CommitRecord;
 import io.concordkv.storage.engine.Engine;
@@ -43,7 +43,7 @@ final class LogReplay {
   /// Replays a segment, without the commits that the engine has. Blocks.
   ///
   /// @param store the id of the store that owns the log
-  void add(Directory directory, ArchivedSegment segment, long store) {
+  void add(FileSystemDirectory directory, ArchivedSegment segment, long store) {
     if (ended || segment.lastCommit() <= engine.mark()) {
       return;
     }
@@ -54,7 +54,7 @@ final class LogReplay {
     }
   }
 
-  private void add(Directory directory, CommitRecord.Group group) {
+  private void add(FileSystemDirectory directory, CommitRecord.Group group) {
     if (target instanceof RestoreTarget.Time(var instant)
         && group.time() > instant.toEpochMilli()) {
       ended = true;

@@ -7,7 +7,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
 import io.concordkv.embedded.backup.BackupManifest.FileEntry;
 import io.concordkv.embedded.backup.BackupManifest.Named;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.files.StoreIdentity.EngineDirectory;
 import io.concordkv.embedded.files.StoreLayout;
@@ -32,10 +32,13 @@ public final class RestoreJob {
   /// Files that an interrupted restore may leave.
   private static final Set<String> RESTORED_FILES =
       Set.of(
-          LOCK, StoreLayout.ENGINE, StoreIdentity.NAME, StoreIdentity.NAME + Directory.UNFINISHED);
+          LOCK,
+          StoreLayout.ENGINE,
+          StoreIdentity.NAME,
+          StoreIdentity.NAME + FileSystemDirectory.UNFINISHED);
 
   private final List<Named> chain;
-  private final Directory parent;
+  private final FileSystemDirectory parent;
   private final @Nullable LogArchive archive;
   private final RestoreTarget target;
   private final ProgressMeter meter;
@@ -43,7 +46,7 @@ public final class RestoreJob {
 
   /// @param parent the directory of the backup and its bases
   public RestoreJob(
-      Directory parent,
+      FileSystemDirectory parent,
       String backup,
       @Nullable LogArchive archive,
       RestoreTarget target,
@@ -85,7 +88,7 @@ public final class RestoreJob {
   public void verify() {
     int content = contentIndex();
     meter.expect(2 * bytes(content, chain.size() - 1));
-    var directories = new TreeMap<String, Directory>();
+    var directories = new TreeMap<String, FileSystemDirectory>();
     for (var file : chain.get(content).manifest().files()) {
       var holder = directoryOf(content, file);
       FileCopier.check(holder, file, copier.digest(existing(holder, file), file.name()));
@@ -111,7 +114,7 @@ public final class RestoreJob {
     }
   }
 
-  private static Directory existing(Directory directory, FileEntry file) {
+  private static FileSystemDirectory existing(FileSystemDirectory directory, FileEntry file) {
     if (!directory.contains(file.name())) {
       throw new CorruptionError(
           directory.files().describe(directory.pathOf(file.name())),
@@ -122,7 +125,7 @@ public final class RestoreJob {
   }
 
   /// The directory with the copy of `file`, which the backup `at` of the chain lists.
-  private Directory directoryOf(int at, FileEntry file) {
+  private FileSystemDirectory directoryOf(int at, FileEntry file) {
     for (int i = at; i >= 0; i--) {
       var named = chain.get(i);
       for (var each : named.manifest().files()) {
@@ -143,7 +146,7 @@ public final class RestoreJob {
     expect(content);
     verifyLogs(content + 1);
     var directory = new EngineDirectory(manifest.engine(), 0);
-    var target = new Directory(env.files(), directory.path());
+    var target = new FileSystemDirectory(env.files(), directory.path());
     target.create();
     for (var file : manifest.files()) {
       var holder = directoryOf(content, file);
@@ -201,13 +204,14 @@ public final class RestoreJob {
     return replay.restored(current.directory.engine());
   }
 
-  private void add(LogReplay replay, Directory files, ArchivedSegment segment, long store) {
+  private void add(
+      LogReplay replay, FileSystemDirectory files, ArchivedSegment segment, long store) {
     replay.add(files, segment, store);
     meter.add(files.size(segment.name()));
   }
 
   /// Removes the files of an interrupted restore.
-  public static void clear(Directory directory) {
+  public static void clear(FileSystemDirectory directory) {
     var names = directory.files().list("");
     if (!RESTORED_FILES.containsAll(names)) {
       throw new FileException(

@@ -3,7 +3,7 @@ package io.concordkv.embedded.backup;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.StoredFile;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import java.util.List;
 import java.util.SortedMap;
 
@@ -11,12 +11,12 @@ import java.util.SortedMap;
 /// ignored.
 ///
 /// @param directories the directory of each file, by its name
-record UnionFileSystem(SortedMap<String, Directory> directories) implements FileSystem {
+record UnionFileSystem(SortedMap<String, FileSystemDirectory> directories) implements FileSystem {
   private static String name(String path) {
     return path.substring(path.lastIndexOf('/') + 1);
   }
 
-  private Directory directoryOf(String path) {
+  private FileSystemDirectory directoryOf(String path) {
     var directory = directories.get(name(path));
     if (directory == null) {
       throw new FileException(FileException.Kind.NOT_FOUND, "open", path, null);

@@ -21,8 +21,8 @@ public record ChecksummedFile(int magic, int version, String what) {
   }
 
   /// Replaces the file `name` by `content`, which must start with [#begin()].
-  public void write(Directory directory, String name, ByteWriter content) {
-    var unfinished = name + Directory.UNFINISHED;
+  public void write(FileSystemDirectory directory, String name, ByteWriter content) {
+    var unfinished = name + FileSystemDirectory.UNFINISHED;
     content.u32(content.crc(0));
     try (var file = directory.files().open(directory.pathOf(unfinished), FileSystem.Mode.WRITE)) {
       file.truncate(0);
@@ -33,7 +33,7 @@ public record ChecksummedFile(int magic, int version, String what) {
   }
 
   /// The content of the file. Throws a [CorruptionError] for damage.
-  public ByteReader read(Directory directory, String name, long maxBytes) {
+  public ByteReader read(FileSystemDirectory directory, String name, long maxBytes) {
     var path = directory.pathOf(name);
     try (var file = directory.files().open(path, FileSystem.Mode.READ)) {
       if (file.size() < FRAME_BYTES || file.size() > maxBytes) {

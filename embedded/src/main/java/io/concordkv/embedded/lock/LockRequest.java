@@ -1,7 +1,7 @@
 package io.concordkv.embedded.lock;
 
-import io.concordkv.embedded.lock.Commit.Outcome;
-import io.concordkv.embedded.lock.Commit.ValidationSet;
+import io.concordkv.embedded.lock.PendingCommit.Outcome;
+import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
 import java.util.function.Consumer;
 
 /// The request of a transaction for a lock.

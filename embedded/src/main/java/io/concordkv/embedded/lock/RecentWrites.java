@@ -1,7 +1,7 @@
 package io.concordkv.embedded.lock;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.embedded.lock.Commit.ValidationSet;
+import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.ArrayDeque;

@@ -4,9 +4,9 @@ import io.concordkv.base.Check;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Timer;
-import io.concordkv.embedded.lock.Commit.Outcome;
-import io.concordkv.embedded.lock.Commit.ValidationSet;
 import io.concordkv.embedded.lock.LockOwner.Abort;
+import io.concordkv.embedded.lock.PendingCommit.Outcome;
+import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
 import io.concordkv.storage.engine.WriteBatch;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,20 +35,20 @@ public final class StoreLocks {
   /// An owner of locks with its waiting request.
   public static final class Participant {
     private final LockOwner owner;
-    private final @Nullable Commit commit;
+    private final @Nullable PendingCommit commit;
     private final long sinceNanos;
     private final List<Runnable> onEnd = new ArrayList<>();
     private @Nullable LockRequest request;
     private @Nullable Timer timer;
 
-    private Participant(LockOwner owner, @Nullable Commit commit, long sinceNanos) {
+    private Participant(LockOwner owner, @Nullable PendingCommit commit, long sinceNanos) {
       this.owner = owner;
       this.commit = commit;
       this.sinceNanos = sinceNanos;
     }
 
     /// The commit of a write that waited.
-    public Commit commit() {
+    public PendingCommit commit() {
       return Objects.requireNonNull(commit, "a write has a commit");
     }
   }
@@ -121,8 +121,8 @@ public final class StoreLocks {
 
   /// Whether a commit can be written now. If not, it waits here, and later goes to the [WriteQueue]
   /// or gets a reply.
-  public boolean admit(Commit commit) {
-    if (table.isEmpty() || commit.transaction() != Commit.NO_TRANSACTION || isFree(commit)) {
+  public boolean admit(PendingCommit commit) {
+    if (table.isEmpty() || commit.transaction() != PendingCommit.NO_TRANSACTION || isFree(commit)) {
       return true;
     }
     if (closed) {
@@ -139,7 +139,7 @@ public final class StoreLocks {
     return false;
   }
 
-  private boolean isFree(Commit commit) {
+  private boolean isFree(PendingCommit commit) {
     for (var change : commit.batch().changes()) {
       boolean free =
           switch (change) {

@@ -3,7 +3,7 @@ package io.concordkv.embedded.log;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.embedded.files.ChecksummedFile;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import org.jspecify.annotations.Nullable;
 
 /// The file in which a store remembers where its log is archived. If the disk of the archive is not
@@ -21,7 +21,8 @@ public final class ArchiveLocation {
   /// was last open. Blocks.
   ///
   /// @param directory null to stop archiving the log
-  public static @Nullable LogArchive open(Directory store, @Nullable Directory directory, long id) {
+  public static @Nullable LogArchive open(
+      FileSystemDirectory store, @Nullable FileSystemDirectory directory, long id) {
     var before = recordedIn(store);
     if (directory == null) {
       if (before != null) {
@@ -46,7 +47,7 @@ public final class ArchiveLocation {
   }
 
   /// The directory of the archive when the store was last open; null if the log was not archived.
-  public static @Nullable String recordedIn(Directory store) {
+  public static @Nullable String recordedIn(FileSystemDirectory store) {
     if (!store.contains(NAME)) {
       return null;
     }

@@ -7,7 +7,7 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.Crc32c;
 import io.concordkv.base.env.FileSystem.Mode;
 import io.concordkv.base.env.StoredFile;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.storage.wal.WalRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ public record ArchivedSegment(long firstCommit, long lastCommit) {
   }
 
   /// The segments in `directory`, in the order of their commits.
-  public static List<ArchivedSegment> list(Directory directory) {
+  public static List<ArchivedSegment> list(FileSystemDirectory directory) {
     var found = new ArrayList<ArchivedSegment>();
     for (var name : directory.files().list(directory.path())) {
       if (name.length() == 2 * DIGITS + 1 + SUFFIX.length() && name.endsWith(SUFFIX)) {
@@ -66,7 +66,7 @@ public record ArchivedSegment(long firstCommit, long lastCommit) {
   /// Writes a segment. Groups are compressed together, whatever their form in the log: many small
   /// commits have more in common than one.
   public static final class Writer implements AutoCloseable {
-    private final Directory directory;
+    private final FileSystemDirectory directory;
     private final String unfinished;
     private final StoredFile file;
 
@@ -82,7 +82,7 @@ public record ArchivedSegment(long firstCommit, long lastCommit) {
     private long time;
 
     /// @param store the id of the store that owns the log
-    public Writer(Directory directory, String unfinished, long store) {
+    public Writer(FileSystemDirectory directory, String unfinished, long store) {
       this.directory = directory;
       this.unfinished = unfinished;
       file = directory.files().open(directory.pathOf(unfinished), Mode.WRITE);
@@ -164,7 +164,7 @@ public record ArchivedSegment(long firstCommit, long lastCommit) {
     private long lastCommit;
     private boolean ended;
 
-    public Reader(Directory directory, ArchivedSegment log, long store) {
+    public Reader(FileSystemDirectory directory, ArchivedSegment log, long store) {
       this.log = log;
       path = directory.files().describe(directory.pathOf(log.name()));
       file = directory.files().open(directory.pathOf(log.name()), Mode.READ);

@@ -4,25 +4,25 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.embedded.files.ChecksummedFile;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import java.util.List;
 
 /// A directory to which a store copies its log before it trims it. It belongs to one store, since
 /// commits of other stores have the same numbers. The format is docs/formats/backup.md.
 ///
 /// @param store the id of the store
-public record LogArchive(Directory directory, long store) {
+public record LogArchive(FileSystemDirectory directory, long store) {
   private static final String IDENTITY = "ARCHIVE";
   private static final ChecksummedFile FILE =
       new ChecksummedFile(0x434B4152, 1, "archive of a log");
   private static final int MAX_BYTES = 64;
 
   /// The name of a segment while it is written.
-  public static final String UNFINISHED = "archiving" + Directory.UNFINISHED;
+  public static final String UNFINISHED = "archiving" + FileSystemDirectory.UNFINISHED;
 
   /// Opens the archive of a store, or creates it. Throws a [ConcordException] if it belongs to
   /// another store. Blocks.
-  public static LogArchive open(Directory directory, long store) {
+  public static LogArchive open(FileSystemDirectory directory, long store) {
     directory.create();
     if (!exists(directory)) {
       if (!ArchivedSegment.list(directory).isEmpty()) {
@@ -52,12 +52,12 @@ public record LogArchive(Directory directory, long store) {
   }
 
   /// Whether `directory` contains an archive, of any store.
-  static boolean exists(Directory directory) {
+  static boolean exists(FileSystemDirectory directory) {
     return directory.contains(IDENTITY);
   }
 
   /// The existing archive in `directory`.
-  public static LogArchive of(Directory directory) {
+  public static LogArchive of(FileSystemDirectory directory) {
     if (!exists(directory)) {
       throw new ConcordException(
           ErrorCode.BAD_SETTING, "there is no log archive in " + directory.describe());

@@ -5,7 +5,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.Workers.Lane;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.files.StoreLayout;
 import java.nio.file.Path;
@@ -126,17 +126,17 @@ public final class CheckpointJob {
   public static void moveTo(Path target, Path store) {
     boolean moved = false;
     try {
-      Directory.move(store.resolve(DIRECTORY), target, "move a checkpoint to");
+      FileSystemDirectory.move(store.resolve(DIRECTORY), target, "move a checkpoint to");
       moved = true;
     } finally {
       if (!moved) {
-        discard(Directory.of(store.resolve(DIRECTORY)));
+        discard(FileSystemDirectory.of(store.resolve(DIRECTORY)));
       }
     }
   }
 
   /// Removes a complete copy. Blocks.
-  public static void discard(Directory copy) {
+  public static void discard(FileSystemDirectory copy) {
     copy.child(StoreLayout.ENGINE).deleteAll();
     copy.deleteAll();
   }

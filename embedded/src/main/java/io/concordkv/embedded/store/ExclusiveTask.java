@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// Owned by the store's loop.
 final class ExclusiveTask {
   private @Nullable EngineMigration migration;
-  private @Nullable Ingestion ingestion;
+  private @Nullable IngestionJob ingestion;
 
   /// The reason why no task can begin; null if one can.
   private @Nullable ConcordException refusal(boolean closing) {
@@ -46,7 +46,7 @@ final class ExclusiveTask {
   }
 
   /// Begins an ingestion.
-  void ingest(Ingestion.Request request, boolean closing, Supplier<Ingestion> create) {
+  void ingest(IngestionJob.Request request, boolean closing, Supplier<IngestionJob> create) {
     var refusal = refusal(closing);
     if (refusal != null) {
       request.failed().accept(refusal);

@@ -3,7 +3,7 @@ package io.concordkv.embedded.store;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
-import io.concordkv.embedded.lock.Commit;
+import io.concordkv.embedded.lock.PendingCommit;
 import io.concordkv.embedded.log.CommitPositions;
 import io.concordkv.embedded.log.LogArchive;
 import io.concordkv.embedded.log.LogArchiver;
@@ -170,7 +170,7 @@ public final class LogRetention {
   }
 
   /// The reason to reject `commit` now; null if there is none.
-  @Nullable ConcordException rejection(Commit commit) {
+  @Nullable ConcordException rejection(PendingCommit commit) {
     if (isFull() && !(commit.onlyDeletes() && wal.fits(commit.logBytes()))) {
       space.checkUnlessFull();
       return space.fullError();

@@ -1,8 +1,8 @@
 package io.concordkv.embedded.store;
 
 import io.concordkv.base.env.Env;
-import io.concordkv.embedded.lock.Commit;
-import io.concordkv.embedded.lock.Commit.Outcome;
+import io.concordkv.embedded.lock.PendingCommit;
+import io.concordkv.embedded.lock.PendingCommit.Outcome;
 import io.concordkv.storage.engine.WriteAhead;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -96,7 +96,7 @@ final class LogTrimmer {
   }
 
   /// The reason to reject `commit` now; null if there is none.
-  @Nullable Outcome rejection(Commit commit) {
+  @Nullable Outcome rejection(PendingCommit commit) {
     if (current.engine.standsStill()) {
       return new Outcome.Damaged(Objects.requireNonNull(current.engine.damage()));
     }

@@ -1,9 +1,9 @@
 package io.concordkv.embedded.store;
 
-import io.concordkv.embedded.lock.Commit;
+import io.concordkv.embedded.lock.PendingCommit;
 
 /// The outcome of a commit, sent to its caller once it is visible.
-record PendingReply(Commit commit, Commit.Outcome outcome) {
+record PendingReply(PendingCommit commit, PendingCommit.Outcome outcome) {
   void send() {
     commit.reply().accept(outcome);
   }

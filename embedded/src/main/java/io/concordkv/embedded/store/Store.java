@@ -5,12 +5,12 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.files.StoreLayout;
-import io.concordkv.embedded.lock.Commit;
-import io.concordkv.embedded.lock.Commit.Outcome;
 import io.concordkv.embedded.lock.LockRequest;
+import io.concordkv.embedded.lock.PendingCommit;
+import io.concordkv.embedded.lock.PendingCommit.Outcome;
 import io.concordkv.embedded.lock.RecentWrites;
 import io.concordkv.embedded.lock.StoreLocks;
 import io.concordkv.embedded.log.ArchiveLocation;
@@ -64,7 +64,7 @@ public final class Store {
   private final RecentWrites recent;
   private final StoreLocks locks;
   public final WriteStalls stalls;
-  private final ArrayDeque<Commit> waiting = new ArrayDeque<>();
+  private final ArrayDeque<PendingCommit> waiting = new ArrayDeque<>();
 
   /// Commits that waited for locks and now hold them.
   private final ArrayDeque<StoreLocks.Participant> admitted = new ArrayDeque<>();
@@ -125,13 +125,13 @@ public final class Store {
   ///
   /// @param archive the directory to which the log is archived
   public static Store open(
-      Env env, StoreConfig config, @Nullable Directory archive, ViewPublisher publisher) {
+      Env env, StoreConfig config, @Nullable FileSystemDirectory archive, ViewPublisher publisher) {
     OpenEngine.check(config.engine(), config.settings());
     var files = env.files();
     boolean almostFull = DiskSpace.freeReserve(files, config.segmentBytes());
     var identity = StoreIdentity.open(env, config.engine());
     OpenEngine.discardInactive(files, identity);
-    var archived = ArchiveLocation.open(new Directory(files, ""), archive, identity.id());
+    var archived = ArchiveLocation.open(new FileSystemDirectory(files, ""), archive, identity.id());
     var current = OpenEngine.open(env, identity.current(), config.settings());
     CheckpointJob.discard(files, current);
     if (almostFull) {
@@ -156,12 +156,12 @@ public final class Store {
     }
   }
 
-  public void submit(Commit commit) {
+  public void submit(PendingCommit commit) {
     if (closing) {
       commit.reply().accept(new Outcome.StoreClosed());
       return;
     }
-    if (commit.transaction() != Commit.NO_TRANSACTION) {
+    if (commit.transaction() != PendingCommit.NO_TRANSACTION) {
       var aborted = locks.startCommit(commit.transaction(), commit.batch());
       if (aborted != null) {
         commit.reply().accept(aborted);
@@ -245,7 +245,7 @@ public final class Store {
       }
       if (participant != null) {
         locks.end(participant);
-      } else if (commit.transaction() != Commit.NO_TRANSACTION) {
+      } else if (commit.transaction() != PendingCommit.NO_TRANSACTION) {
         locks.end(commit.transaction());
       }
     } while (hasCommits() && !log.isFull() && !(alone && sequence > before));
@@ -280,7 +280,7 @@ public final class Store {
   }
 
   /// The reason to reject `commit`, whatever locks it holds; null if there is none.
-  private @Nullable Outcome rejection(Commit commit) {
+  private @Nullable Outcome rejection(PendingCommit commit) {
     var tooLarge = commit.rejectionIfLarger(config.batchBytes());
     if (tooLarge != null) {
       return tooLarge;
@@ -293,7 +293,7 @@ public final class Store {
     return conflict == null ? null : new Outcome.Conflicted(conflict);
   }
 
-  private Outcome apply(Commit commit) {
+  private Outcome apply(PendingCommit commit) {
     var batch = commit.batch();
     boolean _ = copiesForViews() && publisher.closeIfUnused();
     try {
@@ -391,14 +391,14 @@ public final class Store {
   }
 
   /// Adds prepared tables as one commit. One at a time, and not during a migration.
-  public void ingest(Ingestion.Request request) {
+  public void ingest(IngestionJob.Request request) {
     exclusive.ingest(
         request,
         closing,
-        () -> new Ingestion(env, current.engine, locks, request, new IngestionHost()));
+        () -> new IngestionJob(env, current.engine, locks, request, new IngestionHost()));
   }
 
-  private final class IngestionHost implements Ingestion.Host {
+  private final class IngestionHost implements IngestionJob.Host {
     @Override
     public boolean isSyncing() {
       return syncing;

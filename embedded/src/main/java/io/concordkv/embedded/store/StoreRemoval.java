@@ -4,8 +4,8 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.embedded.files.Directory;
 import io.concordkv.embedded.files.DirectoryLock;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.files.StoreLayout;
 import io.concordkv.embedded.log.ArchiveLocation;
@@ -18,11 +18,11 @@ public final class StoreRemoval {
   public static final String REMOVED_NAME = "STORE.removed";
 
   private final FileSystem files;
-  private final Directory root;
+  private final FileSystemDirectory root;
 
   private StoreRemoval(FileSystem files) {
     this.files = files;
-    root = new Directory(files, "");
+    root = new FileSystemDirectory(files, "");
   }
 
   /// Throws if there is no store, complete or partly removed. Blocks.
@@ -69,7 +69,7 @@ public final class StoreRemoval {
     removeAll(CheckpointJob.DIRECTORY);
     removeAll(StoreLayout.LOG);
     for (var each : new String[] {ArchiveLocation.NAME, StoreIdentity.NAME}) {
-      root.deleteFile(each + Directory.UNFINISHED);
+      root.deleteFile(each + FileSystemDirectory.UNFINISHED);
     }
     root.deleteFile(ArchiveLocation.NAME);
     root.deleteFile(DiskSpace.RESERVE);
@@ -79,7 +79,7 @@ public final class StoreRemoval {
 
   private void removeAll(String directory) {
     if (files.exists(directory)) {
-      new Directory(files, directory).deleteAll();
+      new FileSystemDirectory(files, directory).deleteAll();
     }
   }
 }

@@ -11,10 +11,10 @@ import io.concordkv.base.env.FileException;
 import io.concordkv.embedded.BackupOptions;
 import io.concordkv.embedded.Durability;
 import io.concordkv.embedded.Options;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
-import io.concordkv.embedded.lock.Commit.Outcome;
-import io.concordkv.embedded.lock.Commit.ValidationSet;
+import io.concordkv.embedded.lock.PendingCommit.Outcome;
+import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
 import io.concordkv.embedded.log.ArchivedSegment;
 import io.concordkv.embedded.log.CommitRecord;
 import io.concordkv.embedded.log.LogArchive;
@@ -183,7 +183,7 @@ final class BackupTest {
     for (var path : world.disk().paths()) {
       if (path.startsWith(StoreWorld.BACKUPS)
           && path.endsWith(files)
-          && !path.endsWith(Directory.UNFINISHED)) {
+          && !path.endsWith(FileSystemDirectory.UNFINISHED)) {
         int middle = world.disk().content(path).length / 2;
         world.disk().flipBit(path, middle, 2);
         assertThatThrownBy(() -> verify(world, "next"))

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.wal.WalRecord;
 import io.concordkv.testkit.Simulation;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 final class ArchivedSegmentTest {
   private static final long STORE = 5;
   private final FileSystem files = new Simulation(1).env("n1").files();
-  private final Directory directory = new Directory(files, "archive");
+  private final FileSystemDirectory directory = new FileSystemDirectory(files, "archive");
 
   @BeforeEach
   void make() {

@@ -10,7 +10,7 @@ import io.concordkv.base.env.Clock;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.wal.WalRecord;
-import io.concordkv.testkit.Fuzz;
+import io.concordkv.testkit.DecoderFuzzer;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -66,9 +66,9 @@ final class CommitRecordTest {
     group.add(new WriteBatch().delete(Bytes.of("key")).mark(8), 1);
     var packed = group.finish();
     assertThat(packed.kind()).isEqualTo(CommitRecord.LZ4);
-    Fuzz.check(5000, List.of(packed.payload()), bytes -> read(CommitRecord.LZ4, bytes));
+    DecoderFuzzer.check(5000, List.of(packed.payload()), bytes -> read(CommitRecord.LZ4, bytes));
     var plain = Bytes.wrap(HexFormat.of().parseHex("0000000000000007" + "00000002" + COMMITS));
-    Fuzz.check(5000, List.of(plain), bytes -> read(CommitRecord.RAW_UNTIMED, bytes));
+    DecoderFuzzer.check(5000, List.of(plain), bytes -> read(CommitRecord.RAW_UNTIMED, bytes));
   }
 
   private static List<WriteBatch> read(int kind, Bytes payload) {
@@ -194,7 +194,7 @@ final class CommitRecordTest {
       var read = new ArrayList<WriteBatch>();
       groups.forEach(group -> group.read(read::add));
       assertThat(read).extracting(WriteBatch::mark).containsExactly(7L, 8L, 9L, 11L);
-      Fuzz.check(
+      DecoderFuzzer.check(
           2000,
           List.of(finished.payload()),
           payload -> {

@@ -7,11 +7,11 @@ import io.concordkv.embedded.Deadlocks;
 import io.concordkv.embedded.Durability;
 import io.concordkv.embedded.LockOptions;
 import io.concordkv.embedded.Options;
-import io.concordkv.embedded.lock.Commit;
-import io.concordkv.embedded.lock.Commit.Outcome;
-import io.concordkv.embedded.lock.Commit.ValidationSet;
 import io.concordkv.embedded.lock.LockMode;
 import io.concordkv.embedded.lock.LockScope;
+import io.concordkv.embedded.lock.PendingCommit;
+import io.concordkv.embedded.lock.PendingCommit.Outcome;
+import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.testkit.Gen;
@@ -214,7 +214,7 @@ final class SerializableProperty {
       run.world.submit(
           done.batch,
           validation,
-          kind == 2 ? number : Commit.NO_TRANSACTION,
+          kind == 2 ? number : PendingCommit.NO_TRANSACTION,
           outcome -> {
             if (outcome instanceof Outcome.Done(var sequence)) {
               run.commits.put(sequence, done);

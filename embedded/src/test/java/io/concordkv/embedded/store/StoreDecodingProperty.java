@@ -11,7 +11,7 @@ import io.concordkv.base.env.FileSystem;
 import io.concordkv.embedded.Options;
 import io.concordkv.embedded.StoreConfigs;
 import io.concordkv.embedded.backup.BackupManifest;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.files.StoreIdentity.EngineDirectory;
 import io.concordkv.embedded.files.StoreLayout;
@@ -23,7 +23,7 @@ import io.concordkv.storage.engine.View;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.wal.Wal;
 import io.concordkv.storage.wal.WalRecord;
-import io.concordkv.testkit.Fuzz;
+import io.concordkv.testkit.DecoderFuzzer;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
 import java.nio.ByteBuffer;
@@ -64,7 +64,7 @@ final class StoreDecodingProperty {
     new StoreIdentity(7, new EngineDirectory("lsm", 3), new EngineDirectory("array", 4))
         .write(files, "");
     var valid = withoutChecksum(StoreIdentity.NAME);
-    Fuzz.check(
+    DecoderFuzzer.check(
         3000,
         List.of(valid),
         damaged -> {
@@ -83,13 +83,13 @@ final class StoreDecodingProperty {
 
   @Test
   void a_changed_manifest_is_rejected_or_read_as_it_is() {
-    var parent = new Directory(files, "backups");
+    var parent = new FileSystemDirectory(files, "backups");
     var directory = parent.child("b");
     directory.create();
     seal("000.sst", new BackupManifest.Base("a", 1)).write(directory);
     var path = directory.pathOf(BackupManifest.NAME);
     var valid = withoutChecksum(path);
-    Fuzz.check(
+    DecoderFuzzer.check(
         3000,
         List.of(valid),
         damaged -> {
@@ -101,7 +101,7 @@ final class StoreDecodingProperty {
   /// A restore would write to that path.
   @Test
   void a_manifest_with_a_path_to_another_directory_is_damage() {
-    var parent = new Directory(files, "backups");
+    var parent = new FileSystemDirectory(files, "backups");
     var directory = parent.child("b");
     directory.create();
     for (var name : List.of("../../STORE", "..", ".", "", "a/b", "a\\b")) {
@@ -129,7 +129,7 @@ final class StoreDecodingProperty {
 
   @Test
   void a_changed_log_segment_is_rejected_or_read_as_it_is() {
-    var directory = new Directory(files, "archive");
+    var directory = new FileSystemDirectory(files, "archive");
     directory.create();
     var group = group(7);
     var block = new ByteWriter().u8(group.kind()).bytes(group.payload()).toBytes();
@@ -139,8 +139,8 @@ final class StoreDecodingProperty {
     checkPieces(directory, 2, 1, packed);
   }
 
-  private void checkPieces(Directory directory, int tag, int kind, Bytes valid) {
-    Fuzz.check(
+  private void checkPieces(FileSystemDirectory directory, int tag, int kind, Bytes valid) {
+    DecoderFuzzer.check(
         2000,
         List.of(valid),
         payload -> {
@@ -164,7 +164,7 @@ final class StoreDecodingProperty {
   @Test
   void a_changed_group_in_the_log_is_rejected_or_read_as_it_is() {
     var group = group(1);
-    Fuzz.check(
+    DecoderFuzzer.check(
         300,
         List.of(group.payload(), group(2).payload()),
         payload -> {

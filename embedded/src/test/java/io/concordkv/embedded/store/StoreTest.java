@@ -13,11 +13,11 @@ import io.concordkv.embedded.Durability;
 import io.concordkv.embedded.Options;
 import io.concordkv.embedded.StoreConfigs;
 import io.concordkv.embedded.files.ChecksummedFile;
-import io.concordkv.embedded.files.Directory;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.files.StoreLayout;
-import io.concordkv.embedded.lock.Commit.Outcome;
-import io.concordkv.embedded.lock.Commit.ValidationSet;
+import io.concordkv.embedded.lock.PendingCommit.Outcome;
+import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
 import io.concordkv.storage.engine.WriteBatch;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -138,7 +138,7 @@ final class StoreTest {
     for (long room = 0; room < 2000; room += 100) {
       // Flush everything to tables, so that only the copy needs space.
       assertThat(checkpoint(world, Long.MAX_VALUE)).containsExactly(true);
-      CheckpointJob.discard(new Directory(world.env().files(), CheckpointJob.DIRECTORY));
+      CheckpointJob.discard(new FileSystemDirectory(world.env().files(), CheckpointJob.DIRECTORY));
       var outcome = checkpoint(world, room);
       assertThat(world.failures).isEmpty();
       assertThat(outcome)
@@ -150,7 +150,7 @@ final class StoreTest {
       world.runFor(LONG);
     }
     assertThat(checkpoint(world, Long.MAX_VALUE)).containsExactly(true);
-    CheckpointJob.discard(new Directory(world.env().files(), CheckpointJob.DIRECTORY));
+    CheckpointJob.discard(new FileSystemDirectory(world.env().files(), CheckpointJob.DIRECTORY));
     assertThat(checkpoint(world, 0)).singleElement().isInstanceOf(FileException.class);
   }
 
@@ -418,7 +418,7 @@ final class StoreTest {
     var env = world.simulation.env("n");
     var old = new ChecksummedFile(0x434B4442, 2, "store");
     old.write(
-        new Directory(env.files(), ""),
+        new FileSystemDirectory(env.files(), ""),
         StoreIdentity.NAME,
         old.begin().text("hash").u32(0).flag(false));
     assertThat(StoreIdentity.read(env.files(), StoreIdentity.NAME).id()).isZero();

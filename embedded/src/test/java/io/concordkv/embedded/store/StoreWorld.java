@@ -12,12 +12,12 @@ import io.concordkv.embedded.backup.BackupManifest;
 import io.concordkv.embedded.backup.RestoreJob;
 import io.concordkv.embedded.backup.RestoreResult;
 import io.concordkv.embedded.backup.RestoreTarget;
-import io.concordkv.embedded.files.Directory;
-import io.concordkv.embedded.lock.Commit;
-import io.concordkv.embedded.lock.Commit.Outcome;
-import io.concordkv.embedded.lock.Commit.ValidationSet;
+import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.lock.LockRequest;
 import io.concordkv.embedded.lock.LockScope;
+import io.concordkv.embedded.lock.PendingCommit;
+import io.concordkv.embedded.lock.PendingCommit.Outcome;
+import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
 import io.concordkv.embedded.log.LogArchive;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
@@ -214,12 +214,12 @@ public final class StoreWorld implements ViewPublisher {
   }
 
   public void submit(WriteBatch batch, ValidationSet validation, Consumer<Outcome> reply) {
-    submit(batch, validation, Commit.NO_TRANSACTION, reply);
+    submit(batch, validation, PendingCommit.NO_TRANSACTION, reply);
   }
 
   public void submit(
       WriteBatch batch, ValidationSet validation, long transaction, Consumer<Outcome> reply) {
-    store().submit(new Commit(batch, validation, transaction, reply));
+    store().submit(new PendingCommit(batch, validation, transaction, reply));
   }
 
   public void lock(long transaction, LockScope scope, Consumer<Outcome> reply) {
@@ -236,8 +236,8 @@ public final class StoreWorld implements ViewPublisher {
   }
 
   /// A directory of the machine.
-  public Directory folder(String path) {
-    return new Directory(Objects.requireNonNull(env).files(), path);
+  public FileSystemDirectory folder(String path) {
+    return new FileSystemDirectory(Objects.requireNonNull(env).files(), path);
   }
 
   /// Makes the backup `name` in [#BACKUPS]. Returns null if the machine died meanwhile.

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.base.Bytes;
 import io.concordkv.embedded.Durability;
 import io.concordkv.embedded.Options;
-import io.concordkv.embedded.lock.Commit;
+import io.concordkv.embedded.lock.PendingCommit;
 import io.concordkv.storage.engine.WriteBatch;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -34,9 +34,9 @@ final class WriteDelayTest {
     long asked = world.simulation.nanos();
     world.submit(
         new WriteBatch().put(key, Bytes.wrap(new byte[500])),
-        Commit.ValidationSet.NONE,
+        PendingCommit.ValidationSet.NONE,
         outcome -> {
-          assertThat(outcome).isInstanceOf(Commit.Outcome.Done.class);
+          assertThat(outcome).isInstanceOf(PendingCommit.Outcome.Done.class);
           answered++;
           slowestNanos = Math.max(slowestNanos, world.simulation.nanos() - asked);
           submitNext();

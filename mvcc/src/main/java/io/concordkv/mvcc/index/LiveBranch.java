@@ -59,7 +59,7 @@ final class LiveBranch extends LivePage {
   }
 
   /// The extent of the children before `slot`.
-  Extent first(int slot) {
+  PairsSize first(int slot) {
     long keys = 0;
     long keyTotal = 0;
     long valueTotal = 0;
@@ -68,7 +68,7 @@ final class LiveBranch extends LivePage {
       keyTotal += sizes[at + 1];
       valueTotal += sizes[at + 2];
     }
-    return new Extent(keys, keyTotal, valueTotal);
+    return new PairsSize(keys, keyTotal, valueTotal);
   }
 
   /// The child with the key at position `keys`, or the last child.

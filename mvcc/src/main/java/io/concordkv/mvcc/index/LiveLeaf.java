@@ -157,14 +157,14 @@ final class LiveLeaf extends LivePage {
   }
 
   /// The extent of the first `slots` keys.
-  Extent first(int slots) {
+  PairsSize first(int slots) {
     long keyTotal = 0;
     long valueTotal = 0;
     for (int slot = 0; slot < slots; slot++) {
       keyTotal += keys[slot].length;
       valueTotal += valueBytes(slot);
     }
-    return new Extent(slots, keyTotal, valueTotal);
+    return new PairsSize(slots, keyTotal, valueTotal);
   }
 
   @Override

@@ -60,8 +60,8 @@ public final class LiveView {
   }
 
   /// The size of all pairs.
-  public Extent extent() {
-    return new Extent(root.count(), root.keyBytes(), root.valueBytes());
+  public PairsSize extent() {
+    return new PairsSize(root.count(), root.keyBytes(), root.valueBytes());
   }
 
   public long count(Span span) {
@@ -76,22 +76,22 @@ public final class LiveView {
   }
 
   /// The size of the first `limit` pairs in `span`.
-  public Extent extent(Span span, long limit) {
+  public PairsSize extent(Span span, long limit) {
     if (span.single()) {
       var entry = limit <= 0 ? null : find(span.key());
       return entry == null
-          ? new Extent(0, 0, 0)
-          : new Extent(1, entry.key().length(), entry.valueBytes());
+          ? new PairsSize(0, 0, 0)
+          : new PairsSize(1, entry.key().length(), entry.valueBytes());
     }
     long keys = Math.min(limit, count(span));
     if (keys <= 0) {
-      return new Extent(0, 0, 0);
+      return new PairsSize(0, 0, 0);
     }
     long from = rank(span.key());
     return first(from + keys).minus(first(from));
   }
 
-  private Extent first(long keys) {
+  private PairsSize first(long keys) {
     long count = 0;
     long keyBytes = 0;
     long valueBytes = 0;
@@ -105,7 +105,7 @@ public final class LiveView {
       page = branch.child(slot);
     }
     var left = ((LiveLeaf) page).first((int) (keys - count));
-    return new Extent(
+    return new PairsSize(
         count + left.keys(), keyBytes + left.keyBytes(), valueBytes + left.valueBytes());
   }
 

@@ -33,11 +33,11 @@ public final class Lessor {
   private boolean primary;
 
   private static final class Held {
-    final Lease lease;
+    final StoredLease lease;
     long deadlineNanos;
     Due due;
 
-    Held(Lease lease, long deadlineNanos) {
+    Held(StoredLease lease, long deadlineNanos) {
       this.lease = lease;
       this.deadlineNanos = deadlineNanos;
       due = new Due(deadlineNanos, lease.id());
@@ -58,7 +58,7 @@ public final class Lessor {
 
   /// Starts tracking as the new leader. Every lease gets its full TTL plus `grace`, because the
   /// time that the previous leader measured is unknown here.
-  public void promote(List<Lease> leases, Duration grace) {
+  public void promote(List<StoredLease> leases, Duration grace) {
     Check.that(!primary, "only a lessor that is not primary is promoted");
     primary = true;
     for (var lease : leases) {
@@ -78,7 +78,7 @@ public final class Lessor {
   }
 
   /// Reports that a grant was applied.
-  public void granted(Lease lease) {
+  public void granted(StoredLease lease) {
     if (primary) {
       hold(lease, 0);
     }
@@ -152,7 +152,7 @@ public final class Lessor {
     queue.add(known.due);
   }
 
-  private void hold(Lease lease, long graceNanos) {
+  private void hold(StoredLease lease, long graceNanos) {
     revoked(lease.id());
     long deadline = clock.nanos() + lease.ttlSeconds() * NANOS + graceNanos;
     var made = new Held(lease, deadline);

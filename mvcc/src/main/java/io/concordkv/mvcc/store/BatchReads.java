@@ -15,23 +15,23 @@ import java.util.TreeMap;
 /// The reads of the mutations in a batch. They combine the current live index, the values loaded
 /// before the batch, and the values that the batch itself wrote.
 final class BatchReads {
-  private final Keyspace keyspace;
-  private final Loaded loaded;
+  private final ResidentKeyspace keyspace;
+  private final LoadedValues loaded;
   private final long base;
-  private final Overlay overlay = new Overlay();
+  private final BatchOverlay overlay = new BatchOverlay();
   private final boolean remembers;
   private final boolean several;
 
   /// @param remembers whether mutations read values that earlier ones may have written
   /// @param several whether the batch has more than one mutation
-  BatchReads(Keyspace keyspace, Loaded loaded, boolean remembers, boolean several) {
+  BatchReads(ResidentKeyspace keyspace, LoadedValues loaded, boolean remembers, boolean several) {
     this.several = several;
     this.keyspace = keyspace;
     this.loaded = loaded;
     this.remembers = remembers;
     base = keyspace.revision();
     Check.that(
-        loaded == Loaded.NOTHING || loaded.revision() == base,
+        loaded == LoadedValues.NOTHING || loaded.revision() == base,
         "no mutation is applied between loading and applying");
   }
 
@@ -71,18 +71,18 @@ final class BatchReads {
 
   private Result.Ranged latest(RangeQuery query, long now) {
     var live = keyspace.live.now();
-    var entries = live.entries(query.span(), Arrangement.fetches(query));
+    var entries = live.entries(query.span(), RangeArrangement.fetches(query));
     var pairs = new ArrayList<KeyValue>(entries.size());
-    boolean values = Arrangement.needsValues(query);
+    boolean values = RangeArrangement.needsValues(query);
     for (var entry : entries) {
       pairs.add(values ? pair(entry) : entry.keyOnly());
     }
-    return Arrangement.arrange(query, pairs, live.count(query.span()), now);
+    return RangeArrangement.arrange(query, pairs, live.count(query.span()), now);
   }
 
   private Result.Ranged old(RangeQuery query, long now) {
     var scan = loaded.scan(query);
-    return Arrangement.arrange(query, scan.pairs(), scan.count(), now);
+    return RangeArrangement.arrange(query, scan.pairs(), scan.count(), now);
   }
 
   /// Reads at a revision that an earlier mutation of the same batch created.
@@ -98,12 +98,12 @@ final class BatchReads {
           }
         });
     List<KeyValue> found = query.countOnly() ? List.of() : new ArrayList<>(pairs.values());
-    if (Arrangement.fetches(query) < found.size()) {
-      found = found.subList(0, (int) Arrangement.fetches(query));
+    if (RangeArrangement.fetches(query) < found.size()) {
+      found = found.subList(0, (int) RangeArrangement.fetches(query));
     }
-    if (!Arrangement.needsValues(query)) {
-      found = found.stream().map(Versions::keyOnly).toList();
+    if (!RangeArrangement.needsValues(query)) {
+      found = found.stream().map(VersionReader::keyOnly).toList();
     }
-    return Arrangement.arrange(query, found, pairs.size(), now);
+    return RangeArrangement.arrange(query, found, pairs.size(), now);
   }
 }

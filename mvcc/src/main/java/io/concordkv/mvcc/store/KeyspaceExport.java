@@ -6,7 +6,7 @@ import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.index.LiveEntry;
 import io.concordkv.mvcc.index.LiveView;
-import io.concordkv.mvcc.lease.Lease;
+import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;
 import java.util.ArrayDeque;
@@ -33,11 +33,11 @@ public final class KeyspaceExport implements AutoCloseable {
   private final View view;
   private final KeyspaceFormat format;
   private final long revision;
-  private final List<Lease> leases;
+  private final List<StoredLease> leases;
   private final int chunk;
 
   KeyspaceExport(
-      LiveView live, View view, KeyspaceFormat format, long revision, List<Lease> leases) {
+      LiveView live, View view, KeyspaceFormat format, long revision, List<StoredLease> leases) {
     this(live, view, format, revision, leases, CHUNK);
   }
 
@@ -46,7 +46,7 @@ public final class KeyspaceExport implements AutoCloseable {
       View view,
       KeyspaceFormat format,
       long revision,
-      List<Lease> leases,
+      List<StoredLease> leases,
       int chunk) {
     this.live = live;
     this.view = view;
@@ -67,7 +67,7 @@ public final class KeyspaceExport implements AutoCloseable {
     return revision;
   }
 
-  public List<Lease> leases() {
+  public List<StoredLease> leases() {
     return leases;
   }
 

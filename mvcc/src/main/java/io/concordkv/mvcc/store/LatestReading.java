@@ -3,7 +3,7 @@ package io.concordkv.mvcc.store;
 import io.concordkv.base.Check;
 import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.RangeQuery;
-import io.concordkv.mvcc.Reading;
+import io.concordkv.mvcc.RangeRead;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.index.LiveEntry;
 import io.concordkv.mvcc.index.LiveView;
@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the newest versions. The live index selects them; the engine provides only their values.
-final class LatestReading implements Reading {
+final class LatestReading implements RangeRead {
   private final RangeQuery query;
   private final long revision;
   private final long count;
@@ -56,7 +56,7 @@ final class LatestReading implements Reading {
   public Result.Ranged run() {
     Check.that(!done, "a reading runs only once");
     try {
-      return Arrangement.arrange(query, pairs(), count, revision);
+      return RangeArrangement.arrange(query, pairs(), count, revision);
     } finally {
       close();
     }
@@ -73,9 +73,10 @@ final class LatestReading implements Reading {
   }
 
   private List<KeyValue> pairs() {
-    var found = live == null ? entries : live.entries(query.span(), Arrangement.fetches(query));
+    var found =
+        live == null ? entries : live.entries(query.span(), RangeArrangement.fetches(query));
     if (view != null) {
-      return new Versions(view, format, maxAnswerBytes).pairs(found);
+      return new VersionReader(view, format, maxAnswerBytes).pairs(found);
     }
     var pairs = new ArrayList<KeyValue>(found.size());
     for (var entry : found) {

@@ -4,7 +4,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.InvariantError;
 import io.concordkv.mvcc.Span;
-import io.concordkv.mvcc.lease.Lease;
+import io.concordkv.mvcc.lease.StoredLease;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -18,9 +18,9 @@ final class LeaseTable {
   /// The number of all attached keys.
   private long attached;
 
-  private record Granted(Lease lease, TreeSet<Bytes> keys) {}
+  private record Granted(StoredLease lease, TreeSet<Bytes> keys) {}
 
-  void grant(Lease lease) {
+  void grant(StoredLease lease) {
     leases.put(lease.id(), new Granted(lease, new TreeSet<>()));
   }
 
@@ -29,7 +29,7 @@ final class LeaseTable {
     attached -= granted == null ? 0 : granted.keys.size();
   }
 
-  @Nullable Lease get(long id) {
+  @Nullable StoredLease get(long id) {
     var granted = leases.get(id);
     return granted == null ? null : granted.lease;
   }
@@ -38,8 +38,8 @@ final class LeaseTable {
     return leases.size();
   }
 
-  List<Lease> all() {
-    var all = new ArrayList<Lease>(leases.size());
+  List<StoredLease> all() {
+    var all = new ArrayList<StoredLease>(leases.size());
     for (var granted : leases.values()) {
       all.add(granted.lease);
     }

@@ -11,12 +11,12 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.PurgeStep;
 import io.concordkv.mvcc.RangeQuery;
-import io.concordkv.mvcc.Reading;
+import io.concordkv.mvcc.RangeRead;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Revision;
 import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.index.LiveEntry;
-import io.concordkv.mvcc.lease.Lease;
+import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.mvcc.store.KeyspaceFormat.HistoryKey;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.WriteBatch;
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// 3. The caller writes the batch to the engine, then publishes the new revisions to the watches.
 ///
 /// A read takes two steps: [#range] checks the query on the loop and freezes the data that it
-/// needs, and the returned [Reading] runs on any thread.
+/// needs, and the returned [RangeRead] runs on any thread.
 ///
 /// A compaction makes old revisions unreadable at once. [#purgeStep], [#purge] and [#purged] then
 /// delete their rows in small steps.
@@ -57,7 +57,7 @@ public final class MvccStore {
   private final Engine engine;
   private final MvccOptions options;
   private final KeyspaceFormat format;
-  private Keyspace keyspace;
+  private ResidentKeyspace keyspace;
 
   // Incremented when the content is replaced. Results from the old content are then invalid.
   private long era;
@@ -73,7 +73,7 @@ public final class MvccStore {
     this.engine = engine;
     this.options = options;
     format = new KeyspaceFormat(options.keyspace(), options.shard());
-    keyspace = Keyspace.read(engine, format, options);
+    keyspace = ResidentKeyspace.read(engine, format, options);
   }
 
   /// Opens the keyspace in `engine`. Blocks while it reads all keys.
@@ -101,13 +101,13 @@ public final class MvccStore {
   }
 
   /// The cost of `query` in the current state. A range at an old revision may cost more.
-  public Footprint footprint(RangeQuery query) {
-    return Footprint.of(query, keyspace.live.now());
+  public RequestFootprint footprint(RangeQuery query) {
+    return RequestFootprint.of(query, keyspace.live.now());
   }
 
   /// The cost of `mutation` if it were applied to the current state.
-  public Footprint footprint(Mutation mutation) {
-    return Footprint.of(mutation, keyspace.live.now());
+  public RequestFootprint footprint(Mutation mutation) {
+    return RequestFootprint.of(mutation, keyspace.live.now());
   }
 
   /// Whether the answer to `mutation` is within the limit in the current state.
@@ -119,9 +119,9 @@ public final class MvccStore {
   ///
   /// Throws [io.concordkv.base.ConcordException]: compacted, future revision, or a timeout while
   /// the store reloads.
-  public Reading range(RangeQuery query) {
+  public RangeRead range(RangeQuery query) {
     available();
-    var wrong = Arrangement.wrong(query, revision(), compactRevision());
+    var wrong = RangeArrangement.wrong(query, revision(), compactRevision());
     if (wrong != null) {
       throw new ConcordException(wrong);
     }
@@ -130,8 +130,8 @@ public final class MvccStore {
     }
     var live = keyspace.live.now();
     long count = live.count(query.span());
-    long fetches = Math.min(count, Arrangement.fetches(query));
-    boolean values = fetches > 0 && Arrangement.needsValues(query);
+    long fetches = Math.min(count, RangeArrangement.fetches(query));
+    boolean values = fetches > 0 && RangeArrangement.needsValues(query);
     if (fetches > options.copiedKeys()) {
       return new LatestReading(
           query,
@@ -209,13 +209,13 @@ public final class MvccStore {
   /// mutation, pass it without its answer ([ChangeOnly]).
   public Prepared prepare(List<Mutation> mutations) {
     Check.that(!reloading, "no mutation is applied while the store reloads");
-    if (!Preparation.reads(mutations)) {
-      return new Prepared.Ready(Loaded.NOTHING);
+    if (!BatchPreparation.reads(mutations)) {
+      return new Prepared.Ready(LoadedValues.NOTHING);
     }
-    var preparation = new Preparation(keyspace);
+    var preparation = new BatchPreparation(keyspace);
     mutations.forEach(preparation::add);
     if (preparation.needsNothing()) {
-      return new Prepared.Ready(Loaded.NOTHING);
+      return new Prepared.Ready(LoadedValues.NOTHING);
     }
     var resident = preparation.resident(keyspace.recent);
     if (resident != null) {
@@ -231,12 +231,12 @@ public final class MvccStore {
 
   /// Evaluates `mutations` in order and adds their changes to `batch`. The caller writes the batch
   /// to the engine before it calls any other method.
-  public Applied apply(List<Mutation> mutations, Loaded loaded, WriteBatch batch) {
+  public Applied apply(List<Mutation> mutations, LoadedValues loaded, WriteBatch batch) {
     Check.that(!reloading, "no mutation is applied while the store reloads");
     var before = keyspace.meta();
     var reads =
-        new BatchReads(keyspace, loaded, Preparation.reads(mutations), mutations.size() > 1);
-    var evaluation = new Evaluation(keyspace, format, reads, batch, options.longDeletion());
+        new BatchReads(keyspace, loaded, BatchPreparation.reads(mutations), mutations.size() > 1);
+    var evaluation = new BatchEvaluation(keyspace, format, reads, batch, options.longDeletion());
     var outcomes = new ArrayList<Outcome>(mutations.size());
     for (var mutation : mutations) {
       // Earlier mutations of the batch may have made the answer larger.
@@ -256,9 +256,9 @@ public final class MvccStore {
   /// nothing. The branch has only puts and deletions.
   ///
   /// @param loaded from [#prepare], for this commit
-  public @Nullable Obstacle obstacle(Operation.GuardedCommit commit, Loaded loaded) {
+  public @Nullable CommitObstacle obstacle(Operation.GuardedCommit commit, LoadedValues loaded) {
     var reads = new BatchReads(keyspace, loaded, false, false);
-    return new Evaluation(keyspace, format, reads, new WriteBatch(), options.longDeletion())
+    return new BatchEvaluation(keyspace, format, reads, new WriteBatch(), options.longDeletion())
         .obstacle(commit);
   }
 
@@ -291,7 +291,7 @@ public final class MvccStore {
   }
 
   /// All leases in order of id.
-  public List<Lease> leases() {
+  public List<StoredLease> leases() {
     return keyspace.leases.all();
   }
 
@@ -299,7 +299,7 @@ public final class MvccStore {
     return keyspace.leases.size() > 0;
   }
 
-  public @Nullable Lease lease(long id) {
+  public @Nullable StoredLease lease(long id) {
     return keyspace.leases.get(id);
   }
 
@@ -323,7 +323,7 @@ public final class MvccStore {
   /// Returns a supplier that finds the rows to delete in `step`, for a worker. The result depends
   /// only on the step and the stored rows. Null if the step belongs to another compaction, or all
   /// its rows are deleted.
-  public @Nullable Supplier<Purge> purge(PurgeStep step) {
+  public @Nullable Supplier<PurgeRows> purge(PurgeStep step) {
     Check.that(!reloading, "no row is purged while the store reloads");
     if (step.target() != keyspace.compactRevision || keyspace.purgedRevision >= step.target()) {
       return null;
@@ -332,13 +332,13 @@ public final class MvccStore {
     var view = engine.view();
     return () -> {
       try (view) {
-        return Purge.find(view, format, step, kept);
+        return PurgeRows.find(view, format, step, kept);
       }
     };
   }
 
   /// Adds the deletions of a [#purge(PurgeStep)] to `batch`. Nothing may be written in between.
-  public void purged(Purge found, WriteBatch batch) {
+  public void purged(PurgeRows found, WriteBatch batch) {
     found.deletions.forEach(batch::delete);
     purging = found.target;
     purgedTo = found.last;
@@ -353,15 +353,15 @@ public final class MvccStore {
   ///
   /// @param from at least the compact revision
   /// @param previous whether events include the pair before the change, unless that is compacted
-  public Supplier<History> history(
+  public Supplier<HistoryPage> history(
       long from, int limit, Predicate<Bytes> wanted, boolean previous) {
-    var request = new History.Request(from, limit, options.historyBytes(), wanted, previous);
+    var request = new HistoryPage.Request(from, limit, options.historyBytes(), wanted, previous);
     var view = engine.view();
     long revision = revision();
     long compactRevision = compactRevision();
     return () -> {
       try (view) {
-        return History.read(view, format, request, revision, compactRevision);
+        return HistoryPage.read(view, format, request, revision, compactRevision);
       }
     };
   }
@@ -371,7 +371,7 @@ public final class MvccStore {
   public Supplier<KeyspaceHash> hash(long revision) {
     available();
     var wrong =
-        Arrangement.wrong(
+        RangeArrangement.wrong(
             RangeQuery.of(Span.of(Bytes.EMPTY)).at(revision), revision(), compactRevision());
     if (wrong != null) {
       throw new ConcordException(wrong);
@@ -400,7 +400,7 @@ public final class MvccStore {
     var view = engine.view();
     return () -> {
       try (view) {
-        var read = Keyspace.read(view, format, options);
+        var read = ResidentKeyspace.read(view, format, options);
         return () -> {
           keyspace = read;
           reloading = false;
@@ -428,10 +428,10 @@ public final class MvccStore {
   /// The stored values that [#apply] needs in addition to the mutations.
   public sealed interface Prepared {
     /// The values are in memory and valid until the next [#apply].
-    record Ready(Loaded loaded) implements Prepared {}
+    record Ready(LoadedValues loaded) implements Prepared {}
 
     /// A worker has to read the values.
-    record ToLoad(Supplier<Loaded> load) implements Prepared {}
+    record ToLoad(Supplier<LoadedValues> load) implements Prepared {}
   }
 
   /// The result of [#apply]: an outcome for each mutation, and the new revisions.

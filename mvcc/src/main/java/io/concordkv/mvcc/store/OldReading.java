@@ -2,12 +2,12 @@ package io.concordkv.mvcc.store;
 
 import io.concordkv.base.Check;
 import io.concordkv.mvcc.RangeQuery;
-import io.concordkv.mvcc.Reading;
+import io.concordkv.mvcc.RangeRead;
 import io.concordkv.mvcc.Result;
 import io.concordkv.storage.engine.View;
 
 /// Reads at an old revision by scanning all stored versions of the span.
-final class OldReading implements Reading {
+final class OldReading implements RangeRead {
   private final RangeQuery query;
   private final long revision;
   private final View view;
@@ -33,8 +33,8 @@ final class OldReading implements Reading {
   public Result.Ranged run() {
     Check.that(!done, "a reading runs only once");
     try {
-      var scan = new Versions(view, format, maxAnswerBytes).scan(query);
-      return Arrangement.arrange(query, scan.pairs(), scan.count(), revision);
+      var scan = new VersionReader(view, format, maxAnswerBytes).scan(query);
+      return RangeArrangement.arrange(query, scan.pairs(), scan.count(), revision);
     } finally {
       close();
     }

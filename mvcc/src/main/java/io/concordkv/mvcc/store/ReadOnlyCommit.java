@@ -41,12 +41,12 @@ final class ReadOnlyCommit implements Supplier<Result.Committed> {
   @Override
   public Result.Committed get() {
     try (view) {
-      var versions = new Versions(view, format, maxAnswerBytes);
-      return run(Conditions.choose(commit, live, versions::value), versions);
+      var versions = new VersionReader(view, format, maxAnswerBytes);
+      return run(BranchSelector.choose(commit, live, versions::value), versions);
     }
   }
 
-  private Result.Committed run(Conditions.Choice choice, Versions versions) {
+  private Result.Committed run(BranchSelector.Choice choice, VersionReader versions) {
     var results = new ArrayList<Result>();
     int inner = 0;
     for (var operation : choice.operations()) {
@@ -61,20 +61,20 @@ final class ReadOnlyCommit implements Supplier<Result.Committed> {
     return new Result.Committed(revision, choice.succeeded(), results);
   }
 
-  private Result.Ranged range(RangeQuery query, Versions versions) {
-    var wrong = Arrangement.wrong(query, revision, compactRevision);
+  private Result.Ranged range(RangeQuery query, VersionReader versions) {
+    var wrong = RangeArrangement.wrong(query, revision, compactRevision);
     if (wrong != null) {
       throw new ConcordException(wrong);
     }
     if (query.revision() > 0 && query.revision() < revision) {
       var scan = versions.scan(query);
-      return Arrangement.arrange(query, scan.pairs(), scan.count(), revision);
+      return RangeArrangement.arrange(query, scan.pairs(), scan.count(), revision);
     }
-    var entries = live.entries(query.span(), Arrangement.fetches(query));
+    var entries = live.entries(query.span(), RangeArrangement.fetches(query));
     var pairs =
-        Arrangement.needsValues(query)
+        RangeArrangement.needsValues(query)
             ? versions.pairs(entries)
             : entries.stream().map(LiveEntry::keyOnly).toList();
-    return Arrangement.arrange(query, pairs, live.count(query.span()), revision);
+    return RangeArrangement.arrange(query, pairs, live.count(query.span()), revision);
   }
 }

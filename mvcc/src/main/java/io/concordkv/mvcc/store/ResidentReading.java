@@ -2,13 +2,13 @@ package io.concordkv.mvcc.store;
 
 import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.RangeQuery;
-import io.concordkv.mvcc.Reading;
+import io.concordkv.mvcc.RangeRead;
 import io.concordkv.mvcc.Result;
 import java.util.List;
 
 /// A range read whose pairs were all in memory.
 record ResidentReading(RangeQuery query, List<KeyValue> pairs, long count, long revision)
-    implements Reading {
+    implements RangeRead {
   @Override
   public boolean resident() {
     return true;
@@ -16,7 +16,7 @@ record ResidentReading(RangeQuery query, List<KeyValue> pairs, long count, long 
 
   @Override
   public Result.Ranged run() {
-    return Arrangement.arrange(query, pairs, count, revision);
+    return RangeArrangement.arrange(query, pairs, count, revision);
   }
 
   @Override

@@ -2,7 +2,7 @@ package io.concordkv.mvcc.store;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.KeyValue;
-import io.concordkv.mvcc.lease.Lease;
+import io.concordkv.mvcc.lease.StoredLease;
 import org.jspecify.annotations.Nullable;
 
 /// A decoded row of a keyspace, for tools that inspect a store.
@@ -15,7 +15,7 @@ public sealed interface StoredRow {
   record Change(long revision, int sub, @Nullable Bytes key) implements StoredRow {}
 
   /// A lease. Its TTL is 0 if the engine deleted the row.
-  record Granted(Lease lease) implements StoredRow {}
+  record Granted(StoredLease lease) implements StoredRow {}
 
   /// The current revisions of the keyspace; -1 means never.
   record State(long revision, long compactRevision, long purgedRevision) implements StoredRow {}
@@ -33,7 +33,8 @@ public sealed interface StoredRow {
       }
       case KeyspaceFormat.LEASE ->
           new Granted(
-              new Lease(format.readLeaseKey(key), value == null ? 0 : format.readLease(value)));
+              new StoredLease(
+                  format.readLeaseKey(key), value == null ? 0 : format.readLease(value)));
       case KeyspaceFormat.META -> state(format, key, value);
       default -> null;
     };

@@ -2,7 +2,7 @@ package io.concordkv.mvcc.watch;
 
 import io.concordkv.base.CorruptionError;
 import io.concordkv.mvcc.Event;
-import io.concordkv.mvcc.store.History;
+import io.concordkv.mvcc.store.HistoryPage;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,11 +16,11 @@ final class CatchUpEvents {
   private record Wanted(long next, List<Event> events) {}
 
   private final WatchIndex index = new WatchIndex();
-  private final LinkedHashMap<Watch, Wanted> watches = new LinkedHashMap<>();
+  private final LinkedHashMap<RegisteredWatch, Wanted> watches = new LinkedHashMap<>();
   private long through;
   private @Nullable CorruptionError damage;
 
-  CatchUpEvents(List<Watch> group) {
+  CatchUpEvents(List<RegisteredWatch> group) {
     for (var watch : group) {
       index.add(watch);
       watches.put(watch, new Wanted(watch.next, new ArrayList<>()));
@@ -28,7 +28,7 @@ final class CatchUpEvents {
   }
 
   /// Reads and divides a part of the history.
-  CatchUpEvents read(Supplier<History> part) {
+  CatchUpEvents read(Supplier<HistoryPage> part) {
     try {
       return divide(part.get());
     } catch (CorruptionError met) {
@@ -42,9 +42,9 @@ final class CatchUpEvents {
     return damage;
   }
 
-  private CatchUpEvents divide(History history) {
+  private CatchUpEvents divide(HistoryPage history) {
     through = history.through();
-    var found = new ArrayList<Watch>();
+    var found = new ArrayList<RegisteredWatch>();
     for (var revision : history.revisions()) {
       for (var event : revision.events()) {
         found.clear();
@@ -65,11 +65,11 @@ final class CatchUpEvents {
     return through;
   }
 
-  List<Event> of(Watch watch) {
+  List<Event> of(RegisteredWatch watch) {
     return wanted(watch).events;
   }
 
-  private Wanted wanted(Watch watch) {
+  private Wanted wanted(RegisteredWatch watch) {
     return Objects.requireNonNull(watches.get(watch), "the watch is in the group");
   }
 }

@@ -28,7 +28,7 @@ import java.util.random.RandomGenerator;
 /// 3. [#catchUp] lets a worker read the next part of the history for a group of lagging watches.
 ///    Only one such read runs at a time. Watches that were served go to the end of the queue.
 /// 4. A watch is synced again once it has the history up to the start of that read and all
-///    revisions published since then ([Recent]).
+///    revisions published since then ([RecentRevisions]).
 /// 5. [#restored] cancels watches that need compacted revisions. The others continue at their next
 ///    revision.
 ///
@@ -53,18 +53,18 @@ public final class WatchHub {
   private final WatchIndex synced = new WatchIndex();
 
   // Lagging watches by turn. A watch that was served goes to the end.
-  private final TreeMap<Long, Watch> lagging = new TreeMap<>();
+  private final TreeMap<Long, RegisteredWatch> lagging = new TreeMap<>();
   private long turns;
 
   // The streams of lagging watches, except for full ones. The one that was served last is the last.
   private final LinkedHashSet<WatchStream> behind = new LinkedHashSet<>();
 
   // The synced watches by turn, to visit them in a fixed order when the content is replaced.
-  private final TreeMap<Long, Watch> syncedByTurn = new TreeMap<>();
+  private final TreeMap<Long, RegisteredWatch> syncedByTurn = new TreeMap<>();
 
-  private final Recent recent;
-  private final List<Watch> found = new ArrayList<>();
-  private final List<Watch> touched = new ArrayList<>();
+  private final RecentRevisions recent;
+  private final List<RegisteredWatch> found = new ArrayList<>();
+  private final List<RegisteredWatch> touched = new ArrayList<>();
   private final Consumer<CorruptionError> damaged;
   private boolean reading;
 
@@ -81,7 +81,7 @@ public final class WatchHub {
     this.damaged = damaged;
     this.env = env;
     this.options = options;
-    recent = new Recent(options.recentBytes());
+    recent = new RecentRevisions(options.recentBytes());
     jitter = env.random("watch-progress");
     published = store.revision();
   }
@@ -102,7 +102,7 @@ public final class WatchHub {
       for (var watch : touched) {
         boolean late = env.fault("watch/lag") || watch.overrun;
         watch.overrun = false;
-        if (watch.state == Watch.State.SYNCED
+        if (watch.state == RegisteredWatch.State.SYNCED
             && (late || !sendLive(watch, revision, watch.pending))) {
           synced.remove(watch);
           syncedByTurn.remove(watch.turn);
@@ -138,7 +138,7 @@ public final class WatchHub {
     catchUp();
   }
 
-  void start(Watch watch, long startRevision) {
+  void start(RegisteredWatch watch, long startRevision) {
     if (startRevision == 0 || startRevision > store.revision()) {
       watch.next = Math.max(startRevision, store.revision() + 1);
       sync(watch);
@@ -150,7 +150,7 @@ public final class WatchHub {
     }
   }
 
-  void stop(Watch watch) {
+  void stop(RegisteredWatch watch) {
     switch (watch.state) {
       case SYNCED -> {
         synced.remove(watch);
@@ -159,12 +159,12 @@ public final class WatchHub {
       case LAGGING -> caughtUp(watch);
       case COMPACTED, CLOSED -> {}
     }
-    watch.state = Watch.State.CLOSED;
+    watch.state = RegisteredWatch.State.CLOSED;
   }
 
   /// Whether the watch has started and all its events were sent.
-  boolean upToDate(Watch watch) {
-    return watch.state == Watch.State.SYNCED && watch.next <= store.revision() + 1;
+  boolean upToDate(RegisteredWatch watch) {
+    return watch.state == RegisteredWatch.State.SYNCED && watch.next <= store.revision() + 1;
   }
 
   /// A full sink of `stream` has room again.
@@ -195,7 +195,7 @@ public final class WatchHub {
     long era = store.era();
     var history =
         store.history(
-            group.getFirst().next, options.catchUpRevisions(), new Wanted(group), previous);
+            group.getFirst().next, options.catchUpRevisions(), new WatchedKeys(group), previous);
     var events = new CatchUpEvents(group);
     env.workers()
         .run(
@@ -206,7 +206,8 @@ public final class WatchHub {
   }
 
   /// Sends the events of a read to its group, in steps between other tasks of the loop.
-  private void feed(List<Watch> group, int from, CatchUpEvents read, long frozen, long era) {
+  private void feed(
+      List<RegisteredWatch> group, int from, CatchUpEvents read, long frozen, long era) {
     var damage = read.damage();
     if (damage != null) {
       reading = false;
@@ -287,7 +288,7 @@ public final class WatchHub {
   }
 
   /// Sends a watch its events of one revision; false if they cannot be sent now.
-  private static boolean sendLive(Watch watch, Revision revision, List<Event> events) {
+  private static boolean sendLive(RegisteredWatch watch, Revision revision, List<Event> events) {
     if (!watch.stream.ready()) {
       return false;
     }
@@ -303,9 +304,9 @@ public final class WatchHub {
   }
 
   /// The next lagging watches in turn that need about the same part of the history.
-  private List<Watch> group() {
-    var group = new ArrayList<Watch>();
-    var tooLate = new ArrayList<Watch>();
+  private List<RegisteredWatch> group() {
+    var group = new ArrayList<RegisteredWatch>();
+    var tooLate = new ArrayList<RegisteredWatch>();
     var served = new ArrayList<WatchStream>();
     int room = options.catchUpWatches() * KEYS_OF_A_RANGE;
     for (var streams = behind.iterator(); room > 0 && streams.hasNext(); ) {
@@ -335,8 +336,8 @@ public final class WatchHub {
     return group;
   }
 
-  private void feed(Watch watch, CatchUpEvents history, long frozen) {
-    if (watch.state != Watch.State.LAGGING || !watch.stream.ready()) {
+  private void feed(RegisteredWatch watch, CatchUpEvents history, long frozen) {
+    if (watch.state != RegisteredWatch.State.LAGGING || !watch.stream.ready()) {
       return;
     }
     caughtUp(watch);
@@ -347,7 +348,7 @@ public final class WatchHub {
     watch.next = Math.max(watch.next, history.through() + 1);
     boolean all = history.through() == frozen && recent.complete() && sendRecent(watch);
     // The sink may close the stream when it receives an answer.
-    if (watch.state == Watch.State.LAGGING) {
+    if (watch.state == RegisteredWatch.State.LAGGING) {
       if (all) {
         sync(watch);
       } else {
@@ -358,7 +359,7 @@ public final class WatchHub {
 
   /// Sends the revisions published during the history read; false if the watch could not take them
   /// all.
-  private boolean sendRecent(Watch watch) {
+  private boolean sendRecent(RegisteredWatch watch) {
     for (var revision : recent.revisions()) {
       if (revision.number() >= watch.next) {
         var events = new ArrayList<Event>();
@@ -376,26 +377,26 @@ public final class WatchHub {
     return true;
   }
 
-  private boolean cancelIfCompacted(Watch watch) {
+  private boolean cancelIfCompacted(RegisteredWatch watch) {
     if (watch.next >= store.compactRevision()) {
       return false;
     }
     caughtUp(watch);
-    watch.state = Watch.State.COMPACTED;
+    watch.state = RegisteredWatch.State.COMPACTED;
     env.reached("watch/compacted");
     watch.stream.compacted(watch, store.compactRevision());
     return true;
   }
 
-  private void sync(Watch watch) {
-    watch.state = Watch.State.SYNCED;
+  private void sync(RegisteredWatch watch) {
+    watch.state = RegisteredWatch.State.SYNCED;
     watch.turn = turns++;
     synced.add(watch);
     syncedByTurn.put(watch.turn, watch);
   }
 
-  private void lag(Watch watch, long next) {
-    watch.state = Watch.State.LAGGING;
+  private void lag(RegisteredWatch watch, long next) {
+    watch.state = RegisteredWatch.State.LAGGING;
     watch.next = next;
     watch.turn = turns++;
     lagging.put(watch.turn, watch);
@@ -403,7 +404,7 @@ public final class WatchHub {
     behind.add(watch.stream);
   }
 
-  private void caughtUp(Watch watch) {
+  private void caughtUp(RegisteredWatch watch) {
     lagging.remove(watch.turn);
     watch.stream.lagging.remove(watch.turn);
   }

@@ -9,10 +9,10 @@ import java.util.List;
 /// The synced watches, indexed by key and by range.
 final class WatchIndex {
   // Accessed only by key, so its iteration order does not matter.
-  private final HashMap<Bytes, List<Watch>> byKey = new HashMap<>();
-  private final SpanTree<Watch> byRange = new SpanTree<>();
+  private final HashMap<Bytes, List<RegisteredWatch>> byKey = new HashMap<>();
+  private final SpanTree<RegisteredWatch> byRange = new SpanTree<>();
 
-  void add(Watch watch) {
+  void add(RegisteredWatch watch) {
     if (watch.span.single()) {
       byKey.computeIfAbsent(watch.span.key(), _ -> new ArrayList<>(1)).add(watch);
     } else {
@@ -20,7 +20,7 @@ final class WatchIndex {
     }
   }
 
-  void remove(Watch watch) {
+  void remove(RegisteredWatch watch) {
     if (!watch.span.single()) {
       byRange.remove(watch.span, watch);
       return;
@@ -31,7 +31,7 @@ final class WatchIndex {
     }
   }
 
-  void find(Bytes key, List<Watch> found) {
+  void find(Bytes key, List<RegisteredWatch> found) {
     var watches = byKey.get(key);
     if (watches != null) {
       found.addAll(watches);

@@ -26,10 +26,10 @@ public final class WatchStream implements AutoCloseable {
 
   private final WatchHub hub;
   private final WatchSink sink;
-  private final TreeMap<Long, Watch> watches = new TreeMap<>();
+  private final TreeMap<Long, RegisteredWatch> watches = new TreeMap<>();
 
   /// The lagging watches by turn. Owned by the hub.
-  final TreeMap<Long, Watch> lagging = new TreeMap<>();
+  final TreeMap<Long, RegisteredWatch> lagging = new TreeMap<>();
 
   private long nextId;
   private @Nullable Timer progressTimer;
@@ -66,7 +66,7 @@ public final class WatchStream implements AutoCloseable {
     } else if (request.watchId() != 0 && watches.containsKey(request.watchId())) {
       refuse(DUPLICATE);
     } else {
-      var watch = new Watch(this, id(request), span, request);
+      var watch = new RegisteredWatch(this, id(request), span, request);
       watches.put(watch.id, watch);
       send(watch.id, true, false, "");
       hub.start(watch, request.startRevision());
@@ -97,7 +97,7 @@ public final class WatchStream implements AutoCloseable {
     progressWanted = false;
     boolean any = false;
     for (var watch : watches.values()) {
-      if (watch.state != Watch.State.COMPACTED) {
+      if (watch.state != RegisteredWatch.State.COMPACTED) {
         if (!hub.upToDate(watch)) {
           return;
         }
@@ -138,7 +138,7 @@ public final class WatchStream implements AutoCloseable {
   }
 
   /// Sends all events of one or more complete revisions.
-  void send(Watch watch, long revision, List<Event> events) {
+  void send(RegisteredWatch watch, long revision, List<Event> events) {
     watch.fed = true;
     if (!watch.fragment || events.size() < 2 || bytes(events) < hub.maxResponseBytes()) {
       sink.send(new WatchAnswer(watch.id, revision, false, false, 0, "", false, events));
@@ -160,7 +160,7 @@ public final class WatchStream implements AutoCloseable {
 
   /// Cancels a watch that needs compacted revisions. Its id stays reserved until the client cancels
   /// it.
-  void compacted(Watch watch, long compactRevision) {
+  void compacted(RegisteredWatch watch, long compactRevision) {
     sink.send(new WatchAnswer(watch.id, 0, false, true, compactRevision, "", false, List.of()));
   }
 

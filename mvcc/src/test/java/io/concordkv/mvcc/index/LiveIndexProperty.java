@@ -128,7 +128,7 @@ final class LiveIndexProperty {
       var first = part.values().stream().limit(limit).toList();
       assertThat(view.extent(span, limit))
           .isEqualTo(
-              new Extent(
+              new PairsSize(
                   first.size(),
                   first.stream().mapToLong(entry -> entry.key().length()).sum(),
                   first.stream().mapToLong(LiveEntry::valueBytes).sum()));

@@ -29,7 +29,7 @@ final class LessorProperty {
           if (!leases.containsKey(id)) {
             long ttlSeconds = gen.between(1, 20);
             leases.put(id, ttlSeconds);
-            lessor.granted(new Lease(id, ttlSeconds));
+            lessor.granted(new StoredLease(id, ttlSeconds));
             if (lessor.primary()) {
               deadlines.put(id, now + ttlSeconds * 1000);
             }
@@ -55,8 +55,8 @@ final class LessorProperty {
               lessor.demote();
             } else {
               int grace = gen.below(5000);
-              var all = new ArrayList<Lease>();
-              leases.forEach((lease, ttlSeconds) -> all.add(new Lease(lease, ttlSeconds)));
+              var all = new ArrayList<StoredLease>();
+              leases.forEach((lease, ttlSeconds) -> all.add(new StoredLease(lease, ttlSeconds)));
               lessor.promote(all, Duration.ofMillis(grace));
               for (var lease : all) {
                 deadlines.put(lease.id(), now + lease.ttlSeconds() * 1000 + grace);

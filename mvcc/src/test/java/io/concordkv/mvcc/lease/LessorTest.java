@@ -1,6 +1,6 @@
 package io.concordkv.mvcc.lease;
 
-import io.concordkv.testkit.Golden;
+import io.concordkv.testkit.GoldenTranscript;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,17 +12,17 @@ final class LessorTest {
 
   @Test
   void the_transcript_of_a_lessor_has_the_recorded_output() {
-    Golden.run(Path.of("golden", "lessor.txt"), this::run);
+    GoldenTranscript.run(Path.of("golden", "lessor.txt"), this::run);
   }
 
   private String run(String command) {
     var words = command.split(" ");
     return switch (words[0]) {
       case "promote" -> {
-        var leases = new ArrayList<Lease>();
+        var leases = new ArrayList<StoredLease>();
         for (int i = 2; i < words.length; i++) {
           var lease = words[i].split(":");
-          leases.add(new Lease(Long.parseLong(lease[0]), Long.parseLong(lease[1])));
+          leases.add(new StoredLease(Long.parseLong(lease[0]), Long.parseLong(lease[1])));
         }
         lessor.promote(leases, duration(words[1].substring("grace=".length())));
         yield "ok";
@@ -32,7 +32,7 @@ final class LessorTest {
         yield "ok";
       }
       case "grant" -> {
-        lessor.granted(new Lease(Long.parseLong(words[1]), Long.parseLong(words[2])));
+        lessor.granted(new StoredLease(Long.parseLong(words[1]), Long.parseLong(words[2])));
         yield "ok";
       }
       case "revoke" -> {

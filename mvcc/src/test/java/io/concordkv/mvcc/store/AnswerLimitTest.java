@@ -30,7 +30,7 @@ final class AnswerLimitTest {
       var key = Bytes.of("key" + (char) ('a' + i));
       var put = new Operation.Put(key, Bytes.wrap(new byte[10_000]), 0, false, false, false);
       var batch = new WriteBatch();
-      var _ = store.apply(List.of(put), Loaded.NOTHING, batch);
+      var _ = store.apply(List.of(put), LoadedValues.NOTHING, batch);
       engine.write(batch);
     }
   }

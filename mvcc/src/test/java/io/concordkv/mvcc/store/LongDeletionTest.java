@@ -25,7 +25,7 @@ final class LongDeletionTest {
 
   private WriteBatch apply(List<Mutation> mutations, List<Outcome> outcomes) {
     var batch = new WriteBatch();
-    outcomes.addAll(store.apply(mutations, Loaded.NOTHING, batch).outcomes());
+    outcomes.addAll(store.apply(mutations, LoadedValues.NOTHING, batch).outcomes());
     engine.write(batch);
     return batch;
   }

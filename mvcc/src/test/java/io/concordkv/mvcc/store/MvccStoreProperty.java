@@ -130,7 +130,8 @@ final class MvccStoreProperty {
 
     private static long bytes(List<KeyValue> pairs) {
       return pairs.stream()
-          .mapToLong(pair -> Footprint.PAIR_BYTES + pair.key().length() + pair.value().length())
+          .mapToLong(
+              pair -> RequestFootprint.PAIR_BYTES + pair.key().length() + pair.value().length())
           .sum();
     }
 

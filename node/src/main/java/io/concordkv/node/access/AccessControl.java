@@ -3,7 +3,7 @@ package io.concordkv.node.access;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.api.Caller;
-import io.concordkv.node.api.Credentials;
+import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthStore;
 import io.concordkv.node.auth.Principal;
@@ -116,7 +116,7 @@ public final class AccessControl {
   private @Nullable ErrorCode outdated(Caller caller) {
     var principal = caller.principal();
     return verifier != null
-            && caller.credentials() instanceof Credentials.Token
+            && caller.credentials() instanceof CallerCredentials.Token
             && principal.revision() < auth.revision()
         ? ErrorCode.AUTH_REVISION_OLD
         : null;
@@ -142,9 +142,9 @@ public final class AccessControl {
   }
 
   /// Whether the login of a token may not be applied here yet.
-  private boolean isAhead(Credentials credentials) {
+  private boolean isAhead(CallerCredentials credentials) {
     var token =
-        verifier == null && credentials instanceof Credentials.Token(var text)
+        verifier == null && credentials instanceof CallerCredentials.Token(var text)
             ? SessionToken.parse(text)
             : null;
     return token != null && Long.compareUnsigned(token.index(), shard.applied().last().index()) > 0;
@@ -157,10 +157,10 @@ public final class AccessControl {
     }
     var principal =
         switch (caller.credentials()) {
-          case Credentials.None() -> Principal.NOBODY;
-          case Credentials.Certificate(var user) ->
+          case CallerCredentials.None() -> Principal.NOBODY;
+          case CallerCredentials.Certificate(var user) ->
               user.isEmpty() ? Principal.NOBODY : new Principal(user, auth.revision());
-          case Credentials.Token(var text) -> user(text);
+          case CallerCredentials.Token(var text) -> user(text);
         };
     if (principal != null) {
       caller.proved(principal);

@@ -7,10 +7,10 @@ import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthChange;
+import io.concordkv.node.auth.AuthRole;
 import io.concordkv.node.auth.AuthStore;
+import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.auth.Principal;
-import io.concordkv.node.auth.Role;
-import io.concordkv.node.auth.User;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.requests.LinearizableReads;
 import io.concordkv.node.requests.PendingWrites;
@@ -40,7 +40,7 @@ public final class UserAccounts {
   ///
   /// @param revision the revision to name in [#login]
   /// @param header for the answer to a login without a session
-  public record Login(User user, long revision, Header header) {}
+  public record Login(AuthUser user, long revision, Header header) {}
 
   /// @param header makes the header of an answer
   public UserAccounts(
@@ -85,7 +85,7 @@ public final class UserAccounts {
   }
 
   /// A user may ask for itself.
-  public void user(String name, Reply<Answer<User>> reply) {
+  public void user(String name, Reply<Answer<AuthUser>> reply) {
     read(
         reply,
         by -> by.name().equals(name) ? null : auth.rootRefusal(by),
@@ -93,7 +93,7 @@ public final class UserAccounts {
   }
 
   /// A user may ask for its own roles.
-  public void role(String name, Reply<Answer<Role>> reply) {
+  public void role(String name, Reply<Answer<AuthRole>> reply) {
     read(
         reply,
         by -> has(by, name) ? null : auth.rootRefusal(by),

@@ -5,7 +5,7 @@ import io.concordkv.node.auth.Principal;
 /// The sender of a request. The node asks for its credentials only while permissions are enforced,
 /// and then remembers the user that they prove.
 public abstract class Caller {
-  private static final Credentials NONE = new Credentials.None();
+  private static final CallerCredentials NONE = new CallerCredentials.None();
 
   /// A caller without credentials. With permissions enforced, it may do almost nothing.
   public static final Caller NOBODY = new Caller(Principal.NOBODY) {};
@@ -23,7 +23,7 @@ public abstract class Caller {
     this.principal = principal;
   }
 
-  public Credentials credentials() {
+  public CallerCredentials credentials() {
     return NONE;
   }
 

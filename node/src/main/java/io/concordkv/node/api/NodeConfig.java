@@ -26,7 +26,7 @@ import java.time.Duration;
 /// @param maxEntryBytes maximum size of a command
 /// @param maxApplyLag number of committed but unapplied entries from which writes are refused
 /// @param maxPending maximum number of requests without an answer
-/// @param restTicks ticks without activity after which a group quiesces; 0: never
+/// @param quiesceTicks ticks without activity after which a group quiesces; 0: never
 /// @param raft limits of the messages between members
 public record NodeConfig(
     Duration tick,
@@ -37,7 +37,7 @@ public record NodeConfig(
     int maxEntryBytes,
     long maxApplyLag,
     int maxPending,
-    int restTicks,
+    int quiesceTicks,
     RaftOptions raft,
     WalOptions wal,
     LsmOptions lsm,
@@ -45,7 +45,7 @@ public record NodeConfig(
     WatchOptions watch,
     MemberRules members,
     LeaderRules leaders,
-    BackgroundLimits upkeep) {
+    BackgroundLimits background) {
   /// The largest request limit that [#withRequests] accepts.
   public static final int MAX_REQUEST_BYTES = 64 << 20;
 
@@ -100,19 +100,20 @@ public record NodeConfig(
     Check.that(maxPending > 0, "some request may wait");
     Check.that(maxEntryBytes <= MAX_ENTRY_BYTES, "a command fits into the log of every member");
     Check.that(
-        restTicks == 0 || restTicks > raft.heartbeatTicks(), "a rest is longer than a heartbeat");
+        quiesceTicks == 0 || quiesceTicks > raft.heartbeatTicks(),
+        "quiescence takes longer than a heartbeat");
   }
 
   public NodeConfig withMembers(MemberRules members) {
-    return with(maxEntryBytes, catchUpBytes, raft, watch, members, leaders, upkeep);
+    return with(maxEntryBytes, catchUpBytes, raft, watch, members, leaders, background);
   }
 
   public NodeConfig withLeaders(LeaderRules leaders) {
-    return with(maxEntryBytes, catchUpBytes, raft, watch, members, leaders, upkeep);
+    return with(maxEntryBytes, catchUpBytes, raft, watch, members, leaders, background);
   }
 
-  public NodeConfig withUpkeep(BackgroundLimits upkeep) {
-    return with(maxEntryBytes, catchUpBytes, raft, watch, members, leaders, upkeep);
+  public NodeConfig withBackground(BackgroundLimits background) {
+    return with(maxEntryBytes, catchUpBytes, raft, watch, members, leaders, background);
   }
 
   /// Accepts requests of up to `bytes`, with up to `operations` in a transaction. The limits of
@@ -132,7 +133,7 @@ public record NodeConfig(
         watch.withMaxResponseBytes(bytes + ANSWER_BYTES),
         members,
         leaders,
-        upkeep);
+        background);
   }
 
   private NodeConfig with(
@@ -142,7 +143,7 @@ public record NodeConfig(
       WatchOptions watch,
       MemberRules members,
       LeaderRules leaders,
-      BackgroundLimits upkeep) {
+      BackgroundLimits background) {
     return new NodeConfig(
         tick,
         electionTicks,
@@ -152,7 +153,7 @@ public record NodeConfig(
         maxEntryBytes,
         maxApplyLag,
         maxPending,
-        restTicks,
+        quiesceTicks,
         raft,
         wal,
         lsm,
@@ -160,7 +161,7 @@ public record NodeConfig(
         watch,
         members,
         leaders,
-        upkeep);
+        background);
   }
 
   /// The settings for the shard of a keyspace beside the default one. There may be thousands, most
@@ -181,7 +182,7 @@ public record NodeConfig(
         maxEntryBytes,
         maxApplyLag,
         maxPending,
-        restTicks > 0 ? restTicks : Math.max(electionTicks, raft.heartbeatTicks() + 1),
+        quiesceTicks > 0 ? quiesceTicks : Math.max(electionTicks, raft.heartbeatTicks() + 1),
         raft,
         wal,
         new LsmOptions(smaller, lsm.tables(), lsm.values(), lsm.compaction(), lsm.cache()),
@@ -190,12 +191,13 @@ public record NodeConfig(
         // Its members never publish themselves.
         new MemberRules(false, members.maxLearners(), members.promotionMargin()),
         leaders,
-        keyspace.quotaBytes() == 0 ? upkeep : upkeep.withQuota(keyspace.quotaBytes()));
+        keyspace.quotaBytes() == 0 ? background : background.withQuota(keyspace.quotaBytes()));
   }
 
   /// The settings that the groups of `member` share.
   public HostConfig host(long member) {
-    return new HostConfig(member, "wal", tick, electionTicks, wal, upkeep.snapshotBytesPerSecond());
+    return new HostConfig(
+        member, "wal", tick, electionTicks, wal, background.snapshotBytesPerSecond());
   }
 
   /// The settings of `member` in `group`.
@@ -209,7 +211,7 @@ public record NodeConfig(
         snapshotEntries,
         catchUpEntries,
         catchUpBytes,
-        restTicks);
+        quiesceTicks);
   }
 
   /// The flush points of the state's engine. They are frequent enough that the replica rarely has

@@ -24,7 +24,7 @@ public sealed interface AuthChange {
 
   record DeleteRole(String name) implements AuthChange {}
 
-  record GrantPermission(String role, Permission permission) implements AuthChange {}
+  record GrantPermission(String role, RolePermission permission) implements AuthChange {}
 
   record RevokePermission(String role, Span span) implements AuthChange {}
 

@@ -64,11 +64,11 @@ public final class AuthChangeCodec {
     };
   }
 
-  static void writePermission(ByteWriter out, Permission permission) {
+  static void writePermission(ByteWriter out, RolePermission permission) {
     out.u32(permission.type()).bytes(permission.span().key()).bytes(permission.span().end());
   }
 
-  static Permission readPermission(ByteReader in) {
-    return new Permission(in.u32(), new Span(in.bytes(), in.bytes()));
+  static RolePermission readPermission(ByteReader in) {
+    return new RolePermission(in.u32(), new Span(in.bytes(), in.bytes()));
   }
 }

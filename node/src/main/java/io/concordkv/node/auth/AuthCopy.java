@@ -9,7 +9,7 @@ import java.util.List;
 /// @param revision the number of changes, from 1 on
 /// @param users in byte order of their names
 /// @param roles in byte order of their names
-public record AuthCopy(boolean enabled, long revision, List<User> users, List<Role> roles) {
+public record AuthCopy(boolean enabled, long revision, List<AuthUser> users, List<AuthRole> roles) {
   public AuthCopy {
     users = List.copyOf(users);
     roles = List.copyOf(roles);

@@ -21,11 +21,11 @@ public final class AuthStore {
   private static final long FIRST_REVISION = 1;
 
   private final UserSessions sessions;
-  private final TreeMap<String, User> users = new TreeMap<>();
-  private final TreeMap<String, Role> roles = new TreeMap<>();
+  private final TreeMap<String, AuthUser> users = new TreeMap<>();
+  private final TreeMap<String, AuthRole> roles = new TreeMap<>();
 
   /// The rights of users, computed on demand after each change.
-  private final TreeMap<String, Rights> rights = new TreeMap<>();
+  private final TreeMap<String, UserRights> rights = new TreeMap<>();
 
   private boolean enabled;
   private long revision = FIRST_REVISION;
@@ -97,11 +97,11 @@ public final class AuthStore {
     return sessions;
   }
 
-  public @Nullable User user(String name) {
+  public @Nullable AuthUser user(String name) {
     return users.get(name);
   }
 
-  public @Nullable Role role(String name) {
+  public @Nullable AuthRole role(String name) {
     return roles.get(name);
   }
 
@@ -159,18 +159,18 @@ public final class AuthStore {
     return (write ? granted.write(span) : granted.read(span)) ? null : ErrorCode.PERMISSION_DENIED;
   }
 
-  private Rights rights(User user) {
+  private UserRights rights(AuthUser user) {
     return rights.computeIfAbsent(
         user.name(),
         _ -> {
-          var all = new ArrayList<Permission>();
+          var all = new ArrayList<RolePermission>();
           for (var name : user.roles()) {
             var role = roles.get(name);
             if (role != null) {
               all.addAll(role.permissions());
             }
           }
-          return new Rights(all);
+          return new UserRights(all);
         });
   }
 
@@ -249,7 +249,7 @@ public final class AuthStore {
     if (enabled) {
       return null;
     }
-    var root = users.get(User.ROOT);
+    var root = users.get(AuthUser.ROOT);
     if (root == null) {
       return ErrorCode.ROOT_USER_NOT_FOUND;
     }
@@ -278,12 +278,12 @@ public final class AuthStore {
       return ErrorCode.USER_EXISTS;
     }
     changed(batch);
-    put(new User(add.name(), add.password(), add.passwordless(), List.of(), revision), batch);
+    put(new AuthUser(add.name(), add.password(), add.passwordless(), List.of(), revision), batch);
     return null;
   }
 
   private @Nullable ErrorCode deleteUser(String name, WriteBatch batch) {
-    if (enabled && name.equals(User.ROOT)) {
+    if (enabled && name.equals(AuthUser.ROOT)) {
       return ErrorCode.INVALID_AUTH_MANAGEMENT;
     }
     if (users.remove(name) == null) {
@@ -311,7 +311,7 @@ public final class AuthStore {
     if (user == null) {
       return ErrorCode.USER_NOT_FOUND;
     }
-    if (!role.equals(Role.ROOT) && !roles.containsKey(role)) {
+    if (!role.equals(AuthRole.ROOT) && !roles.containsKey(role)) {
       return ErrorCode.ROLE_NOT_FOUND;
     }
     if (!user.roles().contains(role)) {
@@ -324,7 +324,7 @@ public final class AuthStore {
   }
 
   private @Nullable ErrorCode revokeRole(String name, String role, WriteBatch batch) {
-    if (enabled && name.equals(User.ROOT) && role.equals(Role.ROOT)) {
+    if (enabled && name.equals(AuthUser.ROOT) && role.equals(AuthRole.ROOT)) {
       return ErrorCode.INVALID_AUTH_MANAGEMENT;
     }
     var user = users.get(name);
@@ -339,7 +339,7 @@ public final class AuthStore {
     return null;
   }
 
-  private static User without(User user, String role) {
+  private static AuthUser without(AuthUser user, String role) {
     return user.with(user.roles().stream().filter(each -> !each.equals(role)).toList());
   }
 
@@ -350,14 +350,14 @@ public final class AuthStore {
     if (roles.containsKey(name)) {
       return ErrorCode.ROLE_EXISTS;
     }
-    put(new Role(name, List.of()), batch);
+    put(new AuthRole(name, List.of()), batch);
     changed(batch);
     return null;
   }
 
   /// Takes the role from all users, too.
   private @Nullable ErrorCode deleteRole(String name, WriteBatch batch) {
-    if (enabled && name.equals(Role.ROOT)) {
+    if (enabled && name.equals(AuthRole.ROOT)) {
       return ErrorCode.INVALID_AUTH_MANAGEMENT;
     }
     if (roles.remove(name) == null) {
@@ -376,7 +376,7 @@ public final class AuthStore {
   /// A permission for the same span gets the new type only if it is the first one of its key.
   /// Otherwise etcd adds another permission.
   private @Nullable ErrorCode grantPermission(
-      String name, Permission permission, WriteBatch batch) {
+      String name, RolePermission permission, WriteBatch batch) {
     var span = permission.span();
     if (span.key().isEmpty() || span.isEmpty()) {
       return ErrorCode.INVALID_AUTH_MANAGEMENT;
@@ -396,7 +396,7 @@ public final class AuthStore {
       all.add(permission);
       all.sort(Comparator.comparing(each -> each.span().key()));
     }
-    put(new Role(name, all), batch);
+    put(new AuthRole(name, all), batch);
     changed(batch);
     return null;
   }
@@ -410,17 +410,17 @@ public final class AuthStore {
     if (rest.size() == role.permissions().size()) {
       return ErrorCode.PERMISSION_NOT_GRANTED;
     }
-    put(new Role(name, rest), batch);
+    put(new AuthRole(name, rest), batch);
     changed(batch);
     return null;
   }
 
-  private void put(User user, WriteBatch batch) {
+  private void put(AuthUser user, WriteBatch batch) {
     users.put(user.name(), user);
     batch.put(StoredAuth.user(user.name()), StoredAuth.encode(user));
   }
 
-  private void put(Role role, WriteBatch batch) {
+  private void put(AuthRole role, WriteBatch batch) {
     roles.put(role.name(), role);
     batch.put(StoredAuth.role(role.name()), StoredAuth.encode(role));
   }

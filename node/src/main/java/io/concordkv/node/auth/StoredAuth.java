@@ -54,7 +54,7 @@ public final class StoredAuth {
     return state;
   }
 
-  static Bytes encode(User user) {
+  static Bytes encode(AuthUser user) {
     return new ByteWriter()
         .text(user.name())
         .bytes(user.password().text())
@@ -64,10 +64,10 @@ public final class StoredAuth {
         .finish();
   }
 
-  static User decodeUser(Bytes encoded) {
+  static AuthUser decodeUser(Bytes encoded) {
     var in = new ByteReader(encoded);
     var user =
-        new User(
+        new AuthUser(
             in.text(),
             new PasswordHash(in.bytes()),
             in.flag(),
@@ -77,16 +77,16 @@ public final class StoredAuth {
     return user;
   }
 
-  static Bytes encode(Role role) {
+  static Bytes encode(AuthRole role) {
     return new ByteWriter()
         .text(role.name())
         .list(role.permissions(), AuthChangeCodec::writePermission)
         .finish();
   }
 
-  static Role decodeRole(Bytes encoded) {
+  static AuthRole decodeRole(Bytes encoded) {
     var in = new ByteReader(encoded);
-    var role = new Role(in.text(), in.list(AuthChangeCodec::readPermission));
+    var role = new AuthRole(in.text(), in.list(AuthChangeCodec::readPermission));
     in.end();
     return role;
   }

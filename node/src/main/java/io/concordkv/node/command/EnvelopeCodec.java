@@ -45,7 +45,7 @@ public final class EnvelopeCodec {
 
   private EnvelopeCodec() {}
 
-  public static Bytes encode(Envelope envelope) {
+  public static Bytes encode(CommandEnvelope envelope) {
     var out = new ByteWriter(128);
     out.u8(VERSION).u64(envelope.group()).u64(envelope.shardEpoch());
     out.u8(kind(envelope.command()));
@@ -96,7 +96,7 @@ public final class EnvelopeCodec {
 
   /// Fails with [ErrorCode#UNKNOWN_COMMAND] if the version or the kind is unknown: a later release
   /// wrote it. Skipping it would make this replica differ from the others.
-  public static Envelope decode(Bytes encoded) {
+  public static CommandEnvelope decode(Bytes encoded) {
     var in = new ByteReader(encoded);
     int version = in.u8();
     if (version != VERSION) {
@@ -145,7 +145,7 @@ public final class EnvelopeCodec {
           default -> throw unknown("a log entry has the command kind " + kind);
         };
     in.end();
-    return new Envelope(
+    return new CommandEnvelope(
         group,
         shardEpoch,
         request,

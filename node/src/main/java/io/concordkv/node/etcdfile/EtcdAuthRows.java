@@ -3,10 +3,10 @@ package io.concordkv.node.etcdfile;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.Span;
+import io.concordkv.node.auth.AuthRole;
+import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.auth.PasswordHash;
-import io.concordkv.node.auth.Permission;
-import io.concordkv.node.auth.Role;
-import io.concordkv.node.auth.User;
+import io.concordkv.node.auth.RolePermission;
 import java.util.ArrayList;
 
 /// Users and roles as messages of etcd's package `authpb`.
@@ -19,7 +19,7 @@ final class EtcdAuthRows {
 
   private EtcdAuthRows() {}
 
-  static Bytes user(User user) {
+  static Bytes user(AuthUser user) {
     var out = new ByteWriter();
     EtcdRows.bytes(out, 1, Bytes.of(user.name()));
     EtcdRows.bytes(out, 2, user.password().text());
@@ -30,7 +30,7 @@ final class EtcdAuthRows {
   }
 
   /// @param revision the revision of all users and roles
-  static User user(Bytes message, long revision) {
+  static AuthUser user(Bytes message, long revision) {
     var texts = new Bytes[] {Bytes.EMPTY, Bytes.EMPTY, Bytes.EMPTY, Bytes.EMPTY, Bytes.EMPTY};
     var roles = new ArrayList<String>();
     EtcdRows.read(
@@ -47,11 +47,11 @@ final class EtcdAuthRows {
     var passwordless = new boolean[1];
     EtcdRows.read(texts[4], (_, value) -> passwordless[0] = value != 0, (_, _) -> {}, 1);
     roles.sort(null);
-    return new User(
+    return new AuthUser(
         texts[1].toUtf8(), new PasswordHash(texts[2].detached()), passwordless[0], roles, revision);
   }
 
-  static Bytes role(Role role) {
+  static Bytes role(AuthRole role) {
     var out = new ByteWriter();
     EtcdRows.bytes(out, 1, Bytes.of(role.name()));
     for (var permission : role.permissions()) {
@@ -64,9 +64,9 @@ final class EtcdAuthRows {
     return out.finish();
   }
 
-  static Role role(Bytes message) {
+  static AuthRole role(Bytes message) {
     var name = new Bytes[] {Bytes.EMPTY};
-    var permissions = new ArrayList<Permission>();
+    var permissions = new ArrayList<RolePermission>();
     EtcdRows.read(
         message,
         (_, _) -> {},
@@ -78,10 +78,10 @@ final class EtcdAuthRows {
           }
         },
         2);
-    return new Role(name[0].toUtf8(), permissions);
+    return new AuthRole(name[0].toUtf8(), permissions);
   }
 
-  private static Permission permission(Bytes message) {
+  private static RolePermission permission(Bytes message) {
     var type = new int[1];
     var keys = new Bytes[] {Bytes.EMPTY, Bytes.EMPTY, Bytes.EMPTY, Bytes.EMPTY};
     EtcdRows.read(
@@ -89,6 +89,6 @@ final class EtcdAuthRows {
         (field, value) -> type[0] = field == 1 ? (int) (long) value : type[0],
         (field, value) -> keys[field] = value.detached(),
         3);
-    return new Permission(type[0], new Span(keys[2], keys[3]));
+    return new RolePermission(type[0], new Span(keys[2], keys[3]));
   }
 }

@@ -2,7 +2,7 @@ package io.concordkv.node.etcdfile;
 
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
-import io.concordkv.mvcc.lease.Lease;
+import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.mvcc.store.KeyspaceExport;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.command.Alarm;
@@ -63,7 +63,7 @@ public final class EtcdExport implements AutoCloseable {
         EtcdRows.LEASE,
         BoltBucket.of(
             keyspace.leases().stream()
-                .sorted(Comparator.comparing(Lease::id, Long::compareUnsigned))
+                .sorted(Comparator.comparing(StoredLease::id, Long::compareUnsigned))
                 .map(lease -> new Pair(EtcdRows.number(lease.id()), EtcdRows.lease(lease)))
                 .toList()));
     buckets.put(

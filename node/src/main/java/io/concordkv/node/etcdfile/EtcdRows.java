@@ -5,7 +5,7 @@ import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.mvcc.KeyValue;
-import io.concordkv.mvcc.lease.Lease;
+import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.node.command.Alarm;
 import java.util.function.BiConsumer;
 
@@ -95,14 +95,14 @@ final class EtcdRows {
   }
 
   /// The message `leasepb.Lease`.
-  static Bytes lease(Lease lease) {
+  static Bytes lease(StoredLease lease) {
     return number(number(new ByteWriter(24), 1, lease.id()), 2, lease.ttlSeconds()).finish();
   }
 
-  static Lease lease(Bytes message) {
+  static StoredLease lease(Bytes message) {
     var numbers = new long[4];
     read(message, (field, value) -> numbers[field] = value, (_, _) -> {}, 3);
-    return new Lease(numbers[1], numbers[2]);
+    return new StoredLease(numbers[1], numbers[2]);
   }
 
   /// The message `etcdserverpb.AlarmMember`.

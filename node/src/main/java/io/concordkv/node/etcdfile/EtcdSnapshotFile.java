@@ -6,10 +6,10 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.StoredFile;
 import io.concordkv.mvcc.KeyValue;
-import io.concordkv.mvcc.lease.Lease;
+import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.node.auth.AuthCopy;
-import io.concordkv.node.auth.Role;
-import io.concordkv.node.auth.User;
+import io.concordkv.node.auth.AuthRole;
+import io.concordkv.node.auth.AuthUser;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -145,7 +145,7 @@ public final class EtcdSnapshotFile implements AutoCloseable {
     return revision.isEmpty() ? -1 : EtcdRows.Revision.read(revision).main();
   }
 
-  public void eachLease(Consumer<Lease> consumer) {
+  public void eachLease(Consumer<StoredLease> consumer) {
     var rows = database.rows(EtcdRows.LEASE);
     while (rows.next()) {
       consumer.accept(EtcdRows.lease(rows.value()));
@@ -157,8 +157,8 @@ public final class EtcdSnapshotFile implements AutoCloseable {
     var enabled = value(EtcdAuthRows.AUTH, EtcdAuthRows.ENABLED);
     var stored = value(EtcdAuthRows.AUTH, EtcdAuthRows.REVISION);
     long revision = stored.isEmpty() ? 1 : new ByteReader(stored).u64();
-    var users = new ArrayList<User>();
-    var roles = new ArrayList<Role>();
+    var users = new ArrayList<AuthUser>();
+    var roles = new ArrayList<AuthRole>();
     var rows = database.rows(EtcdAuthRows.USERS);
     while (rows.next()) {
       users.add(EtcdAuthRows.user(rows.value(), revision));

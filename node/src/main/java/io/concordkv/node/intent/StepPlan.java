@@ -1,7 +1,7 @@
 package io.concordkv.node.intent;
 
 import io.concordkv.mvcc.Mutation;
-import io.concordkv.node.command.Envelope;
+import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.txn.StepResult;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -10,4 +10,5 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param result the result if it is already known; the step then changes no key
 /// @param reads the changes whose stored values the step needs
-public record StepPlan(Envelope envelope, @Nullable StepResult result, List<Mutation> reads) {}
+public record StepPlan(
+    CommandEnvelope envelope, @Nullable StepResult result, List<Mutation> reads) {}

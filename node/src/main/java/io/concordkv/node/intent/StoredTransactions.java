@@ -7,13 +7,13 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.store.ChangeOnly;
-import io.concordkv.mvcc.store.Loaded;
+import io.concordkv.mvcc.store.CommitObstacle;
+import io.concordkv.mvcc.store.LoadedValues;
 import io.concordkv.mvcc.store.MvccStore;
-import io.concordkv.mvcc.store.Obstacle;
 import io.concordkv.node.auth.OperationRules;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.command.Envelope;
+import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.raft.LogPosition;
 import io.concordkv.storage.engine.View;
 import io.concordkv.storage.engine.WriteBatch;
@@ -173,7 +173,7 @@ public final class StoredTransactions implements TransactionState {
   }
 
   /// Decides about a step as far as that is possible without stored values.
-  public StepPlan plan(Envelope envelope) {
+  public StepPlan plan(CommandEnvelope envelope) {
     return switch (envelope.command()) {
       case Command.Prepare prepare -> {
         boolean repeated = tables.intent(prepare.transaction()) != null;
@@ -192,11 +192,11 @@ public final class StoredTransactions implements TransactionState {
   }
 
   private static StepPlan plan(
-      Envelope envelope, @Nullable StepResult known, Operation.GuardedCommit part) {
+      CommandEnvelope envelope, @Nullable StepResult known, Operation.GuardedCommit part) {
     return new StepPlan(envelope, known, known == null ? List.of(ChangeOnly.of(part)) : List.of());
   }
 
-  private @Nullable StepResult early(Envelope envelope, Command.Decide decide) {
+  private @Nullable StepResult early(CommandEnvelope envelope, Command.Decide decide) {
     if (envelope.shardEpoch() != 0) {
       return new StepResult.Moved();
     }
@@ -207,7 +207,7 @@ public final class StoredTransactions implements TransactionState {
     return decide.abort() ? new StepResult.Failed(-1) : early(envelope, decide.part());
   }
 
-  private @Nullable StepResult early(Envelope envelope, Operation.GuardedCommit part) {
+  private @Nullable StepResult early(CommandEnvelope envelope, Operation.GuardedCommit part) {
     // Shards are never divided, so all of them have the epoch 0.
     if (envelope.shardEpoch() != 0) {
       return new StepResult.Moved();
@@ -235,7 +235,7 @@ public final class StoredTransactions implements TransactionState {
   /// engine before it calls any other method.
   ///
   /// @param index the log index of the step
-  public AppliedStep apply(StepPlan plan, long index, Loaded loaded, WriteBatch batch) {
+  public AppliedStep apply(StepPlan plan, long index, LoadedValues loaded, WriteBatch batch) {
     return switch (plan.envelope().command()) {
       case Command.Prepare prepare -> prepare(prepare, plan.result(), loaded, batch);
       case Command.Decide decide -> decide(decide, plan.result(), index, loaded, batch);
@@ -258,7 +258,7 @@ public final class StoredTransactions implements TransactionState {
   }
 
   private AppliedStep prepare(
-      Command.Prepare prepare, @Nullable StepResult known, Loaded loaded, WriteBatch batch) {
+      Command.Prepare prepare, @Nullable StepResult known, LoadedValues loaded, WriteBatch batch) {
     var result = known == null ? obstacle(prepare.part(), loaded) : known;
     if (result != null) {
       return unchanged(result);
@@ -276,7 +276,7 @@ public final class StoredTransactions implements TransactionState {
       Command.Decide decide,
       @Nullable StepResult known,
       long index,
-      Loaded loaded,
+      LoadedValues loaded,
       WriteBatch batch) {
     var result = known == null ? obstacle(decide.part(), loaded) : known;
     var key = decide.idempotencyKey();
@@ -294,16 +294,16 @@ public final class StoredTransactions implements TransactionState {
     return unchanged(result);
   }
 
-  private @Nullable StepResult obstacle(Operation.GuardedCommit part, Loaded loaded) {
+  private @Nullable StepResult obstacle(Operation.GuardedCommit part, LoadedValues loaded) {
     return switch (store.obstacle(part, loaded)) {
       case null -> null;
-      case Obstacle.FalseCondition(var condition) -> new StepResult.Failed(condition);
-      case Obstacle.Failure(var code) -> new StepResult.Refused(code);
+      case CommitObstacle.FalseCondition(var condition) -> new StepResult.Failed(condition);
+      case CommitObstacle.Failure(var code) -> new StepResult.Refused(code);
     };
   }
 
   /// Applies the writes of a part in one revision.
-  private AppliedStep write(Operation.GuardedCommit part, Loaded loaded, WriteBatch batch) {
+  private AppliedStep write(Operation.GuardedCommit part, LoadedValues loaded, WriteBatch batch) {
     var changes = store.apply(List.of(ChangeOnly.of(writes(part))), loaded, batch);
     if (changes.outcomes().getFirst() instanceof Outcome.Rejected(var code)) {
       throw new InvariantError("a checked part of a transaction was rejected: " + code);

@@ -2,7 +2,7 @@ package io.concordkv.node.leases;
 
 import io.concordkv.base.env.Clock;
 import io.concordkv.mvcc.Mutation;
-import io.concordkv.mvcc.lease.Lease;
+import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.node.api.KnownLeader;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.command.Command;
@@ -65,7 +65,7 @@ final class LeaseCheckpoints {
 
   private boolean removing;
   private long commands;
-  private List<Lease> pass = List.of();
+  private List<StoredLease> pass = List.of();
   private int examined;
   private long passNanos;
 
@@ -76,7 +76,7 @@ final class LeaseCheckpoints {
       Replica replica,
       PendingWrites writes,
       LeaseTimeReaders readers) {
-    this.enabled = config.upkeep().leaseCheckpoints();
+    this.enabled = config.background().leaseCheckpoints();
     this.clock = clock;
     this.grace = config.electionTimeout();
     this.shard = shard;
@@ -193,7 +193,7 @@ final class LeaseCheckpoints {
   }
 
   /// The time to record for `lease`; null: none.
-  private @Nullable LeaseTime due(Lease lease) {
+  private @Nullable LeaseTime due(StoredLease lease) {
     long id = lease.id();
     // Rounded up.
     long remaining = shard.lessor().remainingSeconds(id) + 1;

@@ -4,8 +4,8 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
-import io.concordkv.mvcc.lease.Lease;
 import io.concordkv.mvcc.lease.Lessor;
+import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.node.api.KnownLeader;
 import io.concordkv.node.api.LeaseState;
 import io.concordkv.node.api.NodeConfig;
@@ -103,7 +103,7 @@ public final class LeaseQueries {
 
   /// The ids of the leases that this node knows, in their order.
   public List<Long> leases() {
-    return shard.store().leases().stream().map(Lease::id).toList();
+    return shard.store().leases().stream().map(StoredLease::id).toList();
   }
 
   public void ask(Question question, long lease, Reply<Told> reply) {

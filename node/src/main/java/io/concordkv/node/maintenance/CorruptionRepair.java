@@ -25,13 +25,13 @@ public final class CorruptionRepair {
   private final Engine engine;
   private final Scrubber scrubber;
   private final StateScans scans;
-  private final List<Runnable> whenWhole = new ArrayList<>();
+  private final List<Runnable> whenStatePresent = new ArrayList<>();
 
   /// @param checksLog whether this shard checks the log, which all shards of the node share
   /// @param discarded the reason why the state was discarded at the start; null if it was not
   public CorruptionRepair(
       Env env,
-      BackgroundLimits upkeep,
+      BackgroundLimits background,
       ReplicaHost host,
       Replica replica,
       Engine engine,
@@ -42,7 +42,8 @@ public final class CorruptionRepair {
     this.engine = engine;
     scans = new StateScans(env, this::stateDamaged);
     scrubber =
-        new Scrubber(env, upkeep, host, engine, checksLog, this::stateDamaged, this::logDamaged);
+        new Scrubber(
+            env, background, host, engine, checksLog, this::stateDamaged, this::logDamaged);
     if (replica.lacksState()) {
       alarms.raise(DamageAlarms.Part.STATE, discarded == null ? "the state is missing" : discarded);
     }
@@ -86,15 +87,15 @@ public final class CorruptionRepair {
   }
 
   /// Runs `task` once there is a state.
-  public void whenWhole(Runnable task) {
-    whenWhole.add(task);
+  public void whenStatePresent(Runnable task) {
+    whenStatePresent.add(task);
     tellWhole();
   }
 
   private void tellWhole() {
-    if (!whenWhole.isEmpty() && !replica.lacksState()) {
-      var whole = List.copyOf(whenWhole);
-      whenWhole.clear();
+    if (!whenStatePresent.isEmpty() && !replica.lacksState()) {
+      var whole = List.copyOf(whenStatePresent);
+      whenStatePresent.clear();
       whole.forEach(Runnable::run);
     }
   }
@@ -109,7 +110,7 @@ public final class CorruptionRepair {
       alarms.settle(DamageAlarms.Part.STATE, "the state was built anew from a peer's");
     }
     if (alarms.raised(DamageAlarms.Part.LOG) && !host.trimmingDamage()) {
-      alarms.settle(DamageAlarms.Part.LOG, "the state has what it held, and it was trimmed");
+      alarms.settle(DamageAlarms.Part.LOG, "the state contains its entries, and it was trimmed");
     }
   }
 

@@ -35,7 +35,7 @@ public final class ReplicatedMaintenance {
   /// @param witness whether this node is a witness, which receives no commands
   public ReplicatedMaintenance(
       Env env,
-      BackgroundLimits upkeep,
+      BackgroundLimits background,
       ShardStateMachine shard,
       PendingWrites writes,
       BooleanSupplier witness) {
@@ -43,7 +43,7 @@ public final class ReplicatedMaintenance {
     this.shard = shard;
     this.writes = writes;
     this.witness = witness;
-    compaction = new AutoCompaction(env.clock(), shard.store(), writes, upkeep.retention());
+    compaction = new AutoCompaction(env.clock(), shard.store(), writes, background.retention());
   }
 
   public void sweep() {

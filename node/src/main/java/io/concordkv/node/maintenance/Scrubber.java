@@ -20,7 +20,7 @@ final class Scrubber {
   private static final Duration STEP = Duration.ofMillis(100);
 
   private final Env env;
-  private final BackgroundLimits upkeep;
+  private final BackgroundLimits background;
   private final ReplicaHost host;
   private final Engine engine;
   private final boolean checksLog;
@@ -39,14 +39,14 @@ final class Scrubber {
 
   Scrubber(
       Env env,
-      BackgroundLimits upkeep,
+      BackgroundLimits background,
       ReplicaHost host,
       Engine engine,
       boolean checksLog,
       Consumer<CorruptionError> stateDamaged,
       Consumer<WalDamage> logDamaged) {
     this.env = env;
-    this.upkeep = upkeep;
+    this.background = background;
     this.host = host;
     this.engine = engine;
     this.checksLog = checksLog;
@@ -55,7 +55,7 @@ final class Scrubber {
   }
 
   void start() {
-    if (upkeep.scrubBytesPerSecond() > 0) {
+    if (background.scrubBytesPerSecond() > 0) {
       env.loop().after(STEP, this::begin);
     }
   }
@@ -73,7 +73,7 @@ final class Scrubber {
   }
 
   private void step() {
-    long bytes = Math.max(1, upkeep.scrubBytesPerSecond() * STEP.toMillis() / 1000);
+    long bytes = Math.max(1, background.scrubBytesPerSecond() * STEP.toMillis() / 1000);
     var logScrub = log;
     var fileScrub = closed || logScrub != null ? null : nextFile();
     if (closed) {
@@ -83,7 +83,7 @@ final class Scrubber {
     } else if (fileScrub != null) {
       env.workers().run(Lane.BACKGROUND, () -> check(fileScrub, bytes), env.loop(), this::checked);
     } else {
-      env.loop().after(upkeep.scrubPause(), this::begin);
+      env.loop().after(background.scrubPause(), this::begin);
     }
   }
 

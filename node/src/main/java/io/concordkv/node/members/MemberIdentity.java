@@ -11,7 +11,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.command.Envelope;
+import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.command.RequestId;
@@ -131,7 +131,7 @@ public record MemberIdentity(
     var found =
         new Command.Found(
             first.stream().map(each -> new Command.Founder(each.id(), each.peerUrls())).toList());
-    var context = EnvelopeCodec.encode(Envelope.of(group, new RequestId(0, 0, 0), 0, found));
+    var context = EnvelopeCodec.encode(CommandEnvelope.of(group, new RequestId(0, 0, 0), 0, found));
     var voters = Configuration.of(first.stream().map(Member::id).toList());
     return new ConfigurationEntry(voters, context);
   }

@@ -3,7 +3,7 @@ package io.concordkv.node.requests;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.MvccOptions;
-import io.concordkv.mvcc.store.Footprint;
+import io.concordkv.mvcc.store.RequestFootprint;
 import org.jspecify.annotations.Nullable;
 
 /// Limits of a single request. Every member applies a committed change, also after a restart. A
@@ -16,7 +16,7 @@ final class ChangeLimits {
   private ChangeLimits() {}
 
   /// The error for an oversized change; null if it is allowed.
-  static @Nullable ConcordException refusal(Footprint footprint, MvccOptions options) {
+  static @Nullable ConcordException refusal(RequestFootprint footprint, MvccOptions options) {
     if (footprint.answerBytes() > options.maxChangeAnswerBytes()) {
       return AnswerMemory.tooLarge(footprint.answerBytes(), options.maxChangeAnswerBytes());
     }

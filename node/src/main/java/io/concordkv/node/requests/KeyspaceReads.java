@@ -7,7 +7,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
-import io.concordkv.mvcc.Reading;
+import io.concordkv.mvcc.RangeRead;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.node.api.NodeConfig;
@@ -82,7 +82,7 @@ public final class KeyspaceReads {
   }
 
   private void read(RangeQuery query, Reply<Result.Ranged> reply) {
-    Reading read;
+    RangeRead read;
     try {
       read = store.range(query);
     } catch (ConcordException refused) {

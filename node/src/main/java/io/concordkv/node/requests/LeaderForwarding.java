@@ -27,12 +27,12 @@ final class LeaderForwarding {
 
   private final long group;
   private final Transport transport;
-  private final Proposals proposals;
+  private final LeaderProposals proposals;
 
   /// The nodes that check terms.
   private final TreeSet<Long> checking = new TreeSet<>();
 
-  LeaderForwarding(long group, Transport transport, Proposals proposals) {
+  LeaderForwarding(long group, Transport transport, LeaderProposals proposals) {
     this.group = group;
     this.transport = transport;
     this.proposals = proposals;

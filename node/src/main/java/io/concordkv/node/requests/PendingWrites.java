@@ -11,7 +11,7 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestStep;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.command.Envelope;
+import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.node.intent.StoredTransactions;
@@ -49,7 +49,7 @@ public final class PendingWrites {
   private final long group;
   private final long self;
   private final long incarnation;
-  private final Proposals proposals;
+  private final LeaderProposals proposals;
   private final LeaderForwarding forwarding;
   private final TransactionSteps steps;
 
@@ -118,7 +118,7 @@ public final class PendingWrites {
       Clock clock,
       long group,
       RequestId first,
-      Proposals proposals,
+      LeaderProposals proposals,
       Transport transport) {
     this.config = config;
     this.clock = clock;
@@ -210,7 +210,7 @@ public final class PendingWrites {
     var id = new RequestId(self, incarnation, number);
     var encoded =
         EnvelopeCodec.encode(
-            Envelope.of(
+            CommandEnvelope.of(
                 group, id, reply.caller().principal(), clock.wall().toEpochMilli(), command));
     if (encoded.length() > config.maxEntryBytes()) {
       reply.failed(new ConcordException(ErrorCode.REQUEST_TOO_LARGE));

@@ -6,7 +6,7 @@ import io.concordkv.node.api.KnownLeader;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.command.Envelope;
+import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.txn.StepResult;
@@ -24,14 +24,14 @@ public final class TransactionSteps {
   private final Clock clock;
   private final long group;
   private final RequestId first;
-  private final Proposals proposals;
+  private final LeaderProposals proposals;
   private final LinkedHashMap<Long, Consumer<StepResult>> waiting = new LinkedHashMap<>();
   private KnownLeader leadership = KnownLeader.UNKNOWN;
   private long sequence;
 
   /// @param first the id before the first step; no other request has its incarnation
   TransactionSteps(
-      NodeConfig config, Clock clock, long group, RequestId first, Proposals proposals) {
+      NodeConfig config, Clock clock, long group, RequestId first, LeaderProposals proposals) {
     this.config = config;
     this.clock = clock;
     this.group = group;
@@ -51,7 +51,7 @@ public final class TransactionSteps {
     }
     var id = new RequestId(first.node(), first.incarnation(), ++sequence);
     var command =
-        EnvelopeCodec.encode(Envelope.of(group, id, by, clock.wall().toEpochMilli(), step));
+        EnvelopeCodec.encode(CommandEnvelope.of(group, id, by, clock.wall().toEpochMilli(), step));
     if (command.length() > config.maxEntryBytes()) {
       return ErrorCode.REQUEST_TOO_LARGE;
     }

@@ -7,7 +7,7 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.PurgeStep;
 import io.concordkv.node.auth.OperationRules;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.command.Envelope;
+import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.node.intent.StepPlan;
@@ -47,11 +47,11 @@ final class ApplyBatch {
   final Map<RequestId, ErrorCode> refused = new LinkedHashMap<>();
 
   /// A change of users, which is the last entry of its batch: later entries need its result.
-  @Nullable Envelope auth;
+  @Nullable CommandEnvelope auth;
 
   /// A step of a transaction, which is alone in its batch: it depends on earlier writes and locks,
   /// and decides about later ones.
-  @Nullable Envelope step;
+  @Nullable CommandEnvelope step;
 
   @Nullable StepPlan plan;
 
@@ -118,7 +118,7 @@ final class ApplyBatch {
     return from + (int) (after.last().index() - entries.get(from).index()) + 1;
   }
 
-  private record Decoded(Envelope envelope) {
+  private record Decoded(CommandEnvelope envelope) {
     Command command() {
       return envelope.command();
     }

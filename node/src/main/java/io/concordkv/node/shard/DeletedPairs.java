@@ -7,7 +7,7 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.RangeQuery;
-import io.concordkv.mvcc.Reading;
+import io.concordkv.mvcc.RangeRead;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.node.command.RequestId;
@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// The pairs that a long deletion returns. They are frozen before the deletion, and a worker reads
 /// them after it. So later changes do not wait for these reads.
 final class DeletedPairs {
-  private final Reading reading;
+  private final RangeRead reading;
 
-  private DeletedPairs(Reading reading) {
+  private DeletedPairs(RangeRead reading) {
     this.reading = reading;
   }
 

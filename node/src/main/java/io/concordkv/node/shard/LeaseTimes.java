@@ -5,8 +5,8 @@ import io.concordkv.base.ByteWriter;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.Result;
-import io.concordkv.mvcc.lease.Lease;
 import io.concordkv.mvcc.lease.Lessor;
+import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.node.command.Command;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.Order;
@@ -78,7 +78,7 @@ public final class LeaseTimes {
       return;
     }
     if (result instanceof Result.Granted(_, var id, var ttlSeconds)) {
-      lessor.granted(new Lease(id, ttlSeconds));
+      lessor.granted(new StoredLease(id, ttlSeconds));
     } else if (mutation instanceof Mutation.RevokeLease(var id)) {
       lessor.revoked(id);
     }

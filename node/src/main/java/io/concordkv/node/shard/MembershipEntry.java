@@ -3,7 +3,7 @@ package io.concordkv.node.shard;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.InvariantError;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.command.Envelope;
+import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.raft.Configuration;
 import io.concordkv.raft.ConfigurationEntry;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /// An entry about members, alarms or the shard map, and not about the keyspace: a command, a
 /// configuration that takes effect, or both.
-record MembershipEntry(@Nullable Envelope envelope, @Nullable Configuration configuration) {
+record MembershipEntry(@Nullable CommandEnvelope envelope, @Nullable Configuration configuration) {
   static MembershipEntry of(ConfigurationEntry entry) {
     var context = entry.context();
     return new MembershipEntry(

@@ -47,7 +47,7 @@ public final class MembershipReset {
             "the cluster that the snapshot is of had a member with the same peer URLs and token as"
                 + " %s: give the new cluster an --initial-cluster-token of its own, here and when its"
                     .formatted(founder.peerUrls())
-                + " members are started, so that nobody takes one for the other");
+                + " members are started, so that both clusters have different ids");
       }
     }
     old.all().forEach(member -> batch.delete(ShardKeys.member(member.id())));

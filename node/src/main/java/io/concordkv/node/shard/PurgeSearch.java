@@ -5,7 +5,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.mvcc.PurgeStep;
 import io.concordkv.mvcc.store.MvccStore;
-import io.concordkv.mvcc.store.Purge;
+import io.concordkv.mvcc.store.PurgeRows;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +21,7 @@ public final class PurgeSearch {
   private @Nullable PurgeStep step;
   private long era;
   private boolean searching;
-  private @Nullable Purge found;
+  private @Nullable PurgeRows found;
   private @Nullable Runnable whenFound;
   private boolean closed;
 
@@ -52,7 +52,7 @@ public final class PurgeSearch {
     whenFound = null;
   }
 
-  private void found(Purge result) {
+  private void found(PurgeRows result) {
     found = result;
     ended();
   }
@@ -85,7 +85,7 @@ public final class PurgeSearch {
   /// if the step has nothing to delete.
   ///
   /// @param damaged called instead if the search meets damaged data
-  boolean find(PurgeStep wanted, Consumer<Purge> then, Consumer<CorruptionError> damaged) {
+  boolean find(PurgeStep wanted, Consumer<PurgeRows> then, Consumer<CorruptionError> damaged) {
     var known = found;
     if (known != null
         && wanted.equals(step)

@@ -9,10 +9,10 @@ import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.lease.Lessor;
 import io.concordkv.mvcc.store.ChangeOnly;
-import io.concordkv.mvcc.store.Loaded;
+import io.concordkv.mvcc.store.LoadedValues;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.mvcc.store.MvccStore.Prepared;
-import io.concordkv.mvcc.store.Purge;
+import io.concordkv.mvcc.store.PurgeRows;
 import io.concordkv.mvcc.watch.WatchHub;
 import io.concordkv.mvcc.watch.WatchOptions;
 import io.concordkv.node.auth.AuthStore;
@@ -290,7 +290,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   private void start(ApplyBatch run) {
     var purge = run.purge;
     if (purge != null
-        && purges.find(purge, rows -> finish(run, Loaded.NOTHING, rows), this::interrupt)) {
+        && purges.find(purge, rows -> finish(run, LoadedValues.NOTHING, rows), this::interrupt)) {
       return;
     }
     run.refuse(notices::refusal);
@@ -323,7 +323,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     }
   }
 
-  private void finish(ApplyBatch run, Loaded loaded, @Nullable Purge purged) {
+  private void finish(ApplyBatch run, LoadedValues loaded, @Nullable PurgeRows purged) {
     if (closed) {
       return;
     }

@@ -10,7 +10,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Kind;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
-import io.concordkv.testkit.Fuzz;
+import io.concordkv.testkit.DecoderFuzzer;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -215,7 +215,7 @@ final class ShardMapTest {
     var map = with(ShardMap.EMPTY, "a");
     var rows = map.create("b", KeyspaceSettings.DEFAULT, NODES).rows();
     var values = rows.stream().map(ShardMapUpdate.Row::value).toList();
-    Fuzz.check(
+    DecoderFuzzer.check(
         2000,
         values,
         value -> {

@@ -14,7 +14,7 @@ import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
-import io.concordkv.testkit.Fuzz;
+import io.concordkv.testkit.DecoderFuzzer;
 import io.concordkv.txn.Priority;
 import io.concordkv.txn.TransactionId;
 import io.concordkv.txn.TransactionRank;
@@ -87,8 +87,8 @@ class EnvelopeCodecTest {
         new Command.Recover(List.of(4L), "root"));
   }
 
-  private static Envelope envelope(Command command) {
-    return new Envelope(1, 2, new RequestId(3, 4, 5), "alice", 6, 7, 8, 9, 10, command);
+  private static CommandEnvelope envelope(Command command) {
+    return new CommandEnvelope(1, 2, new RequestId(3, 4, 5), "alice", 6, 7, 8, 9, 10, command);
   }
 
   @ParameterizedTest
@@ -119,16 +119,17 @@ class EnvelopeCodecTest {
     var encoded = EnvelopeCodec.encode(envelope(command));
     var other = EnvelopeCodec.encode(envelope(commands().getFirst()));
 
-    Fuzz.check(2000, List.of(encoded, other), EnvelopeCodec::decode);
-    Fuzz.check(200, List.of(encoded, other), EnvelopeCodec::request);
-    Fuzz.check(200, List.of(encoded, other), EnvelopeCodec::aboutMembers);
+    DecoderFuzzer.check(2000, List.of(encoded, other), EnvelopeCodec::decode);
+    DecoderFuzzer.check(200, List.of(encoded, other), EnvelopeCodec::request);
+    DecoderFuzzer.check(200, List.of(encoded, other), EnvelopeCodec::aboutMembers);
   }
 
   @Test
   void the_format_is_frozen() {
     var put = new Operation.Put(Bytes.of("k"), Bytes.of("v"), 0, false, false, false);
     var encoded =
-        EnvelopeCodec.encode(Envelope.of(1, new RequestId(2, 3, 4), 5, new Command.Change(put)));
+        EnvelopeCodec.encode(
+            CommandEnvelope.of(1, new RequestId(2, 3, 4), 5, new Command.Change(put)));
 
     assertThat(HexFormat.of().formatHex(encoded.toArray()))
         .isEqualTo(

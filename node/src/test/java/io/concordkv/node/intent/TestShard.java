@@ -10,7 +10,7 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.watch.WatchOptions;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.command.Envelope;
+import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.node.shard.FlushSchedule;
@@ -80,7 +80,7 @@ final class TestShard implements ShardListener {
 
   static Bytes encode(long epoch, Principal by, Command command) {
     return EnvelopeCodec.encode(
-        new Envelope(
+        new CommandEnvelope(
             1, epoch, new RequestId(1, 1, 1), by.name(), by.revision(), 0, 0, 0, 0, command));
   }
 

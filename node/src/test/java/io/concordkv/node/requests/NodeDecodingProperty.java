@@ -15,7 +15,7 @@ import io.concordkv.node.requests.NodeFrames.AnswerTo;
 import io.concordkv.node.requests.NodeFrames.Ask;
 import io.concordkv.node.requests.NodeFrames.Question;
 import io.concordkv.node.shard.Member;
-import io.concordkv.testkit.Fuzz;
+import io.concordkv.testkit.DecoderFuzzer;
 import io.concordkv.testkit.Simulation;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -34,17 +34,18 @@ final class NodeDecodingProperty {
 
   @Test
   void other_frames_are_refused_or_read_as_they_are() {
-    Fuzz.check(CASES, List.of(REFUSED, ASK), NodeFrames::readRefused);
+    DecoderFuzzer.check(CASES, List.of(REFUSED, ASK), NodeFrames::readRefused);
     var late = new NodeFrames.Refused(9, ErrorCode.NOT_LEADER, 300);
     var lateRefusal = NodeFrames.refused(7, late).payload();
     assertThat(NodeFrames.readRefused(lateRefusal)).isEqualTo(late);
-    Fuzz.check(CASES, List.of(lateRefusal, REFUSED), NodeFrames::readRefused);
+    DecoderFuzzer.check(CASES, List.of(lateRefusal, REFUSED), NodeFrames::readRefused);
     var forwarded = new NodeFrames.ForwardedInTerm(300, Bytes.of("command"));
     var forward = NodeFrames.forward(7, forwarded).payload();
     assertThat(NodeFrames.readForwardedInTerm(forward)).isEqualTo(forwarded);
-    Fuzz.check(CASES, List.of(forward), NodeFrames::readForwardedInTerm);
-    Fuzz.check(CASES, List.of(ASK, REFUSED), NodeFrames::readAsk);
-    Fuzz.check(CASES, List.of(NodeFrames.answer(7, ANSWER).payload(), ASK), NodeFrames::readAnswer);
+    DecoderFuzzer.check(CASES, List.of(forward), NodeFrames::readForwardedInTerm);
+    DecoderFuzzer.check(CASES, List.of(ASK, REFUSED), NodeFrames::readAsk);
+    DecoderFuzzer.check(
+        CASES, List.of(NodeFrames.answer(7, ANSWER).payload(), ASK), NodeFrames::readAnswer);
   }
 
   @Test
@@ -67,7 +68,7 @@ final class NodeDecodingProperty {
     identity.write(files);
     var valid = stored();
     assertThat(read(valid)).isEqualTo(identity);
-    Fuzz.check(CASES, List.of(valid), Fuzz::withChecksum, this::read);
+    DecoderFuzzer.check(CASES, List.of(valid), DecoderFuzzer::withChecksum, this::read);
   }
 
   private Bytes stored() {

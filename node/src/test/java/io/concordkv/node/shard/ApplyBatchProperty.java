@@ -12,7 +12,7 @@ import io.concordkv.node.auth.AuthStore;
 import io.concordkv.node.auth.OperationRules;
 import io.concordkv.node.auth.UserSessions;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.command.Envelope;
+import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.raft.Configuration;
@@ -86,7 +86,7 @@ final class ApplyBatchProperty {
   }
 
   private static Bytes encode(Command command) {
-    return EnvelopeCodec.encode(Envelope.of(1, new RequestId(1, 1, 1), 0, command));
+    return EnvelopeCodec.encode(CommandEnvelope.of(1, new RequestId(1, 1, 1), 0, command));
   }
 
   /// Applies the log in random batches from `gen`.

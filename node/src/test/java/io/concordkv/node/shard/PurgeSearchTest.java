@@ -6,7 +6,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.Operation;
-import io.concordkv.mvcc.store.Loaded;
+import io.concordkv.mvcc.store.LoadedValues;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.WriteBatch;
@@ -66,7 +66,7 @@ final class PurgeSearchTest {
     }
     mutations.add(new Mutation.Compact(20));
     var batch = new WriteBatch();
-    var _ = store.apply(mutations, Loaded.NOTHING, batch);
+    var _ = store.apply(mutations, LoadedValues.NOTHING, batch);
     engine.write(batch);
   }
 }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /// 1. **Election.** A follower that hears no leader for an election timeout asks whether it would
 ///    win, then requests votes in a new term ([Election]). A majority of votes makes it the leader.
 /// 2. **Replication.** The leader appends proposals to its log and sends them to the other members
-///    ([Leadership]). They store the entries and acknowledge them ([Following]).
+///    ([LeaderTerm]). They store the entries and acknowledge them ([Following]).
 /// 3. **Commit.** An entry of the leader's term is committed, with all before it, once a majority
 ///    has it on disk.
 /// 4. **Apply.** Every member hands out committed entries in log order ([Ready]); the driver
@@ -57,7 +57,7 @@ public final class RaftNode {
   private final Following following;
   private final ReadRounds reads;
   private final Readies readies;
-  private @Nullable Leadership leadership;
+  private @Nullable LeaderTerm leadership;
 
   /// Resumes from persisted state.
   ///
@@ -286,8 +286,8 @@ public final class RaftNode {
 
   /// On the leader: whether nothing is in progress, and every member that `lives` has the whole log
   /// and knows that it is committed. These members must form a quorum.
-  public boolean atRest(LongPredicate lives) {
-    return leadership != null && !hasReady() && leadership.atRest(lives);
+  public boolean canQuiesce(LongPredicate lives) {
+    return leadership != null && !hasReady() && leadership.canQuiesce(lives);
   }
 
   /// Whether this member follows `leader` in `term` and its log ends at `index`, committed and
@@ -466,7 +466,7 @@ public final class RaftNode {
       self.leader = self.id();
       election.calm();
       election.restart();
-      leadership = new Leadership(self, reads);
+      leadership = new LeaderTerm(self, reads);
     }
   }
 

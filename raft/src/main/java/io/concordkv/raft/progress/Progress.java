@@ -126,8 +126,8 @@ public final class Progress {
   /// The follower has all entries up to `index`. Returns whether that is new. `trimmed` is the last
   /// index that the leader's log no longer holds.
   public boolean accepted(long index, long trimmed) {
-    boolean news = index > match;
-    if (news) {
+    boolean advanced = index > match;
+    if (advanced) {
       match = index;
       next = Math.max(next, index + 1);
     }
@@ -146,7 +146,7 @@ public final class Progress {
         }
       }
     }
-    return news;
+    return advanced;
   }
 
   /// The follower refused an append after `rejected`; its log may match at `hint`. Returns false if

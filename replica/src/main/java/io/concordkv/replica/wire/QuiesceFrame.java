@@ -8,12 +8,12 @@ import io.concordkv.transport.Lane;
 
 /// The frames that keep idle groups quiesced.
 public sealed interface QuiesceFrame {
-  int SLEEP = 40;
+  int QUIESCE = 40;
   int BEAT = 41;
 
   /// From the leader of a group: every member has applied the log up to `index`, and ticks can stop
   /// until the next event.
-  record Sleep(long term, long index) implements QuiesceFrame {}
+  record Quiesce(long term, long index) implements QuiesceFrame {}
 
   /// The heartbeat of a node for all its quiesced groups. `life` differs after each start.
   record Beat(long life) implements QuiesceFrame {}
@@ -21,9 +21,9 @@ public sealed interface QuiesceFrame {
   /// `group` 0 for a heartbeat.
   default Frame encode(long group) {
     return switch (this) {
-      case Sleep(long term, long index) ->
+      case Quiesce(long term, long index) ->
           new Frame(
-              Lane.CONTROL, group, SLEEP, new ByteWriter(20).varint(term).varint(index).finish());
+              Lane.CONTROL, group, QUIESCE, new ByteWriter(20).varint(term).varint(index).finish());
       case Beat(long life) ->
           new Frame(Lane.CONTROL, 0, BEAT, new ByteWriter(8).u64(life).finish());
     };
@@ -33,9 +33,10 @@ public sealed interface QuiesceFrame {
     var in = new ByteReader(frame.payload());
     QuiesceFrame decoded =
         switch (frame.kind()) {
-          case SLEEP -> new Sleep(in.varint(), in.varint());
+          case QUIESCE -> new Quiesce(in.varint(), in.varint());
           case BEAT -> new Beat(in.u64());
-          default -> throw new CorruptionError("no rest frame has the kind " + frame.kind());
+          default ->
+              throw new CorruptionError("no frame of quiescence has the kind " + frame.kind());
         };
     in.end();
     return decoded;

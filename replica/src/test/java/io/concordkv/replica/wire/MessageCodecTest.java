@@ -14,7 +14,7 @@ import io.concordkv.raft.Message;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.wire.StreamFrame.StreamId;
 import io.concordkv.storage.wal.WalRecord;
-import io.concordkv.testkit.Fuzz;
+import io.concordkv.testkit.DecoderFuzzer;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Lane;
 import java.util.ArrayList;
@@ -91,7 +91,7 @@ final class MessageCodecTest {
     var codec = new MessageCodec(7);
     for (var message : MESSAGES) {
       var frame = codec.encode(message);
-      Fuzz.check(
+      DecoderFuzzer.check(
           CASES,
           List.of(frame.payload(), codec.encode(MESSAGES.getFirst()).payload()),
           bytes -> MessageCodec.decode(1, 2, frame.kind(), bytes));
@@ -102,28 +102,28 @@ final class MessageCodecTest {
   void damaged_stream_frames_bundles_and_log_records_are_refused_or_read_as_others() {
     for (var streamFrame : STREAM_FRAMES) {
       var frame = streamFrame.encode(7);
-      Fuzz.check(
+      DecoderFuzzer.check(
           CASES,
           List.of(frame.payload()),
-          Fuzz::withChecksum,
+          DecoderFuzzer::withChecksum,
           bytes -> StreamFrame.decode(new Frame(frame.lane(), 7, frame.kind(), bytes)));
     }
     for (var record : RECORDS) {
       var encoded = record.encode(7);
-      Fuzz.check(
+      DecoderFuzzer.check(
           CASES,
           List.of(encoded.payload()),
           bytes -> LogRecord.decode(new WalRecord(7, encoded.kind(), bytes)));
     }
     var beat = new QuiesceFrame.Beat(-5).encode(0);
-    var sleep = new QuiesceFrame.Sleep(5, 9).encode(7);
-    var bundle = HeartbeatBatchCodec.encode(List.of(beat, sleep));
-    Fuzz.check(
+    var quiesce = new QuiesceFrame.Quiesce(5, 9).encode(7);
+    var bundle = HeartbeatBatchCodec.encode(List.of(beat, quiesce));
+    DecoderFuzzer.check(
         CASES,
         List.of(bundle.payload()),
         bytes -> HeartbeatBatchCodec.decode(new Frame(Lane.CONTROL, 0, bundle.kind(), bytes)));
-    for (var frame : List.of(beat, sleep)) {
-      Fuzz.check(
+    for (var frame : List.of(beat, quiesce)) {
+      DecoderFuzzer.check(
           CASES,
           List.of(frame.payload()),
           bytes -> QuiesceFrame.decode(new Frame(Lane.CONTROL, 7, frame.kind(), bytes)));

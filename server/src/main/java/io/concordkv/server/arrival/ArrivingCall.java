@@ -1,7 +1,7 @@
 package io.concordkv.server.arrival;
 
 import io.concordkv.base.ErrorCode;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
@@ -19,7 +19,7 @@ final class ArrivingCall extends ServerStreamTracer {
   private static final int LEAST_PART_BYTES = 2 << 10;
 
   private final int headerBytes;
-  private @Nullable Arrival arrival;
+  private @Nullable ArrivingRequest arrival;
   private boolean unary;
   private boolean refused;
 
@@ -56,7 +56,7 @@ final class ArrivingCall extends ServerStreamTracer {
   }
 
   static Status refusal() {
-    return Statuses.of(ErrorCode.TOO_MANY_REQUESTS);
+    return ErrorStatuses.of(ErrorCode.TOO_MANY_REQUESTS);
   }
 
   @Override

@@ -34,8 +34,8 @@ public final class ConnectionArrivals {
   }
 
   /// Returns the memory of a new request.
-  public Arrival begin() {
-    return new Arrival(this);
+  public ArrivingRequest begin() {
+    return new ArrivingRequest(this);
   }
 
   boolean add(long more, boolean earlier) {

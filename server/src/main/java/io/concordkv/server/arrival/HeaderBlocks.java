@@ -21,7 +21,7 @@ public final class HeaderBlocks extends ChannelInboundHandlerAdapter {
   private static final int END_HEADERS = 4;
   private static final int ENHANCE_YOUR_CALM = 11;
 
-  private final Arrival block;
+  private final ArrivingRequest block;
   private int skipBytes = PREFACE_BYTES;
 
   /// The frame header that is arriving: length (3 bytes), type, flags, and the stream.

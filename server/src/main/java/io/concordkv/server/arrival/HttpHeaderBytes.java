@@ -16,7 +16,7 @@ public final class HttpHeaderBytes extends ChannelInboundHandlerAdapter {
           + ErrorCode.TOO_MANY_REQUESTS.message()
           + "\n";
 
-  private final Arrival arrival;
+  private final ArrivingRequest arrival;
   private boolean refused;
 
   public HttpHeaderBytes(ConnectionArrivals connection) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// @param jwt signed tokens in place of sessions; null: sessions
 public record AuthOptions(int bcryptCost, Duration sessionTtl, @Nullable JwtTokens jwt) {
   public static final AuthOptions DEFAULT =
-      new AuthOptions(Passwords.DEFAULT_COST, UserSessions.DEFAULT_TTL, null);
+      new AuthOptions(PasswordHasher.DEFAULT_COST, UserSessions.DEFAULT_TTL, null);
 
   /// The options for the users of a keyspace beside the default one.
   public AuthOptions ofKeyspace(String name) {

@@ -54,7 +54,8 @@ public final class AuditedCalls implements ServerInterceptor {
     return new SimpleForwardingServerCallListener<>(listener) {
       @Override
       public void onMessage(Q message) {
-        audited.received(message instanceof Received.Message<?>(var value, _) ? value : message);
+        audited.received(
+            message instanceof ReceivedMessage.Message<?>(var value, _) ? value : message);
         super.onMessage(message);
       }
 

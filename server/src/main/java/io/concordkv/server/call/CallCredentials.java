@@ -1,6 +1,6 @@
 package io.concordkv.server.call;
 
-import io.concordkv.node.api.Credentials;
+import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.server.secure.ClientCertificate;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -20,7 +20,7 @@ public final class CallCredentials {
   private static final Metadata.Key<String> AUTHORIZATION = key("authorization");
   private static final Metadata.Key<String> PROXY = key("grpcgateway-accept");
   private static final String BEARER = "Bearer ";
-  private static final Credentials NONE = new Credentials.None();
+  private static final CallerCredentials NONE = new CallerCredentials.None();
 
   private CallCredentials() {}
 
@@ -44,17 +44,17 @@ public final class CallCredentials {
     }
   }
 
-  static Credentials of(ServerCall<?, ?> call, Metadata headers) {
+  static CallerCredentials of(ServerCall<?, ?> call, Metadata headers) {
     var token = first(headers, TOKEN);
     if (token == null) {
       token = first(headers, AUTHORIZATION);
     }
     if (token != null) {
-      return new Credentials.Token(
+      return new CallerCredentials.Token(
           token.startsWith(BEARER) ? token.substring(BEARER.length()) : token);
     }
     var user = headers.containsKey(PROXY) ? null : ClientCertificate.commonName(call);
-    return user == null ? NONE : new Credentials.Certificate(user);
+    return user == null ? NONE : new CallerCredentials.Certificate(user);
   }
 
   /// If the header has several values, the first one counts, as in etcd.

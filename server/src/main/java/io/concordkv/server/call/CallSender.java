@@ -1,7 +1,7 @@
 package io.concordkv.server.call;
 
 import io.concordkv.node.api.Caller;
-import io.concordkv.node.api.Credentials;
+import io.concordkv.node.api.CallerCredentials;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 
@@ -17,7 +17,7 @@ public final class CallSender extends Caller {
   }
 
   @Override
-  public Credentials credentials() {
+  public CallerCredentials credentials() {
     return CallCredentials.of(call, headers);
   }
 }

@@ -66,9 +66,9 @@ public final class LateCalls {
 
     @Override
     public void onMessage(Q message) {
-      if (message instanceof Received.Message<?>(MessageLite request, _)) {
+      if (message instanceof ReceivedMessage.Message<?>(MessageLite request, _)) {
         inner.onMessage(request.toByteArray());
-      } else if (message instanceof Received.Refused<?>(var why)) {
+      } else if (message instanceof ReceivedMessage.Refused<?>(var why)) {
         inner.onCancel();
         call.close(why, new Metadata());
       }

@@ -9,15 +9,15 @@ import io.grpc.Status;
 ///
 /// Requests arrive on an I/O thread, answers on the loop of the node, and the end on any thread.
 /// `this` guards their shared state.
-public abstract class LongCall<Q, A> extends ServerCall.Listener<Received<Q>>
+public abstract class LongCall<Q, A> extends ServerCall.Listener<ReceivedMessage<Q>>
     implements OpenStreams.Stream {
-  private final ServerCall<Received<Q>, A> call;
+  private final ServerCall<ReceivedMessage<Q>, A> call;
   private final OpenStreams streams;
   private final boolean needsLeader;
   private final Caller sender;
   private boolean ended;
 
-  public LongCall(ServerCall<Received<Q>, A> call, Metadata headers, OpenStreams streams) {
+  public LongCall(ServerCall<ReceivedMessage<Q>, A> call, Metadata headers, OpenStreams streams) {
     this.call = call;
     this.streams = streams;
     this.needsLeader = LeaderRule.askedFor(headers);
@@ -25,7 +25,7 @@ public abstract class LongCall<Q, A> extends ServerCall.Listener<Received<Q>>
   }
 
   /// Requests the first message. Call it once, after construction.
-  public final ServerCall.Listener<Received<Q>> begin() {
+  public final ServerCall.Listener<ReceivedMessage<Q>> begin() {
     streams.add(this);
     next();
     return this;
@@ -36,7 +36,7 @@ public abstract class LongCall<Q, A> extends ServerCall.Listener<Received<Q>>
     return sender;
   }
 
-  protected final ServerCall<Received<Q>, A> call() {
+  protected final ServerCall<ReceivedMessage<Q>, A> call() {
     return call;
   }
 
@@ -66,10 +66,10 @@ public abstract class LongCall<Q, A> extends ServerCall.Listener<Received<Q>>
   protected abstract void ended();
 
   @Override
-  public final void onMessage(Received<Q> message) {
+  public final void onMessage(ReceivedMessage<Q> message) {
     switch (message) {
-      case Received.Refused<Q>(var why) -> end(why);
-      case Received.Message<Q>(var request, _) -> received(request);
+      case ReceivedMessage.Refused<Q>(var why) -> end(why);
+      case ReceivedMessage.Message<Q>(var request, _) -> received(request);
     }
   }
 

@@ -7,7 +7,7 @@ import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.StatusRequest;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.v1.SaveSnapshotRequest;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -63,7 +63,7 @@ public final class MemberTypeRule {
       if (refusal == null) {
         return handler.startCall(call, headers);
       }
-      call.close(Statuses.of(refusal), new Metadata());
+      call.close(ErrorStatuses.of(refusal), new Metadata());
       return new ServerCall.Listener<>() {};
     };
   }

@@ -1,7 +1,7 @@
 package io.concordkv.server.call;
 
 import io.concordkv.base.ErrorCode;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Status;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,9 +36,9 @@ public final class OpenStreams {
   public void add(Stream stream) {
     streams.add(stream);
     if (stopped && stream.endless()) {
-      stream.end(Statuses.of(ErrorCode.STOPPED));
+      stream.end(ErrorStatuses.of(ErrorCode.STOPPED));
     } else if (stream.needsLeader() && !leaderRule.hasLeader()) {
-      stream.end(Statuses.of(ErrorCode.NO_LEADER));
+      stream.end(ErrorStatuses.of(ErrorCode.NO_LEADER));
     }
   }
 
@@ -58,7 +58,7 @@ public final class OpenStreams {
     }
     for (var stream : streams) {
       if (stream.needsLeader()) {
-        stream.end(Statuses.of(ErrorCode.NO_LEADER));
+        stream.end(ErrorStatuses.of(ErrorCode.NO_LEADER));
       }
     }
   }
@@ -67,7 +67,7 @@ public final class OpenStreams {
     stopped = true;
     for (var stream : streams) {
       if (stream.endless()) {
-        stream.end(Statuses.of(ErrorCode.STOPPED));
+        stream.end(ErrorStatuses.of(ErrorCode.STOPPED));
       }
     }
   }

@@ -1,7 +1,7 @@
 package io.concordkv.server.call;
 
 import io.concordkv.base.ErrorCode;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.StatusException;
@@ -17,7 +17,8 @@ public abstract class PacedCall<Q, A> extends LongCall<Q, A> {
   private final Object room = new Object();
   private boolean over;
 
-  protected PacedCall(ServerCall<Received<Q>, A> call, Metadata headers, OpenStreams streams) {
+  protected PacedCall(
+      ServerCall<ReceivedMessage<Q>, A> call, Metadata headers, OpenStreams streams) {
     super(call, headers, streams);
   }
 
@@ -41,11 +42,11 @@ public abstract class PacedCall<Q, A> extends LongCall<Q, A> {
           room.wait();
         } catch (InterruptedException e) {
           Thread.currentThread().interrupt();
-          throw Statuses.of(ErrorCode.CANCELED).asException();
+          throw ErrorStatuses.of(ErrorCode.CANCELED).asException();
         }
       }
       if (over) {
-        throw Statuses.of(ErrorCode.CANCELED).asException();
+        throw ErrorStatuses.of(ErrorCode.CANCELED).asException();
       }
     }
   }
@@ -65,7 +66,7 @@ public abstract class PacedCall<Q, A> extends LongCall<Q, A> {
 
   @Override
   public final void onCancel() {
-    end(Statuses.of(ErrorCode.CANCELED));
+    end(ErrorStatuses.of(ErrorCode.CANCELED));
   }
 
   @Override

@@ -5,7 +5,7 @@ import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Reply;
 import io.concordkv.server.auth.CallPermission;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -84,7 +84,7 @@ public final class PermissionRule {
 
     @Override
     public void failed(ConcordException error) {
-      call.close(Statuses.of(error), new Metadata());
+      call.close(ErrorStatuses.of(error), new Metadata());
     }
 
     @Override

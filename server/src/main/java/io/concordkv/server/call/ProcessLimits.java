@@ -1,7 +1,7 @@
 package io.concordkv.server.call;
 
 import io.concordkv.server.auth.AuthOptions;
-import io.concordkv.server.auth.Passwords;
+import io.concordkv.server.auth.PasswordHasher;
 import io.concordkv.server.wire.SlowCallRules;
 import java.net.SocketAddress;
 import java.util.function.Consumer;
@@ -16,7 +16,7 @@ public record ProcessLimits(
     OpenRequests requests,
     OpenRequests inspections,
     UnsentAnswers unsentEvents,
-    Passwords passwords,
+    PasswordHasher passwords,
     SlowCalls slowCalls) {
   /// @param disconnect closes the connection of a client that does not read its answers
   public static ProcessLimits of(
@@ -25,7 +25,7 @@ public record ProcessLimits(
         OpenRequests.ofHeap(),
         OpenRequests.ofHeap(),
         UnsentAnswers.ofHeap(disconnect),
-        new Passwords(auth.bcryptCost()),
+        new PasswordHasher(auth.bcryptCost()),
         new SlowCalls(slowCalls));
   }
 }

@@ -10,7 +10,7 @@ import io.grpc.ServerServiceDefinition;
 import java.util.function.Consumer;
 
 /// Builds a service definition from its methods. Each method keeps its name and the encoding of its
-/// answers; [Inbound] parses its requests.
+/// answers; [RequestParser] parses its requests.
 public final class ServiceBuilder {
   private final ServerServiceDefinition.Builder service;
   private final LeaderRule leaderRule;
@@ -38,18 +38,21 @@ public final class ServiceBuilder {
   }
 
   public <Q extends MessageLite, A> ServiceBuilder unary(
-      MethodDescriptor<Q, A> method, Parser<Q> parser, Unary.Method<Q, A> run) {
+      MethodDescriptor<Q, A> method, Parser<Q> parser, UnaryMethod.Method<Q, A> run) {
     return unary(method, parser, _ -> {}, run);
   }
 
   /// As [#unary(MethodDescriptor, Parser, Unary.Method)]. `check` throws
   /// [io.concordkv.base.ConcordException] to refuse a request before its sender is known.
   public <Q extends MessageLite, A> ServiceBuilder unary(
-      MethodDescriptor<Q, A> method, Parser<Q> parser, Consumer<Q> check, Unary.Method<Q, A> run) {
+      MethodDescriptor<Q, A> method,
+      Parser<Q> parser,
+      Consumer<Q> check,
+      UnaryMethod.Method<Q, A> run) {
     return add(
         method,
         parser,
-        new Unary<>(
+        new UnaryMethod<>(
             run,
             leaderRule,
             memberTypeRule,
@@ -65,25 +68,32 @@ public final class ServiceBuilder {
   }
 
   public <Q extends MessageLite, A> ServiceBuilder stream(
-      MethodDescriptor<Q, A> method, Parser<Q> parser, ServerCallHandler<Received<Q>, A> handler) {
+      MethodDescriptor<Q, A> method,
+      Parser<Q> parser,
+      ServerCallHandler<ReceivedMessage<Q>, A> handler) {
     return add(method, parser, memberTypeRule.guard(guarded(method, handler), false));
   }
 
   /// As [#stream], for a stream that learners serve, too.
   public <Q extends MessageLite, A> ServiceBuilder learnerStream(
-      MethodDescriptor<Q, A> method, Parser<Q> parser, ServerCallHandler<Received<Q>, A> handler) {
+      MethodDescriptor<Q, A> method,
+      Parser<Q> parser,
+      ServerCallHandler<ReceivedMessage<Q>, A> handler) {
     return add(method, parser, memberTypeRule.guard(guarded(method, handler), true));
   }
 
-  private <Q, A> ServerCallHandler<Received<Q>, A> guarded(
-      MethodDescriptor<Q, A> method, ServerCallHandler<Received<Q>, A> handler) {
+  private <Q, A> ServerCallHandler<ReceivedMessage<Q>, A> guarded(
+      MethodDescriptor<Q, A> method, ServerCallHandler<ReceivedMessage<Q>, A> handler) {
     return permissionRule.guard(permission(method), handler);
   }
 
   private <Q extends MessageLite, A> ServiceBuilder add(
-      MethodDescriptor<Q, A> method, Parser<Q> parser, ServerCallHandler<Received<Q>, A> handler) {
+      MethodDescriptor<Q, A> method,
+      Parser<Q> parser,
+      ServerCallHandler<ReceivedMessage<Q>, A> handler) {
     service.addMethod(
-        method.toBuilder(new Inbound<>(parser, limitBytes), method.getResponseMarshaller()).build(),
+        method.toBuilder(new RequestParser<>(parser, limitBytes), method.getResponseMarshaller())
+            .build(),
         handler);
     return this;
   }

@@ -3,10 +3,10 @@ package io.concordkv.server.call;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.api.Caller;
-import io.concordkv.node.api.Credentials;
+import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestDelay;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
@@ -60,7 +60,7 @@ public final class UnaryCall<A> extends Caller {
   }
 
   @Override
-  public Credentials credentials() {
+  public CallerCredentials credentials() {
     return CallCredentials.of(call, headers);
   }
 
@@ -96,7 +96,7 @@ public final class UnaryCall<A> extends Caller {
   }
 
   public void fail(ErrorCode code) {
-    fail(Statuses.of(code));
+    fail(ErrorStatuses.of(code));
   }
 
   public void fail(Status status) {
@@ -113,7 +113,7 @@ public final class UnaryCall<A> extends Caller {
 
   /// Returns a reply that runs `done` with the result of the node. `done` must complete the call.
   public <T> Reply<T> handle(Consumer<T> done) {
-    return handle(done, error -> fail(Statuses.of(error)));
+    return handle(done, error -> fail(ErrorStatuses.of(error)));
   }
 
   /// As [#handle(Consumer)], but `failed` receives the errors and must complete the call.

@@ -3,7 +3,7 @@ package io.concordkv.server.call;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.server.coordination.CallerRequests;
 import io.concordkv.server.local.LocalMethods;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -37,13 +37,13 @@ public final class WaitingCalls {
     var requests = requests(call.headers(), call.attributes());
     var stream = new Waiting(requests);
     streams.add(stream);
-    call.whenCancelled(() -> requests.end(Statuses.of(ErrorCode.CANCELED)));
+    call.whenCancelled(() -> requests.end(ErrorStatuses.of(ErrorCode.CANCELED)));
     var _ =
         Thread.startVirtualThread(() -> {
           try {
             call.answer(work.run(requests));
           } catch (StatusException e) {
-            call.fail(stream.stopped() ? Statuses.of(ErrorCode.STOPPED) : unknown(e));
+            call.fail(stream.stopped() ? ErrorStatuses.of(ErrorCode.STOPPED) : unknown(e));
           } finally {
             streams.remove(stream);
           }

@@ -26,12 +26,12 @@ public final class ClientElection {
 
   private final CallerRequests requests;
   private final ByteString name;
-  private final Candidates candidates;
+  private final CandidateKeys candidates;
 
   public ClientElection(CallerRequests requests, ByteString name) {
     this.requests = requests;
     this.name = name;
-    candidates = new Candidates(requests, name);
+    candidates = new CandidateKeys(requests, name);
   }
 
   /// Waits until `lease` leads. If the wait fails, the candidate resigns.
@@ -43,9 +43,9 @@ public final class ClientElection {
     var entered =
         requests.txn(
             TxnRequest.newBuilder()
-                .addCompare(Candidates.createdAt(key, 0))
-                .addSuccess(Candidates.put(key, value, owner))
-                .addFailure(Candidates.get(key))
+                .addCompare(CandidateKeys.createdAt(key, 0))
+                .addSuccess(CandidateKeys.put(key, value, owner))
+                .addFailure(CandidateKeys.get(key))
                 .build());
     var leader = LeaderKey.newBuilder().setName(name).setKey(key).setLease(owner);
     if (entered.getSucceeded()) {
@@ -82,8 +82,8 @@ public final class ClientElection {
     var answer =
         requests.txn(
             TxnRequest.newBuilder()
-                .addCompare(Candidates.createdAt(leader.getKey(), leader.getRev()))
-                .addSuccess(Candidates.put(leader.getKey(), value, lease))
+                .addCompare(CandidateKeys.createdAt(leader.getKey(), leader.getRev()))
+                .addSuccess(CandidateKeys.put(leader.getKey(), value, lease))
                 .build());
     if (!answer.getSucceeded()) {
       throw NOT_LEADER.asException();
@@ -97,8 +97,8 @@ public final class ClientElection {
     return requests
         .txn(
             TxnRequest.newBuilder()
-                .addCompare(Candidates.createdAt(leader.getKey(), leader.getRev()))
-                .addSuccess(Candidates.delete(leader.getKey()))
+                .addCompare(CandidateKeys.createdAt(leader.getKey(), leader.getRev()))
+                .addSuccess(CandidateKeys.delete(leader.getKey()))
                 .build())
         .getHeader();
   }

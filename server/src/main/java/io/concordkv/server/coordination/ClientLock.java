@@ -12,11 +12,11 @@ public final class ClientLock {
   private static final Status EXPIRED = Status.UNKNOWN.withDescription("mutex: session is expired");
 
   private final CallerRequests requests;
-  private final Candidates candidates;
+  private final CandidateKeys candidates;
 
   public ClientLock(CallerRequests requests, ByteString name) {
     this.requests = requests;
-    candidates = new Candidates(requests, name);
+    candidates = new CandidateKeys(requests, name);
   }
 
   /// Waits until `lease` holds the lock, which then stays locked until its key is deleted or the
@@ -30,11 +30,11 @@ public final class ClientLock {
     var entered =
         requests.txn(
             TxnRequest.newBuilder()
-                .addCompare(Candidates.createdAt(key, 0))
-                .addSuccess(Candidates.put(key, ByteString.EMPTY, owner))
-                .addSuccess(Candidates.get(candidates.winner()))
-                .addFailure(Candidates.get(key))
-                .addFailure(Candidates.get(candidates.winner()))
+                .addCompare(CandidateKeys.createdAt(key, 0))
+                .addSuccess(CandidateKeys.put(key, ByteString.EMPTY, owner))
+                .addSuccess(CandidateKeys.get(candidates.winner()))
+                .addFailure(CandidateKeys.get(key))
+                .addFailure(CandidateKeys.get(candidates.winner()))
                 .build());
     long created =
         entered.getSucceeded()
@@ -47,7 +47,7 @@ public final class ClientLock {
     }
     try {
       candidates.awaitOlder(created);
-      var own = requests.range(Candidates.get(key).getRequestRange());
+      var own = requests.range(CandidateKeys.get(key).getRequestRange());
       if (own.getKvsCount() == 0) {
         throw EXPIRED.asException();
       }
@@ -70,8 +70,8 @@ public final class ClientLock {
           .afterEnd()
           .txn(
               TxnRequest.newBuilder()
-                  .addCompare(Candidates.createdAt(key, created))
-                  .addSuccess(Candidates.delete(key))
+                  .addCompare(CandidateKeys.createdAt(key, created))
+                  .addSuccess(CandidateKeys.delete(key))
                   .build());
     } catch (StatusException e) {
       // The key goes with its lease.

@@ -7,7 +7,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 
 /// Requests that arrive in messages, each of which has one or more of them. One thread adds the
 /// messages, another one reads the requests.
-public final class MessageRequests implements Gateway.Requests {
+public final class MessageRequests implements JsonGateway.Requests {
   /// An empty message marks the end.
   private static final byte[] END = new byte[0];
 

@@ -31,7 +31,7 @@ public final class HostedKeyspaces {
   private static final int MAX_NAMES = 100;
 
   private final Node node;
-  private volatile Map<String, Place> places = Map.of();
+  private volatile Map<String, KeyspaceLocation> places = Map.of();
 
   /// The replicas on this node, with the knowledge whether they have a leader.
   private volatile Map<String, Replica> replicas = Map.of();
@@ -83,26 +83,30 @@ public final class HostedKeyspaces {
 
   /// The next state, built from a shard map.
   private final class Survey {
-    private final Map<String, Place> places = new HashMap<>();
+    private final Map<String, KeyspaceLocation> places = new HashMap<>();
     private final Map<String, Replica> replicas = new HashMap<>();
     private final Set<String> opening = new HashSet<>();
 
     private void add(KeyspaceDescriptor keyspace, List<ShardDescriptor> shards) {
       var name = keyspace.name();
       if (keyspace.closing() || shards.isEmpty()) {
-        places.put(name, new Place.Closing());
+        places.put(name, new KeyspaceLocation.Closing());
       } else if (keyspace.isSharded()) {
-        places.put(name, new Place.Sharded(new ShardRouter(keyspace, shards)));
+        places.put(name, new KeyspaceLocation.Sharded(new ShardRouter(keyspace, shards)));
         for (var shard : shards) {
           var range = ShardRange.of(keyspace, shard);
-          add(ShardName.of(name, shard.id()), shard, hosted -> new Place.Part(hosted, range));
+          add(
+              ShardName.of(name, shard.id()),
+              shard,
+              hosted -> new KeyspaceLocation.Part(hosted, range));
         }
       } else {
-        add(name, shards.getFirst(), Place.Here::new);
+        add(name, shards.getFirst(), KeyspaceLocation.Here::new);
       }
     }
 
-    private void add(String name, ShardDescriptor shard, Function<HostedShard, Place> here) {
+    private void add(
+        String name, ShardDescriptor shard, Function<HostedShard, KeyspaceLocation> here) {
       var hosted = node.hosted(shard.id());
       if (hosted != null) {
         places.put(name, here.apply(hosted));
@@ -111,7 +115,7 @@ public final class HostedKeyspaces {
       } else if (shard.placement().contains(node.id())) {
         opening.add(name);
       } else {
-        places.put(name, new Place.Elsewhere(shard.placement()));
+        places.put(name, new KeyspaceLocation.Elsewhere(shard.placement()));
       }
     }
   }
@@ -137,9 +141,9 @@ public final class HostedKeyspaces {
       return;
     }
     switch (places.get(name)) {
-      case Place.Here(HostedShard shard) -> shard.whenReady(task);
-      case Place.Part(HostedShard shard, _) -> shard.whenReady(task);
-      case Place.Sharded(var router) ->
+      case KeyspaceLocation.Here(HostedShard shard) -> shard.whenReady(task);
+      case KeyspaceLocation.Part(HostedShard shard, _) -> shard.whenReady(task);
+      case KeyspaceLocation.Sharded(var router) ->
           whenAllOpen(
               router.all().stream().map(shard -> ShardName.of(name, shard.id())).iterator(), task);
       case null, default -> task.run();
@@ -204,7 +208,7 @@ public final class HostedKeyspaces {
   }
 
   /// Returns null if this node knows no keyspace or shard of this name.
-  public @Nullable Place find(String name) {
+  public @Nullable KeyspaceLocation find(String name) {
     return places.get(name);
   }
 
@@ -246,7 +250,7 @@ public final class HostedKeyspaces {
   /// Whether this node has a replica of the keyspace and knows no leader of it. In a sharded
   /// keyspace, one such shard is enough.
   public boolean isLeaderless(String name) {
-    if (places.get(name) instanceof Place.Sharded(var router)) {
+    if (places.get(name) instanceof KeyspaceLocation.Sharded(var router)) {
       return router.all().stream().anyMatch(shard -> isLeaderless(ShardName.of(name, shard.id())));
     }
     var replica = replicas.get(name);

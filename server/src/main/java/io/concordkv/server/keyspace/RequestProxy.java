@@ -2,7 +2,7 @@ package io.concordkv.server.keyspace;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.server.local.LocalMethods;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.Metadata;
@@ -99,7 +99,7 @@ public final class RequestProxy {
   }
 
   private static <A> ServerCall.Listener<byte[]> refuse(ServerCall<byte[], A> call) {
-    call.close(Statuses.of(ErrorCode.NO_REPLICA_HERE), new Metadata());
+    call.close(ErrorStatuses.of(ErrorCode.NO_REPLICA_HERE), new Metadata());
     return new ServerCall.Listener<>() {};
   }
 

@@ -7,8 +7,8 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.auth.AuthChange;
-import io.concordkv.node.auth.Permission;
-import io.concordkv.node.auth.Role;
+import io.concordkv.node.auth.AuthRole;
+import io.concordkv.node.auth.RolePermission;
 import io.concordkv.proto.etcdserverpb.AuthDisableRequest;
 import io.concordkv.proto.etcdserverpb.AuthDisableResponse;
 import io.concordkv.proto.etcdserverpb.AuthEnableRequest;
@@ -41,9 +41,9 @@ import io.concordkv.proto.etcdserverpb.AuthUserRevokeRoleResponse;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.ByteStrings;
-import io.concordkv.server.wire.Headers;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.function.Function;
@@ -96,14 +96,14 @@ final class AuthService {
 
   private <A> void change(
       AuthChange change, UnaryCall<A> call, Function<ResponseHeader, A> message) {
-    accounts.change(change, call.<Header>reply(header -> message.apply(Headers.of(header))));
+    accounts.change(change, call.<Header>reply(header -> message.apply(AnswerHeaders.of(header))));
   }
 
   private void status(AuthStatusRequest request, UnaryCall<AuthStatusResponse> call) {
     accounts.status(
         call.reply(answer ->
             AuthStatusResponse.newBuilder()
-                .setHeader(Headers.of(answer.header()))
+                .setHeader(AnswerHeaders.of(answer.header()))
                 .setEnabled(answer.value().enabled())
                 .setAuthRevision(answer.value().revision())
                 .build()));
@@ -128,7 +128,7 @@ final class AuthService {
         request.getName(),
         call.reply(answer ->
             AuthUserGetResponse.newBuilder()
-                .setHeader(Headers.of(answer.header()))
+                .setHeader(AnswerHeaders.of(answer.header()))
                 .addAllRoles(answer.value().roles())
                 .build()));
   }
@@ -137,7 +137,7 @@ final class AuthService {
     accounts.users(
         call.reply(answer ->
             AuthUserListResponse.newBuilder()
-                .setHeader(Headers.of(answer.header()))
+                .setHeader(AnswerHeaders.of(answer.header()))
                 .addAllUsers(answer.value())
                 .build()));
   }
@@ -177,19 +177,20 @@ final class AuthService {
         request.getRole(),
         call.reply(answer ->
             AuthRoleGetResponse.newBuilder()
-                .setHeader(Headers.of(answer.header()))
+                .setHeader(AnswerHeaders.of(answer.header()))
                 .addAllPerm(permissions(request.getRole(), answer.value()))
                 .build()));
   }
 
   /// As etcd, shows the implicit permission of the role `root` instead of granted ones.
-  private static List<io.concordkv.proto.authpb.Permission> permissions(String name, Role role) {
-    return name.equals(Role.ROOT)
+  private static List<io.concordkv.proto.authpb.Permission> permissions(
+      String name, AuthRole role) {
+    return name.equals(AuthRole.ROOT)
         ? List.of(EVERYTHING)
         : role.permissions().stream().map(AuthService::message).toList();
   }
 
-  private static io.concordkv.proto.authpb.Permission message(Permission permission) {
+  private static io.concordkv.proto.authpb.Permission message(RolePermission permission) {
     return io.concordkv.proto.authpb.Permission.newBuilder()
         .setPermTypeValue(permission.type())
         .setKey(ByteStrings.of(permission.span().key()))
@@ -201,7 +202,7 @@ final class AuthService {
     accounts.roles(
         call.reply(answer ->
             AuthRoleListResponse.newBuilder()
-                .setHeader(Headers.of(answer.header()))
+                .setHeader(AnswerHeaders.of(answer.header()))
                 .addAllRoles(answer.value())
                 .build()));
   }
@@ -216,14 +217,15 @@ final class AuthService {
   private void grantPermission(
       AuthRoleGrantPermissionRequest request, UnaryCall<AuthRoleGrantPermissionResponse> call) {
     if (!request.hasPerm()) {
-      call.fail(Statuses.of(ErrorCode.PERMISSION_NOT_GIVEN));
+      call.fail(ErrorStatuses.of(ErrorCode.PERMISSION_NOT_GIVEN));
       return;
     }
     var given = request.getPerm();
     change(
         new AuthChange.GrantPermission(
             request.getName(),
-            new Permission(given.getPermTypeValue(), span(given.getKey(), given.getRangeEnd()))),
+            new RolePermission(
+                given.getPermTypeValue(), span(given.getKey(), given.getRangeEnd()))),
         call,
         header -> AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build());
   }

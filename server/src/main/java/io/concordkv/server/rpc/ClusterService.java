@@ -24,7 +24,7 @@ import io.concordkv.proto.v1.ReplaceMembersResponse;
 import io.concordkv.proto.v1.Replacement;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.wire.Headers;
+import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.PeerUrls;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
@@ -64,7 +64,7 @@ final class ClusterService {
         request.getLinearizable(),
         call.reply(answer ->
             MemberListResponse.newBuilder()
-                .setHeader(Headers.at(answer.header(), 0))
+                .setHeader(AnswerHeaders.at(answer.header(), 0))
                 .addAllMembers(members(answer))
                 .build()));
   }
@@ -82,7 +82,7 @@ final class ClusterService {
         memberType(request),
         call.reply(answer ->
             MemberAddResponse.newBuilder()
-                .setHeader(Headers.at(answer.header(), 0))
+                .setHeader(AnswerHeaders.at(answer.header(), 0))
                 .setMember(message(answer.value().member()))
                 .addAllMembers(messages(answer.value().members()).toList())
                 .build()));
@@ -102,7 +102,7 @@ final class ClusterService {
         request.getID(),
         call.reply(answer ->
             MemberRemoveResponse.newBuilder()
-                .setHeader(Headers.at(answer.header(), 0))
+                .setHeader(AnswerHeaders.at(answer.header(), 0))
                 .addAllMembers(members(answer))
                 .build()));
   }
@@ -113,7 +113,7 @@ final class ClusterService {
         request.getPeerURLsList(),
         call.reply(answer ->
             MemberUpdateResponse.newBuilder()
-                .setHeader(Headers.at(answer.header(), 0))
+                .setHeader(AnswerHeaders.at(answer.header(), 0))
                 .addAllMembers(members(answer))
                 .build()));
   }
@@ -123,7 +123,7 @@ final class ClusterService {
         request.getID(),
         call.reply(answer ->
             MemberPromoteResponse.newBuilder()
-                .setHeader(Headers.at(answer.header(), 0))
+                .setHeader(AnswerHeaders.at(answer.header(), 0))
                 .addAllMembers(members(answer))
                 .build()));
   }
@@ -133,7 +133,7 @@ final class ClusterService {
         request.getReplacementsList().stream().map(ClusterService::succession).toList(),
         call.reply(answer ->
             ReplaceMembersResponse.newBuilder()
-                .setHeader(Headers.at(answer.header(), 0))
+                .setHeader(AnswerHeaders.at(answer.header(), 0))
                 .addAllSuccessors(messages(answer.value().successors()).toList())
                 .addAllMembers(messages(answer.value().members()).toList())
                 .build()));

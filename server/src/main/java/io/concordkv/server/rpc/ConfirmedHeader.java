@@ -5,7 +5,7 @@ import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.api.Answer;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.wire.Headers;
+import io.concordkv.server.wire.AnswerHeaders;
 import java.util.function.Function;
 
 /// Answers that consist of a header only. They are sent after a quorum has confirmed the leader. In
@@ -23,6 +23,6 @@ final class ConfirmedHeader {
         .accounts()
         .status(
             call.<Answer<UserAccounts.Status>>reply(
-                answer -> message.apply(Headers.of(answer.header()))));
+                answer -> message.apply(AnswerHeaders.of(answer.header()))));
   }
 }

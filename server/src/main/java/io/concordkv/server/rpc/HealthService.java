@@ -9,10 +9,10 @@ import io.concordkv.proto.health.HealthListRequest;
 import io.concordkv.proto.health.HealthListResponse;
 import io.concordkv.server.call.LongCall;
 import io.concordkv.server.call.OpenStreams;
-import io.concordkv.server.call.Received;
+import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
@@ -60,7 +60,7 @@ final class HealthService {
   /// Sends the status once. It never changes, so no further answer follows.
   private static final class Watch extends LongCall<HealthCheckRequest, HealthCheckResponse> {
     Watch(
-        ServerCall<Received<HealthCheckRequest>, HealthCheckResponse> call,
+        ServerCall<ReceivedMessage<HealthCheckRequest>, HealthCheckResponse> call,
         Metadata headers,
         OpenStreams streams) {
       super(call, headers, streams);
@@ -75,7 +75,7 @@ final class HealthService {
 
     @Override
     public void onCancel() {
-      end(Statuses.of(ErrorCode.CANCELED));
+      end(ErrorStatuses.of(ErrorCode.CANCELED));
     }
 
     @Override

@@ -11,9 +11,9 @@ import io.concordkv.proto.etcdserverpb.LeaseKeepAliveResponse;
 import io.concordkv.server.call.CallEnd;
 import io.concordkv.server.call.LongCall;
 import io.concordkv.server.call.OpenStreams;
-import io.concordkv.server.call.Received;
-import io.concordkv.server.wire.Headers;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.call.ReceivedMessage;
+import io.concordkv.server.wire.AnswerHeaders;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -28,7 +28,7 @@ final class KeepAliveCall extends LongCall<LeaseKeepAliveRequest, LeaseKeepAlive
   private boolean waiting;
 
   private KeepAliveCall(
-      ServerCall<Received<LeaseKeepAliveRequest>, LeaseKeepAliveResponse> call,
+      ServerCall<ReceivedMessage<LeaseKeepAliveRequest>, LeaseKeepAliveResponse> call,
       Metadata headers,
       EtcdStore store,
       OpenStreams streams) {
@@ -37,8 +37,8 @@ final class KeepAliveCall extends LongCall<LeaseKeepAliveRequest, LeaseKeepAlive
     this.store = store;
   }
 
-  static ServerCall.Listener<Received<LeaseKeepAliveRequest>> start(
-      ServerCall<Received<LeaseKeepAliveRequest>, LeaseKeepAliveResponse> call,
+  static ServerCall.Listener<ReceivedMessage<LeaseKeepAliveRequest>> start(
+      ServerCall<ReceivedMessage<LeaseKeepAliveRequest>, LeaseKeepAliveResponse> call,
       Metadata headers,
       EtcdStore store,
       OpenStreams streams) {
@@ -77,7 +77,7 @@ final class KeepAliveCall extends LongCall<LeaseKeepAliveRequest, LeaseKeepAlive
 
   @Override
   public void onCancel() {
-    end(Statuses.of(ErrorCode.CANCELED));
+    end(ErrorStatuses.of(ErrorCode.CANCELED));
   }
 
   @Override
@@ -96,7 +96,7 @@ final class KeepAliveCall extends LongCall<LeaseKeepAliveRequest, LeaseKeepAlive
     public void done(Answer<Long> answer) {
       var message =
           LeaseKeepAliveResponse.newBuilder()
-              .setHeader(Headers.of(answer.header()))
+              .setHeader(AnswerHeaders.of(answer.header()))
               .setID(lease)
               .setTTL(answer.value())
               .build();
@@ -119,7 +119,7 @@ final class KeepAliveCall extends LongCall<LeaseKeepAliveRequest, LeaseKeepAlive
 
     @Override
     public void failed(ConcordException error) {
-      end(Statuses.of(error.code()));
+      end(ErrorStatuses.of(error.code()));
     }
 
     @Override

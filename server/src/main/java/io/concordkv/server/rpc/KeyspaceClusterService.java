@@ -13,7 +13,7 @@ import io.concordkv.proto.etcdserverpb.MemberUpdateRequest;
 import io.concordkv.server.call.RefusedCalls;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.wire.Headers;
+import io.concordkv.server.wire.AnswerHeaders;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 
@@ -55,7 +55,7 @@ final class KeyspaceClusterService {
         request.getLinearizable(),
         call.<Answer<List<Member>>>reply(answer ->
             MemberListResponse.newBuilder()
-                .setHeader(Headers.at(answer.header(), 0))
+                .setHeader(AnswerHeaders.at(answer.header(), 0))
                 .addAllMembers(
                     ClusterService.messages(
                             members.describe(answer.value(), call.headers(), call.authority()))

@@ -21,21 +21,21 @@ import io.concordkv.proto.etcdserverpb.TxnResponse;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.wire.Headers;
+import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.KvAnswers;
 import io.concordkv.server.wire.KvRequests;
-import io.concordkv.server.wire.Limits;
 import io.concordkv.server.wire.RequestChecks;
+import io.concordkv.server.wire.RequestLimits;
 import io.grpc.ServerServiceDefinition;
 import java.util.function.Function;
 
 /// Reads, writes and compaction.
 final class KvService {
   private final EtcdStore store;
-  private final Limits limits;
+  private final RequestLimits limits;
   private final OpenStreams streams;
 
-  KvService(EtcdStore store, Limits limits, OpenStreams streams) {
+  KvService(EtcdStore store, RequestLimits limits, OpenStreams streams) {
     this.store = store;
     this.streams = streams;
     this.limits = limits;
@@ -120,6 +120,6 @@ final class KvService {
 
   /// Has the revision of the result. The store may have a later one by the time of the call.
   private static ResponseHeader header(Answer<? extends Result> answer) {
-    return Headers.at(answer.header(), answer.value().revision());
+    return AnswerHeaders.at(answer.header(), answer.value().revision());
   }
 }

@@ -19,8 +19,8 @@ import io.concordkv.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.ByteStrings;
-import io.concordkv.server.wire.Headers;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 
@@ -55,7 +55,7 @@ final class LeaseService {
   private static LeaseGrantResponse granted(Answer<Result> answer) {
     var granted = (Result.Granted) answer.value();
     return LeaseGrantResponse.newBuilder()
-        .setHeader(Headers.at(answer.header(), granted.revision()))
+        .setHeader(AnswerHeaders.at(answer.header(), granted.revision()))
         .setID(granted.id())
         .setTTL(granted.ttlSeconds())
         .build();
@@ -67,7 +67,7 @@ final class LeaseService {
 
   private static LeaseRevokeResponse revoked(Answer<Result> answer) {
     return LeaseRevokeResponse.newBuilder()
-        .setHeader(Headers.at(answer.header(), answer.value().revision()))
+        .setHeader(AnswerHeaders.at(answer.header(), answer.value().revision()))
         .build();
   }
 
@@ -79,7 +79,7 @@ final class LeaseService {
     var state = answer.value();
     var response =
         LeaseTimeToLiveResponse.newBuilder()
-            .setHeader(Headers.of(answer.header()))
+            .setHeader(AnswerHeaders.of(answer.header()))
             .setID(state.id())
             .setTTL(state.ttlSeconds())
             .setGrantedTTL(state.grantedSeconds());
@@ -92,7 +92,7 @@ final class LeaseService {
   }
 
   private static LeaseLeasesResponse list(Answer<List<Long>> answer) {
-    var response = LeaseLeasesResponse.newBuilder().setHeader(Headers.of(answer.header()));
+    var response = LeaseLeasesResponse.newBuilder().setHeader(AnswerHeaders.of(answer.header()));
     answer.value().forEach(id -> response.addLeases(LeaseStatus.newBuilder().setID(id)));
     return response.build();
   }

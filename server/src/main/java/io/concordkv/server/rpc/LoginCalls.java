@@ -17,11 +17,11 @@ import io.concordkv.proto.etcdserverpb.AuthUserChangePasswordResponse;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.AuthenticateResponse;
 import io.concordkv.server.auth.JwtTokens;
-import io.concordkv.server.auth.Passwords;
+import io.concordkv.server.auth.PasswordHasher;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.wire.Headers;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.AnswerHeaders;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Status;
 import java.security.SecureRandom;
 import java.util.Arrays;
@@ -29,8 +29,8 @@ import java.util.Base64;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The calls with passwords. A password is hashed or checked on a thread of [Passwords], and leaves
-/// this member only as a hash.
+/// The calls with passwords. A password is hashed or checked on a thread of [PasswordHasher], and
+/// leaves this member only as a hash.
 final class LoginCalls {
   /// Attempts to log in while the password of the user changes.
   private static final int TRIES = 3;
@@ -45,12 +45,12 @@ final class LoginCalls {
       Status.UNKNOWN.withDescription("bcrypt: password length exceeds 72 bytes");
 
   private final UserAccounts accounts;
-  private final Passwords passwords;
+  private final PasswordHasher passwords;
   private final @Nullable JwtTokens jwt;
   private final SecureRandom random = new SecureRandom();
 
   /// @param jwt signed tokens in place of sessions; null: sessions
-  LoginCalls(UserAccounts accounts, Passwords passwords, @Nullable JwtTokens jwt) {
+  LoginCalls(UserAccounts accounts, PasswordHasher passwords, @Nullable JwtTokens jwt) {
     this.accounts = accounts;
     this.passwords = passwords;
     this.jwt = jwt;
@@ -90,7 +90,7 @@ final class LoginCalls {
       if (error.code() == ErrorCode.LOGIN_FAILED) {
         work(() -> passwords.reject(password, call::ended, () -> call.fail(error.code())));
       } else {
-        fail(Statuses.of(error));
+        fail(ErrorStatuses.of(error));
       }
     }
 
@@ -104,7 +104,7 @@ final class LoginCalls {
                 if (right) {
                   open(login, tries);
                 } else {
-                  fail(Statuses.of(ErrorCode.LOGIN_FAILED));
+                  fail(ErrorStatuses.of(ErrorCode.LOGIN_FAILED));
                 }
               }));
     }
@@ -132,7 +132,7 @@ final class LoginCalls {
                 if (error.code() == ErrorCode.AUTH_REVISION_OLD && tries > 1) {
                   start(tries - 1);
                 } else {
-                  fail(Statuses.of(error));
+                  fail(ErrorStatuses.of(error));
                 }
               }));
     }
@@ -146,13 +146,16 @@ final class LoginCalls {
       try {
         task.run();
       } catch (ConcordException refused) {
-        fail(Statuses.of(refused.code()));
+        fail(ErrorStatuses.of(refused.code()));
       }
     }
   }
 
   private static AuthenticateResponse answer(Header header, String token) {
-    return AuthenticateResponse.newBuilder().setHeader(Headers.of(header)).setToken(token).build();
+    return AuthenticateResponse.newBuilder()
+        .setHeader(AnswerHeaders.of(header))
+        .setToken(token)
+        .build();
   }
 
   private String secret() {
@@ -171,7 +174,7 @@ final class LoginCalls {
             accounts.change(
                 new AuthChange.AddUser(name, hash, passwordless),
                 call.<Header>reply(header ->
-                    AuthUserAddResponse.newBuilder().setHeader(Headers.of(header)).build()));
+                    AuthUserAddResponse.newBuilder().setHeader(AnswerHeaders.of(header)).build()));
     if (passwordless) {
       add.accept(PasswordHash.NONE);
     } else {
@@ -191,7 +194,7 @@ final class LoginCalls {
                 new AuthChange.ChangePassword(name, hash),
                 call.<Header>reply(header ->
                     AuthUserChangePasswordResponse.newBuilder()
-                        .setHeader(Headers.of(header))
+                        .setHeader(AnswerHeaders.of(header))
                         .build())));
   }
 
@@ -201,7 +204,7 @@ final class LoginCalls {
   /// @param hashed a hash of bcrypt in Base64; may be empty
   private void hash(
       byte[] password, String hashed, UnaryCall<?> call, Consumer<PasswordHash> next) {
-    if (password.length > Passwords.MAX_BYTES) {
+    if (password.length > PasswordHasher.MAX_BYTES) {
       call.fail(PASSWORD_TOO_LONG);
     } else if (password.length > 0) {
       passwords.hash(password, call::ended, next);

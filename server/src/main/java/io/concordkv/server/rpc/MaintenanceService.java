@@ -30,9 +30,9 @@ import io.concordkv.proto.etcdserverpb.StatusResponse;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.ApiLevel;
-import io.concordkv.server.wire.Headers;
-import io.concordkv.server.wire.Limits;
+import io.concordkv.server.wire.RequestLimits;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.util.List;
@@ -54,11 +54,11 @@ final class MaintenanceService {
       Pattern.compile("(\\d+\\.\\d+)(\\.\\d+([-+][0-9A-Za-z.+-]+)?)?");
 
   private final EtcdStore store;
-  private final Limits limits;
+  private final RequestLimits limits;
   private final OpenStreams streams;
   private final ConfirmedHeader confirmed;
 
-  MaintenanceService(EtcdStore store, Limits limits, OpenStreams streams) {
+  MaintenanceService(EtcdStore store, RequestLimits limits, OpenStreams streams) {
     this.streams = streams;
     this.store = store;
     this.limits = limits;
@@ -88,7 +88,7 @@ final class MaintenanceService {
   private StatusResponse status(Answer<NodeStatus> answer) {
     var status = answer.value();
     return StatusResponse.newBuilder()
-        .setHeader(Headers.of(answer.header()))
+        .setHeader(AnswerHeaders.of(answer.header()))
         .setVersion(ApiLevel.SERVER)
         .setStorageVersion(ApiLevel.STORAGE)
         .setDbSize(status.databaseBytes())
@@ -113,7 +113,7 @@ final class MaintenanceService {
     store.hash(
         call.reply(answer ->
             HashResponse.newBuilder()
-                .setHeader(Headers.of(answer.header()))
+                .setHeader(AnswerHeaders.of(answer.header()))
                 .setHash(answer.value())
                 .build()));
   }
@@ -125,7 +125,7 @@ final class MaintenanceService {
   private static HashKVResponse keyspaceHash(Answer<KeyspaceHash> answer) {
     var hash = answer.value();
     return HashKVResponse.newBuilder()
-        .setHeader(Headers.of(answer.header()))
+        .setHeader(AnswerHeaders.of(answer.header()))
         .setHash(hash.hash())
         .setHashRevision(hash.revision())
         .setCompactRevision(hash.compactRevision())
@@ -181,7 +181,7 @@ final class MaintenanceService {
   }
 
   private static AlarmResponse alarms(Answer<List<Alarm>> answer) {
-    var response = AlarmResponse.newBuilder().setHeader(Headers.of(answer.header()));
+    var response = AlarmResponse.newBuilder().setHeader(AnswerHeaders.of(answer.header()));
     for (var alarm : answer.value()) {
       response.addAlarms(
           AlarmMember.newBuilder().setMemberID(alarm.member()).setAlarmValue(alarm.type()));
@@ -242,7 +242,7 @@ final class MaintenanceService {
 
   private static DowngradeResponse downgrade(Answer<String> answer) {
     return DowngradeResponse.newBuilder()
-        .setHeader(Headers.of(answer.header()))
+        .setHeader(AnswerHeaders.of(answer.header()))
         .setVersion(ApiLevel.CLUSTER_MINOR)
         .build();
   }

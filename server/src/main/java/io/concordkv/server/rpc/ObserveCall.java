@@ -4,11 +4,11 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.proto.v3electionpb.LeaderRequest;
 import io.concordkv.proto.v3electionpb.LeaderResponse;
 import io.concordkv.server.call.LongCall;
-import io.concordkv.server.call.Received;
+import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.WaitingCalls;
 import io.concordkv.server.coordination.CallerRequests;
 import io.concordkv.server.coordination.ClientElection;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.StatusException;
@@ -22,7 +22,7 @@ final class ObserveCall extends LongCall<LeaderRequest, LeaderResponse> {
   private volatile boolean ended;
 
   ObserveCall(
-      ServerCall<Received<LeaderRequest>, LeaderResponse> call,
+      ServerCall<ReceivedMessage<LeaderRequest>, LeaderResponse> call,
       Metadata headers,
       WaitingCalls calls) {
     super(call, headers, calls.streams());
@@ -56,13 +56,13 @@ final class ObserveCall extends LongCall<LeaderRequest, LeaderResponse> {
 
   @Override
   public void onCancel() {
-    end(Statuses.of(ErrorCode.CANCELED));
+    end(ErrorStatuses.of(ErrorCode.CANCELED));
   }
 
   @Override
   protected void ended() {
     ended = true;
-    requests.end(Statuses.of(ErrorCode.CANCELED));
+    requests.end(ErrorStatuses.of(ErrorCode.CANCELED));
     ready.release();
   }
 }

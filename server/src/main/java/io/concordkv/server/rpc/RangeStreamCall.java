@@ -16,12 +16,12 @@ import io.concordkv.server.call.CallEnd;
 import io.concordkv.server.call.CallSender;
 import io.concordkv.server.call.LeaderRule;
 import io.concordkv.server.call.OpenStreams;
-import io.concordkv.server.call.Received;
-import io.concordkv.server.wire.Headers;
+import io.concordkv.server.call.ReceivedMessage;
+import io.concordkv.server.wire.AnswerHeaders;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.KvAnswers;
 import io.concordkv.server.wire.KvRequests;
 import io.concordkv.server.wire.RequestChecks;
-import io.concordkv.server.wire.Statuses;
 import io.concordkv.server.wire.StreamedRanges;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It reads a page after the previous one is sent, so a slow client occupies the memory of one
 /// page.
-final class RangeStreamCall extends ServerCall.Listener<Received<RangeRequest>>
+final class RangeStreamCall extends ServerCall.Listener<ReceivedMessage<RangeRequest>>
     implements Reply<Answer<Result.Ranged>>, OpenStreams.Stream {
   private static final int FIRST_PAGE = 10;
   private static final int LARGEST_PAGE = 10_000;
@@ -42,13 +42,13 @@ final class RangeStreamCall extends ServerCall.Listener<Received<RangeRequest>>
   /// Target size of a page. The number of keys per page adapts to it.
   private static final int PAGE_BYTES = 1 << 20;
 
-  private final ServerCall<Received<RangeRequest>, RangeStreamResponse> call;
+  private final ServerCall<ReceivedMessage<RangeRequest>, RangeStreamResponse> call;
   private final EtcdStore store;
   private final CallEnd end;
   private final OpenStreams streams;
   private final boolean needsLeader;
   private final Caller sender;
-  private @Nullable Received<RangeRequest> request;
+  private @Nullable ReceivedMessage<RangeRequest> request;
 
   private RangeQuery query = RangeQuery.of(Span.of(Bytes.EMPTY));
   private boolean serializable;
@@ -62,7 +62,7 @@ final class RangeStreamCall extends ServerCall.Listener<Received<RangeRequest>>
   private volatile boolean ended;
 
   private RangeStreamCall(
-      ServerCall<Received<RangeRequest>, RangeStreamResponse> call,
+      ServerCall<ReceivedMessage<RangeRequest>, RangeStreamResponse> call,
       Metadata headers,
       EtcdStore store,
       OpenStreams streams) {
@@ -74,8 +74,8 @@ final class RangeStreamCall extends ServerCall.Listener<Received<RangeRequest>>
     sender = new CallSender(call, headers);
   }
 
-  static ServerCall.Listener<Received<RangeRequest>> start(
-      ServerCall<Received<RangeRequest>, RangeStreamResponse> call,
+  static ServerCall.Listener<ReceivedMessage<RangeRequest>> start(
+      ServerCall<ReceivedMessage<RangeRequest>, RangeStreamResponse> call,
       Metadata headers,
       EtcdStore store,
       OpenStreams streams) {
@@ -97,7 +97,7 @@ final class RangeStreamCall extends ServerCall.Listener<Received<RangeRequest>>
   }
 
   @Override
-  public void onMessage(Received<RangeRequest> message) {
+  public void onMessage(ReceivedMessage<RangeRequest> message) {
     request = message;
   }
 
@@ -108,8 +108,8 @@ final class RangeStreamCall extends ServerCall.Listener<Received<RangeRequest>>
     }
     switch (request) {
       case null -> end(Status.INTERNAL.withDescription("Half-closed without a request"));
-      case Received.Refused<RangeRequest>(var why) -> end(why);
-      case Received.Message<RangeRequest>(var value, _) -> begin(value);
+      case ReceivedMessage.Refused<RangeRequest>(var why) -> end(why);
+      case ReceivedMessage.Message<RangeRequest>(var value, _) -> begin(value);
     }
   }
 
@@ -142,7 +142,7 @@ final class RangeStreamCall extends ServerCall.Listener<Received<RangeRequest>>
     }
     var page = answer.value();
     if (header == null) {
-      header = Headers.at(answer.header(), page.revision());
+      header = AnswerHeaders.at(answer.header(), page.revision());
       total = page.count();
       call.sendHeaders(new Metadata());
     }
@@ -159,7 +159,7 @@ final class RangeStreamCall extends ServerCall.Listener<Received<RangeRequest>>
 
   @Override
   public void failed(ConcordException error) {
-    end(Statuses.of(error.code()));
+    end(ErrorStatuses.of(error.code()));
   }
 
   @Override

@@ -9,15 +9,15 @@ import io.concordkv.proto.v1.WatchRangeRequest;
 import io.concordkv.proto.v1.WatchRangeResponse;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.PacedCall;
-import io.concordkv.server.call.Received;
+import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.keyspace.KeyspaceShards;
 import io.concordkv.server.sharded.ShardRequests;
 import io.concordkv.server.sharded.ShardWatch;
 import io.concordkv.server.store.KeyspaceCalls;
 import io.concordkv.server.store.StoreGateway;
 import io.concordkv.server.wire.ByteStrings;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.KvRequests;
-import io.concordkv.server.wire.Statuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -41,7 +41,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
       Status.INVALID_ARGUMENT.withDescription("concordkv: the watched range is empty");
 
   private static final Status COMPACTED =
-      Statuses.of(ErrorCode.COMPACTED)
+      ErrorStatuses.of(ErrorCode.COMPACTED)
           .augmentDescription(
               "concordkv: the events behind the cursor are deleted: read the range, and begin a new"
                   + " watch without a cursor");
@@ -54,7 +54,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
 
   /// @param selected the keyspace that the call selects
   RangeWatchCall(
-      ServerCall<Received<WatchRangeRequest>, WatchRangeResponse> call,
+      ServerCall<ReceivedMessage<WatchRangeRequest>, WatchRangeResponse> call,
       Metadata headers,
       OpenStreams streams,
       StoreGateway gateway,
@@ -68,7 +68,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
   @Override
   protected void received(WatchRangeRequest request) {
     if (request.getRange().getKey().isEmpty()) {
-      end(Statuses.of(ErrorCode.KEY_EMPTY));
+      end(ErrorStatuses.of(ErrorCode.KEY_EMPTY));
       return;
     }
     var keyspace = calls.keyspace(request.getRange().getKeyspace());
@@ -77,7 +77,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
             gateway.methods(), keyspace, calls.headers(keyspace), call().getAttributes());
     requests = shardRequests;
     gateway.shards(
-        keyspace, shards -> begin(request, shards, shardRequests), e -> end(Statuses.of(e)));
+        keyspace, shards -> begin(request, shards, shardRequests), e -> end(ErrorStatuses.of(e)));
   }
 
   private void begin(WatchRangeRequest request, KeyspaceShards keyspace, ShardRequests requests) {
@@ -159,7 +159,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
       all.await();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw Statuses.of(ErrorCode.CANCELED).asException();
+      throw ErrorStatuses.of(ErrorCode.CANCELED).asException();
     }
   }
 
@@ -174,7 +174,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
     super.ended();
     var sent = requests;
     if (sent != null) {
-      sent.end(Statuses.of(ErrorCode.CANCELED));
+      sent.end(ErrorStatuses.of(ErrorCode.CANCELED));
     }
     all.countDown();
   }

@@ -23,8 +23,8 @@ import io.concordkv.server.sharded.ShardedKvService;
 import io.concordkv.server.sharded.ShardedMaintenance;
 import io.concordkv.server.sharded.ShardedRules;
 import io.concordkv.server.sharded.ShardedWatchCall;
-import io.concordkv.server.wire.Limits;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
+import io.concordkv.server.wire.RequestLimits;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -44,7 +44,7 @@ public final class ShardedServices implements KeyspaceStreams {
   private final PermissionRule permissionRule = PermissionRule.none();
   private final OpenStreams streams = new OpenStreams(leaderRule);
   private final ProcessLimits process;
-  private final Limits limits;
+  private final RequestLimits limits;
   private final List<ServerServiceDefinition> definitions;
 
   /// @param defaults the services of the default keyspace
@@ -58,7 +58,7 @@ public final class ShardedServices implements KeyspaceStreams {
       KeyspaceClusterService members,
       StoreService store,
       ProcessLimits process,
-      Limits limits,
+      RequestLimits limits,
       UnaryOperator<ServerServiceDefinition> guard) {
     this.process = process;
     this.limits = limits;
@@ -83,7 +83,7 @@ public final class ShardedServices implements KeyspaceStreams {
                 case MaintenanceGrpc.SERVICE_NAME ->
                     new ShardedMaintenance(rules, calls).bind(service, service(name));
                 default ->
-                    Services.isForWholeCluster(name)
+                    EtcdServices.isForWholeCluster(name)
                         ? RefusedCalls.all(service, RefusedCalls.WHOLE_CLUSTER)
                         // The guard replaces the service for users; the one for health is the same.
                         : service;
@@ -94,7 +94,7 @@ public final class ShardedServices implements KeyspaceStreams {
   }
 
   private static ServerServiceDefinition refused(ServerServiceDefinition service, String reason) {
-    return RefusedCalls.all(service, Statuses.of(ShardedRules.refusal(reason)));
+    return RefusedCalls.all(service, ErrorStatuses.of(ShardedRules.refusal(reason)));
   }
 
   private ServiceBuilder service(String name) {

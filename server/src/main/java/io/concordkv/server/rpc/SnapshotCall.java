@@ -9,10 +9,10 @@ import io.concordkv.proto.etcdserverpb.SnapshotRequest;
 import io.concordkv.proto.etcdserverpb.SnapshotResponse;
 import io.concordkv.server.call.LeaderRule;
 import io.concordkv.server.call.OpenStreams;
-import io.concordkv.server.call.Received;
+import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.wire.ApiLevel;
 import io.concordkv.server.wire.ByteStrings;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Streams the state of this member to `etcdctl snapshot save`. It reads the next part after the
 /// previous one is sent, so a slow client occupies the memory of one part.
-final class SnapshotCall extends ServerCall.Listener<Received<SnapshotRequest>>
+final class SnapshotCall extends ServerCall.Listener<ReceivedMessage<SnapshotRequest>>
     implements Reply<EtcdSnapshots.Stream>, OpenStreams.Stream {
-  private final ServerCall<Received<SnapshotRequest>, SnapshotResponse> call;
+  private final ServerCall<ReceivedMessage<SnapshotRequest>, SnapshotResponse> call;
   private final EtcdStore store;
   private final OpenStreams streams;
   private final boolean needsLeader;
@@ -33,7 +33,7 @@ final class SnapshotCall extends ServerCall.Listener<Received<SnapshotRequest>>
   private boolean ended;
 
   private SnapshotCall(
-      ServerCall<Received<SnapshotRequest>, SnapshotResponse> call,
+      ServerCall<ReceivedMessage<SnapshotRequest>, SnapshotResponse> call,
       Metadata headers,
       EtcdStore store,
       OpenStreams streams) {
@@ -43,8 +43,8 @@ final class SnapshotCall extends ServerCall.Listener<Received<SnapshotRequest>>
     needsLeader = LeaderRule.askedFor(headers);
   }
 
-  static ServerCall.Listener<Received<SnapshotRequest>> start(
-      ServerCall<Received<SnapshotRequest>, SnapshotResponse> call,
+  static ServerCall.Listener<ReceivedMessage<SnapshotRequest>> start(
+      ServerCall<ReceivedMessage<SnapshotRequest>, SnapshotResponse> call,
       Metadata headers,
       EtcdStore store,
       OpenStreams streams) {
@@ -66,10 +66,10 @@ final class SnapshotCall extends ServerCall.Listener<Received<SnapshotRequest>>
   }
 
   @Override
-  public void onMessage(Received<SnapshotRequest> message) {
+  public void onMessage(ReceivedMessage<SnapshotRequest> message) {
     switch (message) {
-      case Received.Refused<SnapshotRequest>(var why) -> end(why);
-      case Received.Message<SnapshotRequest> _ -> store.etcdSnapshots().open(this);
+      case ReceivedMessage.Refused<SnapshotRequest>(var why) -> end(why);
+      case ReceivedMessage.Message<SnapshotRequest> _ -> store.etcdSnapshots().open(this);
     }
   }
 
@@ -87,7 +87,7 @@ final class SnapshotCall extends ServerCall.Listener<Received<SnapshotRequest>>
 
   @Override
   public void failed(ConcordException error) {
-    end(Statuses.of(error.code()));
+    end(ErrorStatuses.of(error.code()));
   }
 
   private synchronized void send(List<Bytes> blobs) {

@@ -24,7 +24,7 @@ import io.concordkv.server.store.KeyspaceCalls;
 import io.concordkv.server.store.LockedRead;
 import io.concordkv.server.store.PointRead;
 import io.concordkv.server.store.StoreGateway;
-import io.concordkv.server.wire.Limits;
+import io.concordkv.server.wire.RequestLimits;
 import io.grpc.Context;
 import io.grpc.ServerServiceDefinition;
 import java.util.concurrent.TimeUnit;
@@ -39,7 +39,7 @@ final class StoreService {
 
   private final StoreGateway gateway;
   private final AccessControl access;
-  private final Limits limits;
+  private final RequestLimits limits;
   private final OpenStreams streams;
   private final String keyspace;
 
@@ -47,7 +47,7 @@ final class StoreService {
   StoreService(
       StoreGateway gateway,
       AccessControl access,
-      Limits limits,
+      RequestLimits limits,
       OpenStreams streams,
       String keyspace) {
     this.gateway = gateway;

@@ -10,10 +10,10 @@ import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.concordkv.server.call.LongCall;
 import io.concordkv.server.call.OpenStreams;
-import io.concordkv.server.call.Received;
+import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.UnsentAnswers;
-import io.concordkv.server.wire.Headers;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.AnswerHeaders;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.WatchMessages;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -39,7 +39,7 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
   private int created;
 
   private WatchCall(
-      ServerCall<Received<WatchRequest>, WatchResponse> call,
+      ServerCall<ReceivedMessage<WatchRequest>, WatchResponse> call,
       Metadata headers,
       EtcdStore store,
       OpenStreams streams,
@@ -52,8 +52,8 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
     this.handle = store.watch(this, sender());
   }
 
-  static ServerCall.Listener<Received<WatchRequest>> start(
-      ServerCall<Received<WatchRequest>, WatchResponse> call,
+  static ServerCall.Listener<ReceivedMessage<WatchRequest>> start(
+      ServerCall<ReceivedMessage<WatchRequest>, WatchResponse> call,
       Metadata headers,
       EtcdStore store,
       OpenStreams streams,
@@ -94,7 +94,7 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
   @Override
   public void onCancel() {
     unsent.remove(call());
-    end(Statuses.of(ErrorCode.WATCH_CANCELED));
+    end(ErrorStatuses.of(ErrorCode.WATCH_CANCELED));
   }
 
   @Override
@@ -112,7 +112,7 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
   }
 
   private void send(Header header, WatchAnswer answer) {
-    var message = WatchMessages.answer(Headers.of(header), answer);
+    var message = WatchMessages.answer(AnswerHeaders.of(header), answer);
     if (send(message) && !call().isReady()) {
       unsent.add(call(), message.getSerializedSize());
       // The client may have read everything in the meantime, or the call may have ended.

@@ -1,6 +1,6 @@
 package io.concordkv.server.secure;
 
-import io.concordkv.tls.Names;
+import io.concordkv.tls.CertificateNames;
 import io.concordkv.tls.TlsContext;
 import io.grpc.Attributes;
 import io.netty.channel.Channel;
@@ -26,7 +26,7 @@ public record ServerTls(TlsContext context, boolean logins) {
     try {
       return handler.engine().getSession().getPeerCertificates()[0]
               instanceof X509Certificate certificate
-          ? ClientCertificate.with(connection, Names.common(certificate))
+          ? ClientCertificate.with(connection, CertificateNames.common(certificate))
           : connection;
     } catch (SSLPeerUnverifiedException e) {
       return connection;

@@ -8,7 +8,7 @@ import io.concordkv.proto.etcdserverpb.RangeRequest.SortTarget;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.mvccpb.KeyValue;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.util.ArrayList;
@@ -104,7 +104,7 @@ public final class MergedRange {
   private KeyValue counted(KeyValue pair) throws StatusException {
     bytes += pair.getSerializedSize();
     if (bytes > MOST_BYTES) {
-      throw Statuses.of(ErrorCode.ANSWER_TOO_LARGE).asException();
+      throw ErrorStatuses.of(ErrorCode.ANSWER_TOO_LARGE).asException();
     }
     return pair;
   }

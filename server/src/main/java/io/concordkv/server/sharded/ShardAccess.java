@@ -7,9 +7,9 @@ import io.concordkv.proto.health.HealthGrpc;
 import io.concordkv.server.auth.CallPermission;
 import io.concordkv.server.call.CallCredentials;
 import io.concordkv.server.call.PermissionRule;
-import io.concordkv.server.call.Received;
+import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.RefusedCalls;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -85,10 +85,10 @@ public final class ShardAccess {
 
         @Override
         public void onMessage(Q message) {
-          if (message instanceof Received.Message<?>(var request, _)
+          if (message instanceof ReceivedMessage.Message<?>(var request, _)
               && !RequestSpans.of(request).stream().allMatch(range::mayHave)) {
             refused = true;
-            call.close(Statuses.of(ErrorCode.KEY_OF_OTHER_SHARD), new Metadata());
+            call.close(ErrorStatuses.of(ErrorCode.KEY_OF_OTHER_SHARD), new Metadata());
           }
           if (!refused) {
             super.onMessage(message);

@@ -5,7 +5,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.StatusException;
 import java.util.List;
 
@@ -28,7 +28,7 @@ public final class ShardCompaction {
       try (var answer = requests.start(shards.get(i), KVGrpc.getCompactMethod(), request)) {
         var _ = answer.next();
       } catch (StatusException e) {
-        var done = Statuses.of(ErrorCode.COMPACTED).getDescription();
+        var done = ErrorStatuses.of(ErrorCode.COMPACTED).getDescription();
         if (done == null || !done.equals(e.getStatus().getDescription())) {
           throw e;
         }

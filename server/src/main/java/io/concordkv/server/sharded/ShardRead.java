@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class ShardRead implements AutoCloseable {
   private final ShardRequests requests;
   private final long shard;
-  private final Attempts attempts;
+  private final ShardRetries attempts;
   private RangeRequest request = RangeRequest.getDefaultInstance();
   private ShardRequests.@Nullable Answers<RangeResponse> sent;
   private @Nullable StatusException unsent;
@@ -19,7 +19,7 @@ final class ShardRead implements AutoCloseable {
   ShardRead(ShardRequests requests, long shard) {
     this.requests = requests;
     this.shard = shard;
-    attempts = new Attempts(requests);
+    attempts = new ShardRetries(requests);
   }
 
   void send(RangeRequest next) {

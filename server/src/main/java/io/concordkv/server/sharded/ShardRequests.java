@@ -6,7 +6,7 @@ import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.LocalAnswers;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.local.OneAnswer;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;
@@ -99,7 +99,7 @@ public final class ShardRequests {
                 call.cancel();
               }
             }),
-        refused -> failed.accept(Statuses.of(refused)));
+        refused -> failed.accept(ErrorStatuses.of(refused)));
   }
 
   /// Sends a request and returns without its answers. Close the result.
@@ -145,7 +145,7 @@ public final class ShardRequests {
     this.methods.find(
         ShardName.of(keyspace, shard),
         methods::complete,
-        refused -> methods.completeExceptionally(Statuses.of(refused).asException()));
+        refused -> methods.completeExceptionally(ErrorStatuses.of(refused).asException()));
     try {
       return methods.get();
     } catch (ExecutionException e) {

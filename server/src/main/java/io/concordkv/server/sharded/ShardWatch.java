@@ -5,7 +5,7 @@ import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.StatusException;
 
 /// Watches a range in one shard. If the member that serves the watch stops, or the shard moves, the
@@ -40,7 +40,7 @@ public final class ShardWatch {
   /// Passes the responses on until the shard cancels the watch or a request fails for good. Blocks,
   /// so use it on a virtual thread.
   public void run(Sink sink) throws StatusException {
-    var attempts = new Attempts(requests);
+    var attempts = new ShardRetries(requests);
     while (true) {
       try (var answers = requests.start(shard, WatchGrpc.getWatchMethod(), create())) {
         boolean canceled = false;
@@ -57,7 +57,7 @@ public final class ShardWatch {
         return;
       } catch (StatusException e) {
         if (torn) {
-          throw Statuses.of(ErrorCode.LEADER_CHANGED).asException();
+          throw ErrorStatuses.of(ErrorCode.LEADER_CHANGED).asException();
         }
         attempts.await(e);
       }

@@ -3,7 +3,7 @@ package io.concordkv.server.sharded;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.keyspace.KeyspaceMethods;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 
@@ -13,7 +13,7 @@ public record ShardedCalls(KeyspaceMethods methods, String keyspace) {
   /// The requests end when the client ends the call.
   public ShardRequests of(UnaryCall<?> call) {
     var requests = new ShardRequests(methods, keyspace, call.headers(), call.attributes());
-    call.whenCancelled(() -> requests.end(Statuses.of(ErrorCode.CANCELED)));
+    call.whenCancelled(() -> requests.end(ErrorStatuses.of(ErrorCode.CANCELED)));
     return requests;
   }
 

@@ -16,13 +16,13 @@ import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.PacedCall;
-import io.concordkv.server.call.Received;
+import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.KvRequests;
-import io.concordkv.server.wire.Limits;
 import io.concordkv.server.wire.RequestChecks;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.RequestLimits;
 import io.concordkv.server.wire.StreamedRanges;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -41,7 +41,7 @@ public final class ShardedKvService {
 
   private final ShardedRules rules;
   private final ShardedCalls calls;
-  private final Limits limits;
+  private final RequestLimits limits;
   private final OpenStreams streams;
 
   /// The work of a call that needs several shards. It blocks.
@@ -50,7 +50,7 @@ public final class ShardedKvService {
   }
 
   public ShardedKvService(
-      ShardedRules rules, ShardedCalls calls, Limits limits, OpenStreams streams) {
+      ShardedRules rules, ShardedCalls calls, RequestLimits limits, OpenStreams streams) {
     this.rules = rules;
     this.calls = calls;
     this.limits = limits;
@@ -127,7 +127,8 @@ public final class ShardedKvService {
   private final class RangeStream extends PacedCall<RangeRequest, RangeStreamResponse> {
     private final ShardRequests requests;
 
-    RangeStream(ServerCall<Received<RangeRequest>, RangeStreamResponse> call, Metadata headers) {
+    RangeStream(
+        ServerCall<ReceivedMessage<RangeRequest>, RangeStreamResponse> call, Metadata headers) {
       super(call, headers, streams);
       requests = calls.of(call, headers);
     }
@@ -156,7 +157,7 @@ public final class ShardedKvService {
           end(Status.OK);
         });
       } catch (ConcordException e) {
-        end(Statuses.of(e));
+        end(ErrorStatuses.of(e));
       }
     }
 
@@ -180,7 +181,7 @@ public final class ShardedKvService {
     @Override
     protected void ended() {
       super.ended();
-      requests.end(Statuses.of(ErrorCode.CANCELED));
+      requests.end(ErrorStatuses.of(ErrorCode.CANCELED));
     }
   }
 }

@@ -7,7 +7,7 @@ import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.server.call.RefusedCalls;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusException;
 
@@ -30,7 +30,7 @@ public final class ShardedMaintenance {
   public ServerServiceDefinition bind(ServerServiceDefinition all, ServiceBuilder service) {
     var own =
         service.unary(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.parser(), this::alarm).build();
-    return RefusedCalls.allBut(own, all, Statuses.of(ShardedRules.refusal(OF_SHARD)));
+    return RefusedCalls.allBut(own, all, ErrorStatuses.of(ShardedRules.refusal(OF_SHARD)));
   }
 
   private void alarm(AlarmRequest request, UnaryCall<AlarmResponse> call) {

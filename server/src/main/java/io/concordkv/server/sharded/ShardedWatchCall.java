@@ -7,8 +7,8 @@ import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.PacedCall;
-import io.concordkv.server.call.Received;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.call.ReceivedMessage;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.StatusException;
@@ -42,7 +42,7 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
   private long nextId;
 
   public ShardedWatchCall(
-      ServerCall<Received<WatchRequest>, WatchResponse> call,
+      ServerCall<ReceivedMessage<WatchRequest>, WatchResponse> call,
       Metadata headers,
       OpenStreams streams,
       ShardedRules rules,
@@ -60,7 +60,7 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
       case CREATE_REQUEST -> create(request.getCreateRequest());
       case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId());
       case PROGRESS_REQUEST -> {
-        end(Statuses.of(ShardedRules.noProgress()));
+        end(ErrorStatuses.of(ShardedRules.noProgress()));
         return;
       }
       case REQUESTUNION_NOT_SET -> {
@@ -176,7 +176,7 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
         created.await();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw Statuses.of(ErrorCode.CANCELED).asException();
+        throw ErrorStatuses.of(ErrorCode.CANCELED).asException();
       }
     }
 
@@ -207,7 +207,7 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
     }
 
     private void stop() {
-      requests.end(Statuses.of(ErrorCode.CANCELED));
+      requests.end(ErrorStatuses.of(ErrorCode.CANCELED));
       created.countDown();
     }
   }

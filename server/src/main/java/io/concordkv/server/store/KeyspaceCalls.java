@@ -8,7 +8,7 @@ import io.concordkv.server.local.LocalAnswers;
 import io.concordkv.server.local.LocalCall;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.local.OneAnswer;
-import io.concordkv.server.wire.Statuses;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Grpc;
@@ -96,7 +96,7 @@ public final class KeyspaceCalls {
 
   /// Ends all calls, because a keyspace cannot serve the request.
   void refuse(String keyspace, ConcordException why) {
-    fail(keyspace, Statuses.of(why));
+    fail(keyspace, ErrorStatuses.of(why));
   }
 
   private <A> void start(

@@ -68,8 +68,8 @@ final class LockParts {
                     : List.of())));
     return new LockKeysRequest(
         parts,
-        Ranks.priority(request.getPriority()),
-        request.hasRank() ? Ranks.rank(request.getRank()) : null,
+        RankMessages.priority(request.getPriority()),
+        request.hasRank() ? RankMessages.rank(request.getRank()) : null,
         timeoutMillis);
   }
 

@@ -39,7 +39,7 @@ public final class LockedRead {
 
   /// The transaction has its locks.
   public void start(TransactionRank rank) {
-    locked = LockResponse.newBuilder().setRank(Ranks.message(rank)).build();
+    locked = LockResponse.newBuilder().setRank(RankMessages.message(rank)).build();
     if (ranges.isEmpty()) {
       done.accept(locked);
       return;

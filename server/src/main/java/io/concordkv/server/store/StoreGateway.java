@@ -186,15 +186,15 @@ public final class StoreGateway {
 
   /// Ends the locks of a transaction.
   public void release(ReleaseRequest request) {
-    transactions.release(Ranks.rank(request.getRank()));
+    transactions.release(RankMessages.rank(request.getRank()));
   }
 
   private io.concordkv.node.transaction.CommitRequest node(
       CommitRequest request, CommitParts parts, Map<String, Principal> users, long timeoutMillis) {
     return new io.concordkv.node.transaction.CommitRequest(
         parts.toNode(keyspaces::id, users),
-        Ranks.priority(request.getPriority()),
-        request.hasRank() ? Ranks.rank(request.getRank()) : null,
+        RankMessages.priority(request.getPriority()),
+        request.hasRank() ? RankMessages.rank(request.getRank()) : null,
         ByteStrings.of(request.getIdempotencyKey()),
         request.getResent(),
         timeoutMillis);
@@ -242,7 +242,7 @@ public final class StoreGateway {
   }
 
   private CommitResponse response(CommitParts parts, CommitOutcome outcome) {
-    var response = CommitResponse.newBuilder().setRank(Ranks.message(outcome.rank()));
+    var response = CommitResponse.newBuilder().setRank(RankMessages.message(outcome.rank()));
     switch (outcome) {
       case CommitOutcome.Committed _ -> response.setCommitted(true);
       case CommitOutcome.Failed failed -> {
@@ -264,7 +264,7 @@ public final class StoreGateway {
             response.addTransactions(
                 OpenTransaction.newBuilder()
                     .setId(each.name())
-                    .setRank(Ranks.message(each.rank()))
+                    .setRank(RankMessages.message(each.rank()))
                     .setKeyspace(keyspaces.name(each.keyspace()))
                     .setShard(each.shard())
                     .addAllKeys(each.keys().stream().map(ByteStrings::of).toList())

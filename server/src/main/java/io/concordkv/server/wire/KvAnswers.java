@@ -93,7 +93,7 @@ public final class KvAnswers {
   /// transaction is empty.
   private static ResponseOp inner(Result result) {
     var response = ResponseOp.newBuilder();
-    var header = Headers.inner(result.revision());
+    var header = AnswerHeaders.inner(result.revision());
     switch (result) {
       case Result.Ranged ranged -> response.setResponseRange(range(header, ranged));
       case Result.PutDone put -> response.setResponsePut(put(header, put));

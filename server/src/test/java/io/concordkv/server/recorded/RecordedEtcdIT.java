@@ -10,7 +10,7 @@ import io.concordkv.server.LiveServer;
 import io.concordkv.server.ServerConfig;
 import io.concordkv.server.auth.AuthOptions;
 import io.concordkv.server.metrics.MemberMetrics;
-import io.concordkv.server.wire.Limits;
+import io.concordkv.server.wire.RequestLimits;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
@@ -118,7 +118,7 @@ final class RecordedEtcdIT {
   }
 
   private static ServerConfig edge(Scenario scenario, ServerConfig config) {
-    var limits = Limits.DEFAULT;
+    var limits = RequestLimits.DEFAULT;
     var auth = AuthOptions.DEFAULT;
     var logins =
         new AuthOptions(
@@ -141,7 +141,7 @@ final class RecordedEtcdIT {
         .withAuth(logins)
         .withHttpRules(http)
         .withLimits(
-            new Limits(
+            new RequestLimits(
                 Integer.parseInt(
                     scenario.flag("--max-request-bytes", String.valueOf(limits.requestBytes()))),
                 Integer.parseInt(
@@ -163,7 +163,7 @@ final class RecordedEtcdIT {
         config.maxEntryBytes(),
         config.maxApplyLag(),
         config.maxPending(),
-        config.restTicks(),
+        config.quiesceTicks(),
         config.raft(),
         config.wal(),
         config.lsm(),
@@ -171,7 +171,7 @@ final class RecordedEtcdIT {
         watch(scenario),
         config.members(),
         config.leaders(),
-        config.upkeep().withRetention(retention(scenario)).withQuota(quota(scenario)));
+        config.background().withRetention(retention(scenario)).withQuota(quota(scenario)));
   }
 
   private static long quota(Scenario scenario) {

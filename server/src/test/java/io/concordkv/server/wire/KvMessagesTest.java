@@ -141,18 +141,18 @@ final class KvMessagesTest {
   @Test
   void every_code_keeps_its_text() {
     for (var code : ErrorCode.values()) {
-      assertThat(Statuses.of(code).getDescription()).isEqualTo(code.message());
-      assertThat(Statuses.of(code).isOk()).isFalse();
+      assertThat(ErrorStatuses.of(code).getDescription()).isEqualTo(code.message());
+      assertThat(ErrorStatuses.of(code).isOk()).isFalse();
     }
-    assertThat(Statuses.of(ErrorCode.COMPACTED).getCode()).isEqualTo(Status.Code.OUT_OF_RANGE);
-    assertThat(Statuses.of(ErrorCode.CORRUPT).getCode()).isEqualTo(Status.Code.DATA_LOSS);
+    assertThat(ErrorStatuses.of(ErrorCode.COMPACTED).getCode()).isEqualTo(Status.Code.OUT_OF_RANGE);
+    assertThat(ErrorStatuses.of(ErrorCode.CORRUPT).getCode()).isEqualTo(Status.Code.DATA_LOSS);
   }
 
   @Test
   void the_request_limit_includes_the_overhead_of_a_log_entry() {
-    assertThat(Limits.DEFAULT.exceededBy(1_572_864)).isTrue();
-    assertThat(Limits.DEFAULT.exceededBy(1_572_808)).isFalse();
-    assertThat(Limits.DEFAULT.receiveBytes()).isEqualTo(2_097_152);
+    assertThat(RequestLimits.DEFAULT.exceededBy(1_572_864)).isTrue();
+    assertThat(RequestLimits.DEFAULT.exceededBy(1_572_808)).isFalse();
+    assertThat(RequestLimits.DEFAULT.receiveBytes()).isEqualTo(2_097_152);
   }
 
   private static io.concordkv.mvcc.Compare compare(Compare.Builder compare) {

@@ -84,10 +84,10 @@ public final class BankRun {
   /// Runs the test. Throws [ChaosFailure] if a check fails; then the files stay.
   public Report run() {
     try {
-      Chaos.delete(directory);
+      ChaosSeries.delete(directory);
       Files.createDirectories(directory);
       var report = runCluster();
-      Chaos.delete(directory);
+      ChaosSeries.delete(directory);
       return report;
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -2,8 +2,8 @@ package io.concordkv.sim.chaos;
 
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
-import io.concordkv.sim.check.Linearizability;
-import io.concordkv.sim.check.Verdict;
+import io.concordkv.sim.check.HistoryVerdict;
+import io.concordkv.sim.check.LinearizabilityCheck;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,10 +26,10 @@ public final class ChaosRun {
   private final @Nullable Path library;
   private final long seed;
   private final Duration duration;
-  private final Registers registers = new Registers();
-  private final Once once = new Once();
-  private final Leaseholders leases = new Leaseholders();
-  private final Accounts accounts = new Accounts();
+  private final RegisterWorkload registers = new RegisterWorkload();
+  private final UniqueKeyWorkload once = new UniqueKeyWorkload();
+  private final LeaseWorkload leases = new LeaseWorkload();
+  private final AccountWorkload accounts = new AccountWorkload();
   private volatile boolean over;
 
   /// Result of a run.
@@ -69,7 +69,7 @@ public final class ChaosRun {
 
   /// @param command command that starts a node, without the flags added by the test
   /// @param directory for data and logs; must be new
-  /// @param library the library from [Spoiler], or null for no disk and clock faults
+  /// @param library the library from [PreloadedFaults], or null for no disk and clock faults
   ChaosRun(
       Path directory, List<String> command, @Nullable Path library, long seed, Duration duration) {
     this.directory = directory;
@@ -86,7 +86,7 @@ public final class ChaosRun {
     try (var cluster = new RealCluster(directory, size, command, library);
         var client = cluster.client(Duration.ofSeconds(10))) {
       cluster.start();
-      var spectators = new Spectators(cluster);
+      var spectators = new WatchWorkload(cluster);
       var load = load(cluster, chance);
       long begun = System.nanoTime();
       var trouble = new FaultSchedule(cluster, chance.split());
@@ -107,7 +107,7 @@ public final class ChaosRun {
   }
 
   private Report judge(
-      RealCluster cluster, ConcordClient client, Spectators spectators, FaultSchedule trouble) {
+      RealCluster cluster, ConcordClient client, WatchWorkload spectators, FaultSchedule trouble) {
     once.check(client);
     accounts.check(client);
     leases.check(client);
@@ -116,10 +116,10 @@ public final class ChaosRun {
     spectators.check(client, revision);
     var history = registers.history();
     boolean undecided =
-        switch (Linearizability.check(history)) {
-          case Verdict.Linearizable _ -> false;
-          case Verdict.Undecided _ -> true;
-          case Verdict.Violation violation ->
+        switch (LinearizabilityCheck.check(history)) {
+          case HistoryVerdict.Linearizable _ -> false;
+          case HistoryVerdict.Undecided _ -> true;
+          case HistoryVerdict.Violation violation ->
               throw new ChaosFailure("not linearizable: " + violation);
         };
     return new Report(

@@ -34,7 +34,8 @@ final class RealCluster implements AutoCloseable {
   private volatile TreeMap<Long, Integer> indexById = new TreeMap<>();
 
   /// @param command command that starts a node, without the flags added by the test
-  /// @param library the library from [Spoiler#compile], or null for no disk and clock faults
+  /// @param library the library from [PreloadedFaults#compile], or null for no disk and clock
+  ///   faults
   RealCluster(Path directory, int size, List<String> command, @Nullable Path library) {
     held = new boolean[size];
     links = new PeerLink[size][size];
@@ -62,7 +63,8 @@ final class RealCluster implements AutoCloseable {
       all.add("--snapshot-count=2000");
       all.add("--snapshot-catchup-entries=500");
       var own = directory.resolve(name(i));
-      var spoiler = library == null ? null : Spoiler.of(library, directory.resolve("spoil-" + i));
+      var spoiler =
+          library == null ? null : PreloadedFaults.of(library, directory.resolve("spoil-" + i));
       nodes.add(new RealNode(name(i), own, all, spoiler));
       nodes.get(i).membership("--initial-cluster=" + String.join(",", initial));
     }

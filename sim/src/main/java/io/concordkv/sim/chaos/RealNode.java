@@ -19,11 +19,11 @@ final class RealNode {
   private final Path directory;
   private final List<String> command;
   private List<String> membership = List.of();
-  private final @Nullable Spoiler spoiler;
+  private final @Nullable PreloadedFaults spoiler;
   private @Nullable Process process;
   private boolean paused;
 
-  RealNode(String name, Path directory, List<String> command, @Nullable Spoiler spoiler) {
+  RealNode(String name, Path directory, List<String> command, @Nullable PreloadedFaults spoiler) {
     this.name = name;
     this.directory = directory;
     this.command = List.copyOf(command);
@@ -34,7 +34,7 @@ final class RealNode {
     return name;
   }
 
-  @Nullable Spoiler spoiler() {
+  @Nullable PreloadedFaults spoiler() {
     return spoiler;
   }
 
@@ -54,7 +54,7 @@ final class RealNode {
   /// Deletes the data of the node. The node must not be running.
   void forget() {
     try {
-      Chaos.delete(directory.resolve("data"));
+      ChaosSeries.delete(directory.resolve("data"));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

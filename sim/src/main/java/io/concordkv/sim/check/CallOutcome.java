@@ -8,7 +8,7 @@ public sealed interface CallOutcome {
   /// The call was executed. The answer did not include the previous value.
   record Done() implements CallOutcome {}
 
-  /// The comparison of an [Action.CompareAndPut] failed. The answer did not include the current
+  /// The comparison of an [KeyAction.CompareAndPut] failed. The answer did not include the current
   /// value.
   record Refused() implements CallOutcome {}
 
@@ -16,11 +16,12 @@ public sealed interface CallOutcome {
   record Unknown() implements CallOutcome {}
 
   /// Whether this outcome is valid for `action` on a key that held `before`.
-  default boolean fits(Action action, long before) {
+  default boolean fits(KeyAction action, long before) {
     return switch (this) {
       case Saw(long seen) -> seen == before;
-      case Done() -> !(action instanceof Action.CompareAndPut cas) || cas.expected() == before;
-      case Refused() -> !(action instanceof Action.CompareAndPut cas) || cas.expected() != before;
+      case Done() -> !(action instanceof KeyAction.CompareAndPut cas) || cas.expected() == before;
+      case Refused() ->
+          !(action instanceof KeyAction.CompareAndPut cas) || cas.expected() != before;
       case Unknown() -> true;
     };
   }

@@ -3,8 +3,8 @@ package io.concordkv.sim.check;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.node.api.LeaseState;
-import io.concordkv.sim.model.Replay;
-import io.concordkv.sim.model.Step;
+import io.concordkv.sim.model.ModelReplay;
+import io.concordkv.sim.model.ReplayStep;
 import io.concordkv.sim.violation.Violation;
 import java.time.Duration;
 import java.util.List;
@@ -39,13 +39,13 @@ public final class LeaseCheck {
   /// Limit of the extension that a new leader may add to a lease.
   private static final long MAX_GRACE_SECONDS = 3;
 
-  private final Replay replay;
+  private final ModelReplay replay;
   private final LongSupplier nanos;
   private final long slack;
   private final TreeMap<Long, Life> lives = new TreeMap<>();
 
   private static final class Life {
-    final Step granted;
+    final ReplayStep granted;
     final long ttlNanos;
     final long leastNanos;
 
@@ -55,9 +55,9 @@ public final class LeaseCheck {
     /// Whether a client has asked to revoke it. Its TTL guarantees nothing after that.
     boolean unsafe;
 
-    @Nullable Step ended;
+    @Nullable ReplayStep ended;
 
-    Life(Step granted, long ttlNanos, long slack) {
+    Life(ReplayStep granted, long ttlNanos, long slack) {
       this.granted = granted;
       this.ttlNanos = ttlNanos;
       leastNanos = ttlNanos - ttlNanos / MILLION * slack;
@@ -84,7 +84,7 @@ public final class LeaseCheck {
 
   /// @param nanos the simulation time in nanoseconds
   /// @param clockRate the rate by which a clock may run fast, in parts per million
-  public LeaseCheck(Replay replay, LongSupplier nanos, long clockRate) {
+  public LeaseCheck(ModelReplay replay, LongSupplier nanos, long clockRate) {
     this.replay = replay;
     this.nanos = nanos;
     slack = SLACK + clockRate;
@@ -110,7 +110,7 @@ public final class LeaseCheck {
     return new Ask(lease, nanos.getAsLong(), over, replay.size(), renewed);
   }
 
-  private void committed(Step step) {
+  private void committed(ReplayStep step) {
     if (!(step.outcome() instanceof Outcome.Done)) {
       return;
     }

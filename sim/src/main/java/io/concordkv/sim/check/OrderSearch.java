@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// An unknown call has no return, so the search never has to take it. The search ends once only
 /// unknown calls are left.
 ///
-/// Three rules prune redundant branches. The last two apply only if [Relevance#exact()].
+/// Three rules prune redundant branches. The last two apply only if [ObservedValues#exact()].
 ///
 /// - A call that sees the current value and changes nothing is taken at once. The search never
 ///   backtracks to this choice.
@@ -39,7 +39,7 @@ final class OrderSearch {
 
   /// A list node: a call, or a return if `call` is null. The `match` of a call is its return.
   private static final class Link {
-    final @Nullable Call call;
+    final @Nullable RecordedCall call;
     final boolean unseen;
     final int number;
     final long time;
@@ -47,7 +47,7 @@ final class OrderSearch {
     @Nullable Link before;
     @Nullable Link after;
 
-    Link(@Nullable Call call, boolean unseen, int number, long time) {
+    Link(@Nullable RecordedCall call, boolean unseen, int number, long time) {
       this.call = call;
       this.unseen = unseen;
       this.number = number;
@@ -83,23 +83,23 @@ final class OrderSearch {
   private final ArrayDeque<Taken> path = new ArrayDeque<>();
   private final Set<Tried> tried = new HashSet<>();
   private final BitSet taken;
-  private final Relevance relevance;
+  private final ObservedValues relevance;
   private final long maxSteps;
-  private long value = Call.ABSENT;
+  private long value = RecordedCall.ABSENT;
 
   /// Whether the last taken call was an unknown write. The next call must see its value.
   private boolean owed;
 
   private int answeredLeft;
 
-  OrderSearch(List<Call> calls, Relevance relevance, long maxSteps) {
+  OrderSearch(List<RecordedCall> calls, ObservedValues relevance, long maxSteps) {
     this.relevance = relevance;
     this.maxSteps = maxSteps;
     taken = new BitSet(calls.size());
     link(calls);
   }
 
-  private void link(List<Call> calls) {
+  private void link(List<RecordedCall> calls) {
     var links = new ArrayList<Link>();
     for (int i = 0; i < calls.size(); i++) {
       var call = calls.get(i);
@@ -146,7 +146,7 @@ final class OrderSearch {
     return End.FOUND;
   }
 
-  private boolean mayTake(Link link, Call call) {
+  private boolean mayTake(Link link, RecordedCall call) {
     if (!call.outcome().fits(call.action(), value)) {
       return false;
     }
@@ -161,8 +161,8 @@ final class OrderSearch {
   }
 
   /// Whether the call fits the current value only.
-  private static boolean looks(Call call) {
-    return call.action() instanceof Action.CompareAndPut
+  private static boolean looks(RecordedCall call) {
+    return call.action() instanceof KeyAction.CompareAndPut
         || call.outcome() instanceof CallOutcome.Saw;
   }
 
@@ -178,7 +178,7 @@ final class OrderSearch {
     return false;
   }
 
-  private boolean take(Link link, Call call) {
+  private boolean take(Link link, RecordedCall call) {
     long valueAfter = call.action().after(value);
     boolean forced = valueAfter == value && !call.unknown() && looks(call);
     if (link.unseen && valueAfter != value) {

@@ -1,8 +1,8 @@
 package io.concordkv.sim.check;
 
 import io.concordkv.node.api.HistoryRetention;
-import io.concordkv.sim.model.Replay;
-import io.concordkv.sim.model.Step;
+import io.concordkv.sim.model.ModelReplay;
+import io.concordkv.sim.model.ReplayStep;
 import io.concordkv.sim.violation.Violation;
 
 /// Checks that an automatic compaction leaves the history readable that the settings promise.
@@ -11,12 +11,12 @@ public final class RetentionCheck {
 
   private static final long MILLION = 1_000_000;
 
-  private final Replay replay;
+  private final ModelReplay replay;
   private final HistoryRetention retention;
   private final long clockRate;
 
   /// @param clockRate the rate by which a clock may run fast, in parts per million
-  public RetentionCheck(Replay replay, HistoryRetention retention, long clockRate) {
+  public RetentionCheck(ModelReplay replay, HistoryRetention retention, long clockRate) {
     this.replay = replay;
     this.retention = retention;
     this.clockRate = clockRate;
@@ -28,7 +28,7 @@ public final class RetentionCheck {
   }
 
   /// Checks the compaction to `revision` by the entry `step`, which no client requested.
-  void compacted(Step step, long revision) {
+  void compacted(ReplayStep step, long revision) {
     boolean kept =
         switch (retention) {
           case HistoryRetention.All _ -> false;

@@ -5,8 +5,8 @@ import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
 import io.concordkv.sim.model.AuthState;
-import io.concordkv.sim.model.Replay;
-import io.concordkv.sim.model.Step;
+import io.concordkv.sim.model.ModelReplay;
+import io.concordkv.sim.model.ReplayStep;
 import io.concordkv.sim.violation.Violation;
 import java.util.HashSet;
 import java.util.Set;
@@ -26,7 +26,7 @@ public final class UserCheck {
   /// The answer to a change of users is its outcome in the log.
   public static final String CHANGED = "auth.changed";
 
-  private final Replay replay;
+  private final ModelReplay replay;
   private final Set<Long> claimed = new HashSet<>();
   private long told;
 
@@ -43,10 +43,10 @@ public final class UserCheck {
   /// The permission that a request needs.
   public interface Need {
     /// Returns the reason why `by` may not have the answer after `step`, or null.
-    @Nullable ErrorCode refusal(Principal by, Step step);
+    @Nullable ErrorCode refusal(Principal by, ReplayStep step);
   }
 
-  public UserCheck(Replay replay) {
+  public UserCheck(ModelReplay replay) {
     this.replay = replay;
   }
 
@@ -81,7 +81,7 @@ public final class UserCheck {
     return permitted && ask.from == 0;
   }
 
-  private @Nullable ErrorCode refusal(Identity user, Need need, Step step) {
+  private @Nullable ErrorCode refusal(Identity user, Need need, ReplayStep step) {
     var auth = step.auth();
     if (auth.enabled() && user.login > 0) {
       long login = replay.step(user.login).auth().revision();

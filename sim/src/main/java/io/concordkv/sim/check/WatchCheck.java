@@ -151,7 +151,7 @@ public final class WatchCheck {
       that(
           next < answer.compactRevision() && answer.compactRevision() <= model.compactRevision(),
           RESUMABLE,
-          "is cancelled though what it needs is there",
+          "is cancelled although its history exists",
           answer);
       next = answer.compactRevision();
     }

@@ -1,10 +1,10 @@
 /// Checkers of the answers to clients.
 ///
-/// [Linearizability] decides whether a history of calls fits a single copy of the data that runs
-/// one call at a time. It knows nothing of nodes or logs, so it is an independent check.
+/// [LinearizabilityCheck] decides whether a history of calls fits a single copy of the data that
+/// runs one call at a time. It knows nothing of nodes or logs, so it is an independent check.
 ///
-/// [Writes], [Reads], [WatchCheck] and [LeaseCheck] compare the answers with the model of the API.
-/// The model runs over the committed log. docs/checks.md lists all checks.
+/// [WriteCheck], [ReadCheck], [WatchCheck] and [LeaseCheck] compare the answers with the model of
+/// the API. The model runs over the committed log. docs/checks.md lists all checks.
 @NullMarked
 package io.concordkv.sim.check;
 

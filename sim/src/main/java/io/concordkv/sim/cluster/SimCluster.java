@@ -9,7 +9,7 @@ import io.concordkv.node.Node;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.shard.Member;
 import io.concordkv.raft.Role;
-import io.concordkv.sim.model.Replay;
+import io.concordkv.sim.model.ModelReplay;
 import io.concordkv.sim.net.SimNetwork;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.testkit.SimEnv;
@@ -33,16 +33,17 @@ public final class SimCluster {
   private static final int MAX_NODES = 14;
 
   private final Simulation simulation;
-  private final Swarm swarm;
+  private final SwarmConfig swarm;
   private final SimNetwork network;
   private final List<SimNode> nodes;
-  private final Replay replay;
+  private final ModelReplay replay;
   private final HashMap<String, SimNode> byName = new HashMap<>();
   private final TreeMap<String, List<String>> members = new TreeMap<>();
   private final List<Consumer<SimNode>> opened = new ArrayList<>();
 
   /// @param replay source of the committed configuration, which lists the members
-  public SimCluster(Simulation simulation, Swarm swarm, SimNetwork network, Replay replay) {
+  public SimCluster(
+      Simulation simulation, SwarmConfig swarm, SimNetwork network, ModelReplay replay) {
     this.replay = replay;
     this.simulation = simulation;
     this.swarm = swarm;

@@ -79,7 +79,8 @@ final class CrashRun {
         List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx256m", "-Xshare:auto"));
     command.addAll(
         List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), Victim.class.getName()));
+    command.addAll(
+        List.of("-cp", System.getProperty("java.class.path"), CrashedProcess.class.getName()));
     command.addAll(List.of(directory.resolve("store").toString(), "" + setup.seed()));
     return new ProcessBuilder(command)
         .redirectError(ProcessBuilder.Redirect.appendTo(directory.resolve("errors").toFile()))
@@ -161,12 +162,12 @@ final class CrashRun {
   private boolean hearReady(BufferedReader output) throws IOException {
     var there = new TreeMap<Bytes, Bytes>();
     for (var line = output.readLine(); line != null; line = output.readLine()) {
-      if (line.equals(Victim.READY)) {
+      if (line.equals(CrashedProcess.READY)) {
         compare(there);
         return true;
       }
       var words = line.split(" ", -1);
-      if (words.length == 3 && words[0].equals(Victim.PAIR)) {
+      if (words.length == 3 && words[0].equals(CrashedProcess.PAIR)) {
         there.put(bytes(words[1]), bytes(words[2]));
       }
     }
@@ -238,7 +239,7 @@ final class CrashRun {
               .formatted(transactions, total));
     }
     if (!there.isEmpty()) {
-      throw new CrashFailure("there are keys that nobody wrote: " + there.keySet());
+      throw new CrashFailure("there are keys that were never written: " + there.keySet());
     }
   }
 

@@ -29,10 +29,10 @@ public final class EngineRun {
   private final EngineSetup setup;
   private final MachineRun run;
   private final Engines engines = Engines.installed();
-  private final Machine machine;
+  private final SimMachine machine;
   private final Gen gen;
   private final KeyGenerator keys;
-  private final Readers readers;
+  private final OpenReaders readers;
   private final boolean durable;
   private final List<AllowedContents.Copy> copies = new ArrayList<>();
   private AllowedContents expected = new AllowedContents(BatchContent.NOTHING);
@@ -54,7 +54,7 @@ public final class EngineRun {
     machine = run.machine();
     gen = new Gen(machine.simulation().random("work").nextLong());
     keys = new KeyGenerator(gen.fork());
-    readers = new Readers(gen.fork());
+    readers = new OpenReaders(gen.fork());
     durable = engines.provider(setup.engine()).durable();
   }
 
@@ -223,7 +223,7 @@ public final class EngineRun {
   private void check(Engine opened) {
     tell("opened with mark " + opened.mark());
     Violation.unless(
-        opened.durableMark() == opened.mark(), "engine.mark", "what was opened is not durable");
+        opened.durableMark() == opened.mark(), "engine.mark", "the opened content is not durable");
     if (!durable) {
       expected = new AllowedContents(beginning);
     }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public final class MachineRun {
   private final long seed;
   private final Consumer<String> log;
-  private final Machine machine;
+  private final SimMachine machine;
   private int batches;
   private int losses;
 
@@ -17,10 +17,10 @@ public final class MachineRun {
   public MachineRun(String kind, long seed, boolean faultSites, Consumer<String> log) {
     this.seed = seed;
     this.log = log;
-    machine = new Machine(kind, seed, faultSites, this::log);
+    machine = new SimMachine(kind, seed, faultSites, this::log);
   }
 
-  public Machine machine() {
+  public SimMachine machine() {
     return machine;
   }
 

@@ -6,10 +6,10 @@ import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.replica.wire.HeartbeatBatchCodec;
 import io.concordkv.sim.model.ApiModel;
-import io.concordkv.sim.model.Replay;
-import io.concordkv.sim.net.Wiretap;
+import io.concordkv.sim.model.ModelReplay;
+import io.concordkv.sim.net.FrameObserver;
+import io.concordkv.sim.oracle.ClusterOracle;
 import io.concordkv.sim.oracle.FilesCheck;
-import io.concordkv.sim.oracle.Oracle;
 import io.concordkv.sim.oracle.StateCheck;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.transport.Frame;
@@ -24,18 +24,18 @@ import org.jspecify.annotations.Nullable;
 /// its log.
 ///
 /// Passes the frames of the default shard on to the observers of runs without keyspaces.
-public final class ShardChecks implements Wiretap {
+public final class ShardChecks implements FrameObserver {
   public static final String REMOVAL = "keyspace.removal";
 
   private final LongSupplier nanos;
-  private final Wiretap others;
+  private final FrameObserver others;
   private final Function<String, FileSystem> media;
   private final Predicate<String> damaged;
   private final TreeMap<Long, Checks> byShard = new TreeMap<>();
 
   private record Checks(
-      Replay replay,
-      Oracle oracle,
+      ModelReplay replay,
+      ClusterOracle oracle,
       StateCheck states,
       FilesCheck files,
       TreeMap<Long, Long> removedIn,
@@ -46,7 +46,7 @@ public final class ShardChecks implements Wiretap {
   /// @param damaged whether the disk of the named member was ever damaged
   public ShardChecks(
       LongSupplier nanos,
-      Wiretap others,
+      FrameObserver others,
       Function<String, FileSystem> media,
       Predicate<String> damaged) {
     this.nanos = nanos;
@@ -59,10 +59,10 @@ public final class ShardChecks implements Wiretap {
     return byShard.computeIfAbsent(
         shard,
         _ -> {
-          var replay = new Replay(nanos);
+          var replay = new ModelReplay(nanos);
           return new Checks(
               replay,
-              new Oracle(replay, media, damaged, _ -> false),
+              new ClusterOracle(replay, media, damaged, _ -> false),
               new StateCheck(replay, damaged),
               new FilesCheck(),
               new TreeMap<>(),

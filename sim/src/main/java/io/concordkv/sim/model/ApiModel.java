@@ -73,7 +73,7 @@ public final class ApiModel {
   /// be neither compacted nor in the future.
   public Result.Ranged range(RangeQuery query, long now) {
     long at = query.revision() <= 0 ? now : query.revision();
-    return Ranges.answer(query, versions.all(query.span(), at), now);
+    return RangeModel.answer(query, versions.all(query.span(), at), now);
   }
 
   /// The answer to a guarded commit of ranges while the keyspace is at revision `now`.

@@ -3,11 +3,11 @@ package io.concordkv.sim.model;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.auth.AuthChange;
+import io.concordkv.node.auth.AuthRole;
+import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.auth.PasswordHash;
-import io.concordkv.node.auth.Permission;
 import io.concordkv.node.auth.Principal;
-import io.concordkv.node.auth.Role;
-import io.concordkv.node.auth.User;
+import io.concordkv.node.auth.RolePermission;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// Applies one change of users or roles to an [AuthState], by the rules of etcd.
 final class AuthRules {
   private final AuthState before;
-  private final TreeMap<String, User> users;
-  private final TreeMap<String, Role> roles;
+  private final TreeMap<String, AuthUser> users;
+  private final TreeMap<String, AuthRole> roles;
 
   /// The revision after a change that has an effect.
   private final long next;
@@ -61,7 +61,7 @@ final class AuthRules {
               before.enabled() ? new AuthState(false, next, next, users, roles) : before, null);
       case AuthChange.AddUser add -> addUser(add);
       case AuthChange.DeleteUser(var name) -> {
-        if (before.enabled() && name.equals(User.ROOT)) {
+        if (before.enabled() && name.equals(AuthUser.ROOT)) {
           yield refused(ErrorCode.INVALID_AUTH_MANAGEMENT);
         }
         yield users.remove(name) == null ? refused(ErrorCode.USER_NOT_FOUND) : changed();
@@ -70,7 +70,7 @@ final class AuthRules {
       case AuthChange.GrantRole(var name, var role) -> grantRole(name, role);
       case AuthChange.RevokeRole(var name, var role) -> revokeRole(name, role);
       case AuthChange.AddRole(var name) ->
-          roles.putIfAbsent(name, new Role(name, List.of())) == null
+          roles.putIfAbsent(name, new AuthRole(name, List.of())) == null
               ? changed()
               : refused(ErrorCode.ROLE_EXISTS);
       case AuthChange.DeleteRole(var name) -> deleteRole(name);
@@ -90,7 +90,7 @@ final class AuthRules {
   }
 
   private Changed enable() {
-    var root = users.get(User.ROOT);
+    var root = users.get(AuthUser.ROOT);
     if (before.enabled()) {
       return new Changed(before, null);
     } else if (root == null) {
@@ -102,7 +102,7 @@ final class AuthRules {
   }
 
   private Changed addUser(AuthChange.AddUser add) {
-    var user = new User(add.name(), add.password(), add.passwordless(), List.of(), next);
+    var user = new AuthUser(add.name(), add.password(), add.passwordless(), List.of(), next);
     return users.putIfAbsent(add.name(), user) == null ? changed() : refused(ErrorCode.USER_EXISTS);
   }
 
@@ -113,21 +113,21 @@ final class AuthRules {
       return refused(ErrorCode.USER_NOT_FOUND);
     }
     var kept = user.passwordless() ? PasswordHash.NONE : password;
-    users.put(name, new User(name, kept, user.passwordless(), user.roles(), next));
+    users.put(name, new AuthUser(name, kept, user.passwordless(), user.roles(), next));
     return changed();
   }
 
-  private void hold(User user, List<String> held) {
+  private void hold(AuthUser user, List<String> held) {
     users.put(
         user.name(),
-        new User(user.name(), user.password(), user.passwordless(), held, user.since()));
+        new AuthUser(user.name(), user.password(), user.passwordless(), held, user.since()));
   }
 
   private Changed grantRole(String name, String role) {
     var user = users.get(name);
     if (user == null) {
       return refused(ErrorCode.USER_NOT_FOUND);
-    } else if (!role.equals(Role.ROOT) && !roles.containsKey(role)) {
+    } else if (!role.equals(AuthRole.ROOT) && !roles.containsKey(role)) {
       return refused(ErrorCode.ROLE_NOT_FOUND);
     } else if (user.roles().contains(role)) {
       return new Changed(before, null);
@@ -141,7 +141,7 @@ final class AuthRules {
 
   private Changed revokeRole(String name, String role) {
     var user = users.get(name);
-    if (before.enabled() && name.equals(User.ROOT) && role.equals(Role.ROOT)) {
+    if (before.enabled() && name.equals(AuthUser.ROOT) && role.equals(AuthRole.ROOT)) {
       return refused(ErrorCode.INVALID_AUTH_MANAGEMENT);
     } else if (user == null) {
       return refused(ErrorCode.USER_NOT_FOUND);
@@ -155,7 +155,7 @@ final class AuthRules {
   }
 
   private Changed deleteRole(String name) {
-    if (before.enabled() && name.equals(Role.ROOT)) {
+    if (before.enabled() && name.equals(AuthRole.ROOT)) {
       return refused(ErrorCode.INVALID_AUTH_MANAGEMENT);
     } else if (roles.remove(name) == null) {
       return refused(ErrorCode.ROLE_NOT_FOUND);
@@ -167,7 +167,7 @@ final class AuthRules {
   }
 
   /// A permission replaces the first one of its key if that has the same end.
-  private Changed grant(String name, Permission permission) {
+  private Changed grant(String name, RolePermission permission) {
     var role = roles.get(name);
     if (role == null) {
       return refused(ErrorCode.ROLE_NOT_FOUND);
@@ -181,7 +181,7 @@ final class AuthRules {
       all.add(permission);
       all.sort(Comparator.comparing(each -> each.span().key()));
     }
-    roles.put(name, new Role(name, all));
+    roles.put(name, new AuthRole(name, all));
     return changed();
   }
 
@@ -194,7 +194,7 @@ final class AuthRules {
     if (!rest.removeIf(each -> each.span().equals(span))) {
       return refused(ErrorCode.PERMISSION_NOT_GRANTED);
     }
-    roles.put(name, new Role(name, rest));
+    roles.put(name, new AuthRole(name, rest));
     return changed();
   }
 }

@@ -6,10 +6,10 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.auth.AuthCopy;
-import io.concordkv.node.auth.Permission;
+import io.concordkv.node.auth.AuthRole;
+import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.auth.Principal;
-import io.concordkv.node.auth.Role;
-import io.concordkv.node.auth.User;
+import io.concordkv.node.auth.RolePermission;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -27,8 +27,8 @@ public record AuthState(
     boolean enabled,
     long revision,
     long disabled,
-    SortedMap<String, User> users,
-    SortedMap<String, Role> roles) {
+    SortedMap<String, AuthUser> users,
+    SortedMap<String, AuthRole> roles) {
   public static final AuthState FIRST =
       new AuthState(false, 1, 0, new TreeMap<>(), new TreeMap<>());
 
@@ -81,9 +81,10 @@ public record AuthState(
     var spans = new ArrayList<Span>();
     for (var granted : users.containsKey(name) ? users.get(name).roles() : List.<String>of()) {
       var role = roles.get(granted);
-      for (var permission : role == null ? List.<Permission>of() : role.permissions()) {
+      for (var permission : role == null ? List.<RolePermission>of() : role.permissions()) {
         int type = permission.type();
-        if (type == Permission.READ_WRITE || type == (write ? Permission.WRITE : Permission.READ)) {
+        if (type == RolePermission.READ_WRITE
+            || type == (write ? RolePermission.WRITE : RolePermission.READ)) {
           spans.add(permission.span());
         }
       }

@@ -4,21 +4,22 @@ import io.concordkv.sim.engine.EngineReport;
 import io.concordkv.sim.engine.EngineRun;
 import java.util.function.BiFunction;
 
-/// Runs one seed of the engine swarm. This is the entry point of a [World] for that swarm.
-public final class EngineSeedRun implements BiFunction<Long, Long, Fate> {
+/// Runs one seed of the engine swarm. This is the entry point of a [MutatedSimulator] for that
+/// swarm.
+public final class EngineSeedRun implements BiFunction<Long, Long, SeedResult> {
   public EngineSeedRun() {}
 
   /// Runs `seed`. `seconds` is ignored, because it applies to clusters only.
   @Override
-  public Fate apply(Long seed, Long seconds) {
+  public SeedResult apply(Long seed, Long seconds) {
     return fate(EngineRun.run(seed, null));
   }
 
-  static Fate fate(EngineReport report) {
+  static SeedResult fate(EngineReport report) {
     var violation = report.violation();
     var check = violation == null ? "" : violation.check();
     var what = violation == null ? "" : String.valueOf(violation.getMessage());
-    return new Fate(
+    return new SeedResult(
         report.virtualNanos(),
         report.faults(),
         0,

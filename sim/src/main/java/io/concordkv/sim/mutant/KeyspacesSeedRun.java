@@ -1,18 +1,18 @@
 package io.concordkv.sim.mutant;
 
 import io.concordkv.sim.SimRun;
-import io.concordkv.sim.cluster.Setup;
-import io.concordkv.sim.cluster.Toggle;
+import io.concordkv.sim.cluster.RunSetup;
+import io.concordkv.sim.cluster.SwarmToggle;
 import java.time.Duration;
 import java.util.function.BiFunction;
 
 /// As [SeedRun], with keyspaces in every seed.
-public final class KeyspacesSeedRun implements BiFunction<Long, Long, Fate> {
+public final class KeyspacesSeedRun implements BiFunction<Long, Long, SeedResult> {
   public KeyspacesSeedRun() {}
 
   @Override
-  public Fate apply(Long seed, Long seconds) {
-    var setup = Setup.of(seed, 0, Duration.ofSeconds(seconds)).with(Toggle.KEYSPACES);
+  public SeedResult apply(Long seed, Long seconds) {
+    var setup = RunSetup.of(seed, 0, Duration.ofSeconds(seconds)).with(SwarmToggle.KEYSPACES);
     return SeedRun.fate(SimRun.run(setup));
   }
 }

@@ -9,7 +9,7 @@ final class MutantLoader extends ClassLoader {
   private static final String OURS = "io.concordkv.";
 
   /// The class shared by both class loaders to exchange results.
-  private static final String SHARED = Fate.class.getName();
+  private static final String SHARED = SeedResult.class.getName();
 
   private final Map<String, byte[]> mutated;
 

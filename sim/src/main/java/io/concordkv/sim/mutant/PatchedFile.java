@@ -1,11 +1,11 @@
 package io.concordkv.sim.mutant;
 
-import static io.concordkv.sim.mutant.Patch.need;
+import static io.concordkv.sim.mutant.MutantPatch.need;
 
 import java.util.ArrayList;
 import java.util.List;
 
-/// The part of a [Patch] that changes one source file.
+/// The part of a [MutantPatch] that changes one source file.
 ///
 /// @param patch name of the patch, for messages
 /// @param path path of the source file, relative to the root of the checkout
@@ -62,7 +62,8 @@ record PatchedFile(String patch, String path, List<Hunk> hunks) {
         }
         case '-' -> before.add(content);
         case '+' -> after.add(content);
-        default -> throw new Patch.Mismatch(name + " has a line that is none of a diff: " + line);
+        default ->
+            throw new MutantPatch.Mismatch(name + " has a line that is none of a diff: " + line);
       }
     }
     need(

@@ -7,19 +7,19 @@ import java.util.function.BiFunction;
 
 /// Runs a cluster seed with the given seconds of chaos. The class loader of a mutant creates this
 /// class by name.
-public final class SeedRun implements BiFunction<Long, Long, Fate> {
+public final class SeedRun implements BiFunction<Long, Long, SeedResult> {
   public SeedRun() {}
 
   @Override
-  public Fate apply(Long seed, Long seconds) {
+  public SeedResult apply(Long seed, Long seconds) {
     return fate(SimRun.run(seed, 0, Duration.ofSeconds(seconds)));
   }
 
-  static Fate fate(SimReport report) {
+  static SeedResult fate(SimReport report) {
     var violation = report.violation();
     var check = violation == null ? "" : violation.check();
     var what = violation == null ? "" : String.valueOf(violation.getMessage());
-    return new Fate(
+    return new SeedResult(
         report.virtualNanos(),
         report.faults(),
         report.elections(),

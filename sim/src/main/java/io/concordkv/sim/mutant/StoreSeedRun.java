@@ -4,11 +4,11 @@ import io.concordkv.sim.store.StoreRun;
 import java.util.function.BiFunction;
 
 /// Runs one seed of the embedded store swarm.
-public final class StoreSeedRun implements BiFunction<Long, Long, Fate> {
+public final class StoreSeedRun implements BiFunction<Long, Long, SeedResult> {
   public StoreSeedRun() {}
 
   @Override
-  public Fate apply(Long seed, Long seconds) {
+  public SeedResult apply(Long seed, Long seconds) {
     return EngineSeedRun.fate(StoreRun.run(seed, null));
   }
 }

@@ -36,7 +36,7 @@ enum SwarmKind {
   }
 
   /// Converts a range of cluster seeds to the range for this swarm.
-  Seeds of(Seeds seeds) {
-    return new Seeds(more * (seeds.first() - 1) + 1, more * seeds.last(), seeds.seconds());
+  SeedRange of(SeedRange seeds) {
+    return new SeedRange(more * (seeds.first() - 1) + 1, more * seeds.last(), seeds.seconds());
   }
 }

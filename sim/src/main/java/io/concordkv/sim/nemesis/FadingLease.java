@@ -4,9 +4,9 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.raft.RaftStatus;
 import io.concordkv.replica.wire.MessageCodec;
 import io.concordkv.sim.cluster.SimNode;
-import io.concordkv.sim.cluster.Toggle;
+import io.concordkv.sim.cluster.SwarmToggle;
+import io.concordkv.sim.net.LinkSet;
 import io.concordkv.sim.net.NetworkFault;
-import io.concordkv.sim.net.Route;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -32,15 +32,15 @@ final class FadingLease {
 
   private final FaultContext field;
   private final MembershipFaults succession;
-  private final Plots plots;
+  private final StagedFaults plots;
 
-  FadingLease(FaultContext field, MembershipFaults succession, Plots plots) {
+  FadingLease(FaultContext field, MembershipFaults succession, StagedFaults plots) {
     this.field = field;
     this.succession = succession;
     this.plots = plots;
   }
 
-  void strike(Fault fault) {
+  void strike(PlannedFault fault) {
     var leader = field.cluster.leader();
     if (leader == null) {
       return;
@@ -48,7 +48,7 @@ final class FadingLease {
     var chance = fault.chance();
     boolean ordered = chance.nextBoolean();
     long wait = ordered ? loseOrder(leader, chance) : 0;
-    if (field.swarm.has(Toggle.MEMBERS)) {
+    if (field.swarm.has(SwarmToggle.MEMBERS)) {
       if (chance.nextBoolean()) {
         field.later(wait, () -> gatherLearners(fault, chance, MAX_ADDITIONS));
         return;
@@ -62,7 +62,7 @@ final class FadingLease {
   }
 
   /// Adds learners until they could outvote the majority of the voters, if learners had votes.
-  private void gatherLearners(Fault fault, SplittableRandom chance, int additions) {
+  private void gatherLearners(PlannedFault fault, SplittableRandom chance, int additions) {
     var leader = field.cluster.leader();
     var up = leader == null ? null : leader.up();
     if (up == null || additions == 0 || learnersDecide(up.raftStatus())) {
@@ -89,7 +89,7 @@ final class FadingLease {
   /// Returns how long the leader waits for its successor, in milliseconds.
   private long loseOrder(SimNode leader, SplittableRandom chance) {
     long election = field.swarm.config().electionTimeout().toMillis();
-    var lost = new NetworkFault.Deaf(Route.from(leader.id()), List.of(MessageCodec.TIMEOUT_NOW));
+    var lost = new NetworkFault.Deaf(LinkSet.from(leader.id()), List.of(MessageCodec.TIMEOUT_NOW));
     field.trouble(lost, 2 * election);
     var up = leader.up();
     if (up != null) {
@@ -118,7 +118,7 @@ final class FadingLease {
     switch (chance.nextInt(4)) {
       case 0 -> field.lag(leader.id(), true, millis, chance);
       case 1 -> {
-        field.trouble(new NetworkFault.Echo(Route.to(leader.id())), millis);
+        field.trouble(new NetworkFault.Echo(LinkSet.to(leader.id())), millis);
         field.lag(leader.id(), false, millis, chance);
         field.trouble(new NetworkFault.Cut(field.exile(leader, chance)), millis);
       }
@@ -127,7 +127,7 @@ final class FadingLease {
     if (chance.nextInt(3) == 0) {
       plots.restartVoters(leader, List.of(), chance);
     }
-    if (field.swarm.has(Toggle.MEMBERS) && chance.nextBoolean()) {
+    if (field.swarm.has(SwarmToggle.MEMBERS) && chance.nextBoolean()) {
       field.later(chance.nextLong(millis), () -> change(chance));
     }
     plots.serveBoth(leader, null, chance, field.simulation.nanos() + millis * 1_000_000);

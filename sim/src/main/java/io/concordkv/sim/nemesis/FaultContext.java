@@ -2,11 +2,11 @@ package io.concordkv.sim.nemesis;
 
 import io.concordkv.sim.cluster.SimCluster;
 import io.concordkv.sim.cluster.SimNode;
-import io.concordkv.sim.cluster.Swarm;
+import io.concordkv.sim.cluster.SwarmConfig;
+import io.concordkv.sim.net.LinkSet;
 import io.concordkv.sim.net.NetworkFault;
-import io.concordkv.sim.net.Route;
 import io.concordkv.sim.net.SimNetwork;
-import io.concordkv.sim.workload.Clients;
+import io.concordkv.sim.workload.SimClients;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,12 +22,16 @@ final class FaultContext {
   final Simulation simulation;
   final SimCluster cluster;
   final SimNetwork network;
-  final Clients clients;
-  final Swarm swarm;
+  final SimClients clients;
+  final SwarmConfig swarm;
   private boolean still;
 
   FaultContext(
-      Simulation simulation, SimCluster cluster, SimNetwork network, Clients clients, Swarm swarm) {
+      Simulation simulation,
+      SimCluster cluster,
+      SimNetwork network,
+      SimClients clients,
+      SwarmConfig swarm) {
     this.simulation = simulation;
     this.cluster = cluster;
     this.network = network;
@@ -56,7 +60,7 @@ final class FaultContext {
             });
   }
 
-  SimNode victim(Fault fault) {
+  SimNode victim(PlannedFault fault) {
     return cluster.nodes().get(fault.victim() % cluster.nodes().size());
   }
 
@@ -86,21 +90,21 @@ final class FaultContext {
   /// messages are still being answered.
   void lag(long node, boolean mute, long millis, SplittableRandom chance) {
     int late = elections(chance);
-    trouble(new NetworkFault.Late(Route.to(node), List.of(), late), millis);
+    trouble(new NetworkFault.Late(LinkSet.to(node), List.of(), late), millis);
     if (mute) {
       laterMicros(
-          chance.nextInt(late), () -> trouble(new NetworkFault.Cut(Route.from(node)), millis));
+          chance.nextInt(late), () -> trouble(new NetworkFault.Cut(LinkSet.from(node)), millis));
     }
   }
 
   /// Returns the links around a group that contains the leader. Other members of the group are too
   /// few to decide with it: learners, and at most half of the voters including the leader.
-  Route exile(SimNode leader, SplittableRandom chance) {
+  LinkSet exile(SimNode leader, SplittableRandom chance) {
     var group = new TreeSet<Long>();
     group.add(leader.id());
     var up = leader.up();
     if (up == null || chance.nextInt(4) == 0) {
-      return Route.around(group);
+      return LinkSet.around(group);
     }
     var configuration = up.raftStatus().configuration();
     int voters = 1;
@@ -111,7 +115,7 @@ final class FaultContext {
         voters += votes ? 1 : 0;
       }
     }
-    return Route.around(group);
+    return LinkSet.around(group);
   }
 
   /// Returns a random time in microseconds, from a fifth of an election timeout to four timeouts.

@@ -27,7 +27,7 @@ final class MembershipFaults {
     this.field = field;
   }
 
-  void add(Fault fault) {
+  void add(PlannedFault fault) {
     var asked = asked(fault.victim());
     var chance = fault.chance();
     var type =
@@ -49,7 +49,7 @@ final class MembershipFaults {
     }
   }
 
-  void promote(Fault fault) {
+  void promote(PlannedFault fault) {
     var asked = asked(fault.victim());
     if (asked != null) {
       learners().forEach(learner -> asked.promote(learner, noted()));
@@ -57,7 +57,7 @@ final class MembershipFaults {
   }
 
   /// Removes a member, in at least one of three cases the leader.
-  void remove(Fault fault) {
+  void remove(PlannedFault fault) {
     var asked = asked(fault.victim());
     var members = field.cluster.members();
     if (asked == null || members.size() < 2) {
@@ -69,7 +69,7 @@ final class MembershipFaults {
   }
 
   /// Replaces up to three members at once, by new members and by learners.
-  void replace(Fault fault) {
+  void replace(PlannedFault fault) {
     var asked = asked(fault.victim());
     if (asked != null) {
       replace(asked, fault.chance());
@@ -77,7 +77,7 @@ final class MembershipFaults {
   }
 
   /// Sends two or three conflicting requests at the same time.
-  void race(Fault fault) {
+  void race(PlannedFault fault) {
     var chance = fault.chance();
     for (int contenders = 2 + chance.nextInt(2); contenders > 0; contenders--) {
       var asked = asked(chance.nextInt(Integer.MAX_VALUE));
@@ -103,7 +103,7 @@ final class MembershipFaults {
   }
 
   /// Changes the number of voters to one, three or five, one member at a time.
-  void resize(Fault fault) {
+  void resize(PlannedFault fault) {
     var chance = fault.chance();
     resize(1 + 2 * chance.nextInt(MAX_VOTERS / 2 + 1), fault.harmMillis(), chance);
   }

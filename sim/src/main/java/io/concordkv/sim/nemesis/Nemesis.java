@@ -3,11 +3,11 @@ package io.concordkv.sim.nemesis;
 import io.concordkv.replica.wire.MessageCodec;
 import io.concordkv.sim.cluster.SimCluster;
 import io.concordkv.sim.cluster.SimNode;
-import io.concordkv.sim.cluster.Swarm;
-import io.concordkv.sim.net.Route;
+import io.concordkv.sim.cluster.SwarmConfig;
+import io.concordkv.sim.net.LinkSet;
 import io.concordkv.sim.net.SimNetwork;
 import io.concordkv.sim.snapshot.SnapshotOperator;
-import io.concordkv.sim.workload.Clients;
+import io.concordkv.sim.workload.SimClients;
 import io.concordkv.testkit.Simulation;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,11 +19,11 @@ public final class Nemesis {
   private final SimCluster cluster;
   private final SimNetwork network;
   private final FaultContext field;
-  private final List<Fault> faults;
-  private final NetworkHarm between;
-  private final ProcessHarm process;
-  private final DiskHarm disk;
-  private final Plots plots;
+  private final List<PlannedFault> faults;
+  private final LinkFaults between;
+  private final ProcessFaults process;
+  private final DiskFaults disk;
+  private final StagedFaults plots;
   private final MembershipFaults succession;
   private final FadingLease fading;
   private final SnapshotOperator operator;
@@ -34,22 +34,22 @@ public final class Nemesis {
       Simulation simulation,
       SimCluster cluster,
       SimNetwork network,
-      Clients clients,
-      Swarm swarm,
+      SimClients clients,
+      SwarmConfig swarm,
       SnapshotOperator operator) {
     this.simulation = simulation;
     this.cluster = cluster;
     this.network = network;
     field = new FaultContext(simulation, cluster, network, clients, swarm);
     this.operator = operator;
-    faults = new ArrayList<>(Fault.plan(swarm, simulation.random("nemesis")));
-    faults.addAll(Fault.snapshots(swarm, simulation.random("snapshots")));
-    faults.addAll(Fault.coordinatorCrashes(swarm, simulation.random("coordinatorCrashes")));
-    between = new NetworkHarm(field);
-    process = new ProcessHarm(field);
-    disk = new DiskHarm(field);
+    faults = new ArrayList<>(PlannedFault.plan(swarm, simulation.random("nemesis")));
+    faults.addAll(PlannedFault.snapshots(swarm, simulation.random("snapshots")));
+    faults.addAll(PlannedFault.coordinatorCrashes(swarm, simulation.random("coordinatorCrashes")));
+    between = new LinkFaults(field);
+    process = new ProcessFaults(field);
+    disk = new DiskFaults(field);
     succession = new MembershipFaults(field);
-    plots = new Plots(field, succession);
+    plots = new StagedFaults(field, succession);
     fading = new FadingLease(field, succession, plots);
   }
 
@@ -92,16 +92,16 @@ public final class Nemesis {
 
   /// Numbers of all planned faults and snapshots.
   public List<Integer> planned() {
-    return faults.stream().map(Fault::number).toList();
+    return faults.stream().map(PlannedFault::number).toList();
   }
 
   /// Readable descriptions of all planned faults and snapshots.
   public List<String> describe() {
-    return faults.stream().map(Fault::toString).toList();
+    return faults.stream().map(PlannedFault::toString).toList();
   }
 
-  private void strike(Fault fault) {
-    struck += fault.blow() == Blow.SNAPSHOT ? 0 : 1;
+  private void strike(PlannedFault fault) {
+    struck += fault.blow() == FaultKind.SNAPSHOT ? 0 : 1;
     simulation.note(fault.number());
     onStrike.accept(fault.toString());
     var victim = field.victim(fault);
@@ -122,8 +122,8 @@ public final class Nemesis {
       case LOSE_APPENDS -> between.deaf(fault, MessageCodec.APPEND);
       case LOSE_CHUNKS -> between.loseChunks(fault);
       case LOSE_VOTE_REPLIES -> between.deaf(fault, MessageCodec.VOTE_REPLY);
-      case CLOG -> between.clog(Route.ALL, fault);
-      case CLOG_ONE -> between.clog(Route.of(victim.id()), fault);
+      case CLOG -> between.clog(LinkSet.ALL, fault);
+      case CLOG_ONE -> between.clog(LinkSet.of(victim.id()), fault);
       case NARROW -> between.narrow(fault);
       case RESET -> between.reset(fault);
       case KILL -> process.kill(fault);

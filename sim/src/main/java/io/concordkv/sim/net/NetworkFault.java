@@ -4,23 +4,23 @@ import java.util.List;
 
 /// A network fault that lasts until its removal. Several faults can be active at once.
 public sealed interface NetworkFault {
-  Route route();
+  LinkSet route();
 
   /// All frames are lost.
-  record Cut(Route route) implements NetworkFault {}
+  record Cut(LinkSet route) implements NetworkFault {}
 
   /// Frames of these kinds are lost, all others arrive.
-  record Deaf(Route route, List<Integer> kinds) implements NetworkFault {
+  record Deaf(LinkSet route, List<Integer> kinds) implements NetworkFault {
     public Deaf {
       kinds = List.copyOf(kinds);
     }
   }
 
-  record Foul(Route route, Weather weather) implements NetworkFault {}
+  record Foul(LinkSet route, NetworkQuality weather) implements NetworkFault {}
 
   /// Frames of these kinds, or all frames if the list is empty, get a random extra delay. It is at
   /// most `maxMicros`, so that frames overtake one another.
-  record Late(Route route, List<Integer> kinds, int maxMicros) implements NetworkFault {
+  record Late(LinkSet route, List<Integer> kinds, int maxMicros) implements NetworkFault {
     public Late {
       kinds = List.copyOf(kinds);
     }
@@ -31,13 +31,13 @@ public sealed interface NetworkFault {
   }
 
   /// Frames wait until the fault ends, then all arrive at once.
-  record Clog(Route route) implements NetworkFault {}
+  record Clog(LinkSet route) implements NetworkFault {}
 
   /// Before each frame of replication, an older frame like it arrives at the same node, from its
   /// original sender. Random repetitions hardly ever arrive when a node could mistake them for the
   /// newer frame.
-  record Echo(Route route) implements NetworkFault {}
+  record Echo(LinkSet route) implements NetworkFault {}
 
   /// The bandwidth of each link is limited.
-  record Narrow(Route route, long bytesPerSecond) implements NetworkFault {}
+  record Narrow(LinkSet route, long bytesPerSecond) implements NetworkFault {}
 }

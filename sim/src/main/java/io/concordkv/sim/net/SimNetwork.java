@@ -38,13 +38,13 @@ public final class SimNetwork {
 
   private final SimLoop world;
   private final Simulation simulation;
-  private final Wiretap wiretap;
+  private final FrameObserver wiretap;
   private final TreeMap<Long, Port> ports = new TreeMap<>();
   private final TreeMap<Long, TreeMap<Long, LinkDirection>> wires = new TreeMap<>();
   private final List<NetworkFault> troubles = new ArrayList<>();
-  private final Echoes echoes = new Echoes();
+  private final RepeatedFrames echoes = new RepeatedFrames();
 
-  public SimNetwork(Simulation simulation, Wiretap wiretap) {
+  public SimNetwork(Simulation simulation, FrameObserver wiretap) {
     this.simulation = simulation;
     this.wiretap = wiretap;
     world = simulation.world();
@@ -89,7 +89,7 @@ public final class SimNetwork {
 
   /// Breaks the connections of `route`. Frames in transit are lost, and only a part of the last
   /// frame arrives.
-  public void reset(Route route) {
+  public void reset(LinkSet route) {
     for (var of : wires.values()) {
       for (var wire : of.values()) {
         if (route.covers(wire.from, wire.to)) {
@@ -119,7 +119,7 @@ public final class SimNetwork {
   private void tell(long from, long to) {
     var wire = wire(from, to);
     world.after(
-        Duration.ofNanos(micros(wire, Weather.FAIR) * 1000),
+        Duration.ofNanos(micros(wire, NetworkQuality.FAIR) * 1000),
         () -> {
           var port = ports.get(to);
           if (port != null && !cut(from, to)) {
@@ -133,7 +133,7 @@ public final class SimNetwork {
     for (var of : wires.values()) {
       for (var wire : of.values()) {
         for (var encoded : wire.release()) {
-          carry(wire, encoded, true, false, micros(wire, Weather.FAIR));
+          carry(wire, encoded, true, false, micros(wire, NetworkQuality.FAIR));
         }
       }
     }
@@ -173,7 +173,7 @@ public final class SimNetwork {
 
   private void pass(long from, long to, Frame frame) {
     var wire = wire(from, to);
-    var weather = Weather.FAIR;
+    var weather = NetworkQuality.FAIR;
     long bytesPerSecond = Long.MAX_VALUE;
     boolean clogged = false;
     boolean echoed = false;
@@ -242,7 +242,7 @@ public final class SimNetwork {
     return (wire.busyUntil - simulation.nanos()) / 1000;
   }
 
-  private static long micros(LinkDirection wire, Weather weather) {
+  private static long micros(LinkDirection wire, NetworkQuality weather) {
     long micros = wire.chance.nextInt(weather.minMicros(), weather.maxMicros() + 1);
     return wire.strikes(weather.slow())
         ? micros + wire.chance.nextInt(weather.slowMicros())

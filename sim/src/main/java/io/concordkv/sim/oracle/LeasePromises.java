@@ -5,7 +5,7 @@ import io.concordkv.raft.Message;
 import io.concordkv.raft.RaftStatus;
 import io.concordkv.raft.Role;
 import io.concordkv.replica.wire.MessageCodec;
-import io.concordkv.sim.net.Wiretap;
+import io.concordkv.sim.net.FrameObserver;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.transport.Frame;
 import java.util.HashMap;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Together these rules exclude the violations that [ReadLeases] detects. A fault in one of them
 /// shows even without an election at the wrong moment.
-public final class LeasePromises implements Wiretap {
+public final class LeasePromises implements FrameObserver {
   private final LongSupplier nanos;
   private final TreeMap<Long, Voter> voters = new TreeMap<>();
   private final TreeMap<Long, Reign> leaders = new TreeMap<>();
@@ -113,7 +113,7 @@ public final class LeasePromises implements Wiretap {
     var chosen = voters.get(candidate);
     boolean ordered = chosen != null && chosen.orders.contains(term - 1);
     // A removed leader knows of its removal and has no lease.
-    boolean alone = Configurations.quorum(now.configuration(), id -> id == now.id());
+    boolean alone = ConfigurationCheck.quorum(now.configuration(), id -> id == now.id());
     Violation.unless(
         late
             || ordered

@@ -2,7 +2,7 @@ package io.concordkv.sim.oracle;
 
 import io.concordkv.raft.Entry;
 import io.concordkv.raft.LogPosition;
-import io.concordkv.sim.model.Replay;
+import io.concordkv.sim.model.ModelReplay;
 import io.concordkv.sim.violation.Violation;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,9 +18,9 @@ final class LogFacts {
   private final Map<LogPosition, Entry> written = new HashMap<>();
   private final Map<LogPosition, Long> termBefore = new HashMap<>();
   private final List<Long> committed = new ArrayList<>();
-  private final Replay replay;
+  private final ModelReplay replay;
 
-  LogFacts(Replay replay) {
+  LogFacts(ModelReplay replay) {
     this.replay = replay;
   }
 
@@ -75,7 +75,7 @@ final class LogFacts {
     var entry = written.get(position);
     if (place > committed.size() || entry == null) {
       throw new Violation(
-          "I5 state-machine-safety", node + " commits " + position + ", which nobody else has");
+          "I5 state-machine-safety", node + " commits " + position + ", which no other member has");
     }
     committed.add(entry.term());
     committedIn.add(inTerm);

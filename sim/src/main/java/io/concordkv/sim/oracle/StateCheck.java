@@ -12,8 +12,8 @@ import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.shard.ShardStateMachine;
-import io.concordkv.sim.model.Replay;
-import io.concordkv.sim.model.Step;
+import io.concordkv.sim.model.ModelReplay;
+import io.concordkv.sim.model.ReplayStep;
 import io.concordkv.sim.violation.Violation;
 import java.util.Collection;
 import java.util.Optional;
@@ -45,7 +45,7 @@ public final class StateCheck {
   /// Number of revisions of the history in such a read. After a snapshot, all revisions are read.
   private static final int RECENT = 50;
 
-  private final Replay replay;
+  private final ModelReplay replay;
   private final Predicate<String> damaged;
   private final boolean alarms;
   private final TreeMap<String, Seen> seen = new TreeMap<>();
@@ -59,13 +59,13 @@ public final class StateCheck {
 
   /// @param damaged whether the disk of the named member was ever damaged; its reads may then fail,
   ///   but never return wrong data
-  public StateCheck(Replay replay, Predicate<String> damaged) {
+  public StateCheck(ModelReplay replay, Predicate<String> damaged) {
     this(replay, damaged, true);
   }
 
   /// @param alarms whether the members have the alarms of the log; a restore from a snapshot ends
   ///   them
-  public StateCheck(Replay replay, Predicate<String> damaged, boolean alarms) {
+  public StateCheck(ModelReplay replay, Predicate<String> damaged, boolean alarms) {
     this.replay = replay;
     this.damaged = damaged;
     this.alarms = alarms;
@@ -113,7 +113,7 @@ public final class StateCheck {
     }
     long index = node.stateMachine().applied().last().index();
     compare(check, name, node.stateMachine(), index);
-    var contents = new Contents(node.stateMachine().store(), back);
+    var contents = new KeyspaceContents(node.stateMachine().store(), back);
     env.workers()
         .run(
             Lane.BACKGROUND,
@@ -128,7 +128,7 @@ public final class StateCheck {
             });
   }
 
-  private Optional<Contents.Read> readable(String name, Contents contents) {
+  private Optional<KeyspaceContents.Read> readable(String name, KeyspaceContents contents) {
     try {
       return Optional.of(contents.get());
     } catch (CorruptionError e) {
@@ -219,7 +219,7 @@ public final class StateCheck {
     }
   }
 
-  private static void numbers(String check, String name, ShardStateMachine shard, Step step) {
+  private static void numbers(String check, String name, ShardStateMachine shard, ReplayStep step) {
     var store = shard.store();
     Violation.unless(
         shard.applied().last().term() == step.term()
@@ -238,7 +238,8 @@ public final class StateCheck {
                     step));
   }
 
-  private static void transactions(String check, String name, ShardStateMachine shard, Step step) {
+  private static void transactions(
+      String check, String name, ShardStateMachine shard, ReplayStep step) {
     var intents = shard.transactions().intents();
     var records = shard.transactions().records();
     Violation.unless(
@@ -248,7 +249,7 @@ public final class StateCheck {
   }
 
   /// Compares a pair if it is in memory. The reads of the complete state cover all other pairs.
-  private void pair(String name, MvccStore store, Bytes key, Step step) {
+  private void pair(String name, MvccStore store, Bytes key, ReplayStep step) {
     var reading = store.range(RangeQuery.of(Span.of(key)));
     if (!reading.resident()) {
       reading.close();
@@ -265,7 +266,7 @@ public final class StateCheck {
   }
 
   private void leases(
-      String check, String name, MvccStore store, Step step, Collection<Long> looked) {
+      String check, String name, MvccStore store, ReplayStep step, Collection<Long> looked) {
     boolean equal = store.leases().size() == step.leases().size();
     for (var lease : store.leases()) {
       Long ttl = step.leases().get(lease.id());
@@ -291,7 +292,7 @@ public final class StateCheck {
 
   /// Compares the users, roles and alarms, and the decisions that follow from them: a member may
   /// keep those.
-  private void users(String check, String name, ShardStateMachine shard, Step step) {
+  private void users(String check, String name, ShardStateMachine shard, ReplayStep step) {
     var expected = step.auth();
     var auth = shard.auth();
     Violation.unless(
@@ -317,7 +318,7 @@ public final class StateCheck {
     }
   }
 
-  private static void members(String check, String name, ShardStateMachine shard, Step step) {
+  private static void members(String check, String name, ShardStateMachine shard, ReplayStep step) {
     for (var member : shard.members()) {
       var published = step.published().get(member.id());
       if (published != null) {

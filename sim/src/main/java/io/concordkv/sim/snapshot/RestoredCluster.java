@@ -21,12 +21,12 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.shard.Member;
 import io.concordkv.sim.check.WatchCheck;
-import io.concordkv.sim.cluster.Swarm;
-import io.concordkv.sim.cluster.Toggle;
-import io.concordkv.sim.model.Replay;
-import io.concordkv.sim.model.Step;
+import io.concordkv.sim.cluster.SwarmConfig;
+import io.concordkv.sim.cluster.SwarmToggle;
+import io.concordkv.sim.model.ModelReplay;
+import io.concordkv.sim.model.ReplayStep;
+import io.concordkv.sim.net.FrameObserver;
 import io.concordkv.sim.net.SimNetwork;
-import io.concordkv.sim.net.Wiretap;
 import io.concordkv.sim.oracle.StateCheck;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.sim.workload.AsUser;
@@ -65,8 +65,8 @@ final class RestoredCluster {
 
   private static final int WRITES = 3;
 
-  private final Swarm swarm;
-  private final Replay replay;
+  private final SwarmConfig swarm;
+  private final ModelReplay replay;
   private final StateCheck states;
   private final SplittableRandom chance;
   private final SnapshotCopy copy;
@@ -99,7 +99,11 @@ final class RestoredCluster {
 
   /// @param name the snapshot's name in `copy`
   RestoredCluster(
-      Swarm swarm, Replay replay, SplittableRandom chance, SnapshotCopy copy, String name) {
+      SwarmConfig swarm,
+      ModelReplay replay,
+      SplittableRandom chance,
+      SnapshotCopy copy,
+      String name) {
     this.swarm = swarm;
     this.replay = replay;
     this.chance = chance;
@@ -107,13 +111,13 @@ final class RestoredCluster {
     this.name = name;
     states = new StateCheck(replay, _ -> false, false);
     simulation = new Simulation(chance.nextLong());
-    if (!swarm.has(Toggle.BUGGIFY)) {
+    if (!swarm.has(SwarmToggle.BUGGIFY)) {
       simulation.withoutFaultSites();
     }
-    if (swarm.has(Toggle.ENCRYPTION)) {
+    if (swarm.has(SwarmToggle.ENCRYPTION)) {
       simulation.encrypted(SimEncryption.key("sim"));
     }
-    network = new SimNetwork(simulation, Wiretap.all(List.of()));
+    network = new SimNetwork(simulation, FrameObserver.all(List.of()));
     int size = chance.nextInt(5);
     for (int i = 0; i < (size < 2 ? 1 : size); i++) {
       var founder = new Founder(i);
@@ -226,7 +230,7 @@ final class RestoredCluster {
     var next = simulation.env(machine);
     remove(next.files(), COPIES);
     if (next.files().list("").stream().allMatch(file -> file.equals("lock"))) {
-      Violation.unless(done.isEmpty(), CUT_OFF, "nothing is left of what was restored");
+      Violation.unless(done.isEmpty(), CUT_OFF, "the restored data is lost");
       return;
     }
     boolean settled = Node.isSettled(next.files());
@@ -239,7 +243,7 @@ final class RestoredCluster {
             found.add(refusal.toString());
           }
         });
-    await("a node looks at what is left", () -> !found.isEmpty());
+    await("a node opens the remaining files", () -> !found.isEmpty());
     Violation.unless(
         settled == found.getFirst().equals("entry " + index) && (settled || done.isEmpty()),
         CUT_OFF,
@@ -289,7 +293,7 @@ final class RestoredCluster {
   /// Without a quota, which the copied data may exceed.
   private NodeConfig config(Founder founder) {
     var config = swarm.config(founder.number);
-    return config.withUpkeep(config.upkeep().withQuota(0));
+    return config.withBackground(config.background().withQuota(0));
   }
 
   private Bootstrap bootstrap(Founder founder) {
@@ -341,7 +345,7 @@ final class RestoredCluster {
     return answers.getFirst();
   }
 
-  private void compareHashes(@Nullable KeyspaceHash saved, Step step) {
+  private void compareHashes(@Nullable KeyspaceHash saved, ReplayStep step) {
     var expected = saved;
     for (var founder : founders) {
       Answer<KeyspaceHash> answer =
@@ -355,7 +359,7 @@ final class RestoredCluster {
   }
 
   /// Checks that a watcher receives all events since the last compaction.
-  private void watch(Step step) {
+  private void watch(ReplayStep step) {
     var founder = founders.get(chance.nextInt(founders.size()));
     long start = Math.max(1, step.compactRevision() + 1);
     var request =
@@ -399,7 +403,7 @@ final class RestoredCluster {
 
   /// Writes to one key and checks that new revisions follow the snapshot's revision. Returns the
   /// newest pair.
-  private KeyValue write(Step step) {
+  private KeyValue write(ReplayStep step) {
     var model = replay.model();
     var before =
         model.all(step.revision()).stream()

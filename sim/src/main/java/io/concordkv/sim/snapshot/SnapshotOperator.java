@@ -10,9 +10,9 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.maintenance.NodeSnapshots;
 import io.concordkv.sim.cluster.SimCluster;
 import io.concordkv.sim.cluster.SimNode;
-import io.concordkv.sim.cluster.Swarm;
-import io.concordkv.sim.cluster.Toggle;
-import io.concordkv.sim.model.Replay;
+import io.concordkv.sim.cluster.SwarmConfig;
+import io.concordkv.sim.cluster.SwarmToggle;
+import io.concordkv.sim.model.ModelReplay;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.testkit.SimDisk;
 import io.concordkv.testkit.Simulation;
@@ -48,8 +48,8 @@ public final class SnapshotOperator {
 
   private final Simulation simulation;
   private final SimCluster cluster;
-  private final Swarm swarm;
-  private final Replay replay;
+  private final SwarmConfig swarm;
+  private final ModelReplay replay;
   private final List<Save> saves = new ArrayList<>();
   private Consumer<String> story = _ -> {};
 
@@ -96,7 +96,8 @@ public final class SnapshotOperator {
     }
   }
 
-  public SnapshotOperator(Simulation simulation, SimCluster cluster, Swarm swarm, Replay replay) {
+  public SnapshotOperator(
+      Simulation simulation, SimCluster cluster, SwarmConfig swarm, ModelReplay replay) {
     this.simulation = simulation;
     this.cluster = cluster;
     this.swarm = swarm;
@@ -183,21 +184,21 @@ public final class SnapshotOperator {
     var disk = simulation.disk(node.name());
     int operation = 1 + chance.nextInt(MAX_OPERATIONS);
     int kind = chance.nextInt(8);
-    boolean power = kind == 0 && swarm.has(Toggle.POWER_CUTS);
-    if (env != null && (power || (kind == 1 && swarm.has(Toggle.KILLS)))) {
+    boolean power = kind == 0 && swarm.has(SwarmToggle.POWER_CUTS);
+    if (env != null && (power || (kind == 1 && swarm.has(SwarmToggle.KILLS)))) {
       env.atMark(
           BEGINS,
           () -> {
             cluster.dieAt(node, operation, power);
             after(harmMillis, () -> cluster.start(node));
           });
-    } else if (kind == 2 && swarm.has(Toggle.BAD_DISKS)) {
+    } else if (kind == 2 && swarm.has(SwarmToggle.BAD_DISKS)) {
       switch (chance.nextInt(3)) {
         case 0 -> disk.failSyncs(DIRECTORY, 1);
         case 1 -> disk.failReads(DIRECTORY, 1);
         default -> disk.failWrites(DIRECTORY, 1);
       }
-    } else if (env != null && kind == 3 && swarm.has(Toggle.FULL_DISKS)) {
+    } else if (env != null && kind == 3 && swarm.has(SwarmToggle.FULL_DISKS)) {
       env.atMark(
           BEGINS,
           () -> {
@@ -258,8 +259,8 @@ public final class SnapshotOperator {
     story.accept(save + " is refused: " + why.code());
     simulation.note(why.code().name().hashCode());
     boolean disk =
-        swarm.has(Toggle.BAD_DISKS)
-            || swarm.has(Toggle.FULL_DISKS)
+        swarm.has(SwarmToggle.BAD_DISKS)
+            || swarm.has(SwarmToggle.FULL_DISKS)
             || simulation.disk(save.node.name()).wasDamaged();
     boolean right =
         switch (why.code()) {
@@ -290,7 +291,7 @@ public final class SnapshotOperator {
         checkpoint == null
             || harm == null
             || !harm.file().startsWith(save.name + "/")
-            || (swarm.has(Toggle.ENCRYPTION) && restored.readsLike(original)),
+            || (swarm.has(SwarmToggle.ENCRYPTION) && restored.readsLike(original)),
         RestoredCluster.REFUSED,
         () -> save + " passes for whole: " + harm);
     Violation.unless(

@@ -49,13 +49,13 @@ final class ConcurrentClient {
 
   private final String name;
   private final ConcordDb db;
-  private final Ledger ledger;
+  private final StoreModel ledger;
   private final World world;
   private final Gen gen;
   private final int keys;
   private int deeds;
 
-  ConcurrentClient(String name, ConcordDb db, Ledger ledger, World world, Gen gen, int keys) {
+  ConcurrentClient(String name, ConcordDb db, StoreModel ledger, World world, Gen gen, int keys) {
     this.name = name;
     this.db = db;
     this.ledger = ledger;
@@ -158,7 +158,7 @@ final class ConcurrentClient {
       Violation.unless(
           visible >= deed.number,
           "store.visible",
-          () -> deed + " and what is visible ends at " + visible);
+          () -> deed + " and the visible commits end at " + visible);
     }
   }
 
@@ -247,7 +247,7 @@ final class ConcurrentClient {
       }
       if (deed.moment < 0 && (!deed.reads.isEmpty() || !deed.writes.changes().isEmpty())) {
         deed.moment = newest();
-        Violation.unless(deed.moment >= before, "store.visible", "what was visible is gone");
+        Violation.unless(deed.moment >= before, "store.visible", "a visible commit is gone");
       }
     }
   }

@@ -7,8 +7,8 @@ import io.concordkv.base.env.FileException;
 import io.concordkv.embedded.HostedStore;
 import io.concordkv.embedded.StoppedException;
 import io.concordkv.sim.engine.EngineReport;
-import io.concordkv.sim.engine.Machine;
 import io.concordkv.sim.engine.MachineRun;
+import io.concordkv.sim.engine.SimMachine;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.testkit.Gen;
 import io.concordkv.testkit.PowerCut;
@@ -33,10 +33,10 @@ public final class StoreRun {
 
   private final StoreSetup setup;
   private final MachineRun run;
-  private final Machine machine;
+  private final SimMachine machine;
   private final Gen gen;
-  private final Operator operator;
-  private Ledger ledger = new Ledger();
+  private final StoreOperator operator;
+  private StoreModel ledger = new StoreModel();
 
   private @Nullable HostedStore store;
   private boolean stopping;
@@ -55,7 +55,7 @@ public final class StoreRun {
     machine = run.machine();
     machine.enduresFullDisks(true);
     gen = new Gen(machine.simulation().random("work").nextLong());
-    operator = new Operator(setup, gen.fork());
+    operator = new StoreOperator(setup, gen.fork());
   }
 
   /// Runs `seed`. If `engine` is null, the seed chooses the engine.
@@ -222,7 +222,8 @@ public final class StoreRun {
                   client.act();
                 }
               } catch (StoppedException stopped) {
-                Violation.unless(closing, "store.died", () -> "nobody has closed it: " + stopped);
+                Violation.unless(
+                    closing, "store.died", () -> "it stopped without a call of close: " + stopped);
                 world.reached("store/closed-meanwhile");
               }
             });
@@ -245,7 +246,7 @@ public final class StoreRun {
     stopping = !meanwhile;
     var opened = store;
     var threads = machine.simulation().threads();
-    run("somebody does not come to an end", meanwhile ? () -> !operating : threads::none);
+    run("a thread does not end", meanwhile ? () -> !operating : threads::none);
     if (!machine.alive() || opened == null) {
       return;
     }
@@ -272,7 +273,7 @@ public final class StoreRun {
           ended = true;
         });
     run("it does not close", () -> ended);
-    run("somebody waits for a closed store", threads::none);
+    run("a thread waits for a closed store", threads::none);
     boolean alive = machine.alive();
     machine.enduresFullDisks(true);
     if (alive) {
@@ -328,7 +329,7 @@ public final class StoreRun {
         machine.excuse(damage);
         run.lost();
         machine.replace();
-        ledger = new Ledger();
+        ledger = new StoreModel();
         operator.forget();
       }
     }

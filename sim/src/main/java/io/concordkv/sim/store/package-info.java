@@ -1,6 +1,6 @@
 /// Simulation of embedded stores: clients with transactions, backups and restores, on a machine
 /// with crashes and disk faults. [StoreRun] runs one seed and compares the results with the model,
-/// [Ledger].
+/// [StoreModel].
 @NullMarked
 package io.concordkv.sim.store;
 

@@ -230,7 +230,7 @@ public final class BankClients {
   private void read(
       PlannedTransaction transaction, ShardKey key, long called, Result.Ranged answer) {
     var pair = answer.pairs().isEmpty() ? null : answer.pairs().getFirst();
-    var balance = Balance.parse(pair == null ? Bytes.EMPTY : pair.value());
+    var balance = AccountBalance.parse(pair == null ? Bytes.EMPTY : pair.value());
     transaction.read(key, balance, pair == null ? 0 : pair.modRevision());
     var reads = new TreeMap<ShardKey, Long>();
     reads.put(key, balance.writer());
@@ -351,7 +351,7 @@ public final class BankClients {
   private static long amounts(ApiModel model) {
     return model.all(model.revision()).stream()
         .filter(pair -> isOfTransaction(pair.key().toUtf8()))
-        .mapToLong(pair -> Balance.parse(pair.value()).amount())
+        .mapToLong(pair -> AccountBalance.parse(pair.value()).amount())
         .sum();
   }
 
@@ -363,7 +363,7 @@ public final class BankClients {
         if (isOfTransaction(key)) {
           written
               .computeIfAbsent(new ShardKey(shard, key), _ -> new ArrayList<>())
-              .add(Balance.parse(event.pair().value()).writer());
+              .add(AccountBalance.parse(event.pair().value()).writer());
         }
       }
     }

@@ -51,7 +51,7 @@ final class PlannedTransaction {
   /// The pair that a read returned.
   ///
   /// @param revision 0: no pair
-  private record Read(Balance balance, long revision) {}
+  private record Read(AccountBalance balance, long revision) {}
 
   PlannedTransaction(
       long number,
@@ -67,7 +67,7 @@ final class PlannedTransaction {
     validates = chance.nextBoolean();
   }
 
-  void read(ShardKey key, Balance balance, long revision) {
+  void read(ShardKey key, AccountBalance balance, long revision) {
     reads.put(key, new Read(balance, revision));
   }
 
@@ -125,7 +125,7 @@ final class PlannedTransaction {
       }
       if (kind != Kind.AUDIT) {
         long amount = read == null ? 0 : read.balance.amount() + changes.getOrDefault(key, 0L);
-        var value = new Balance(amount, number).encode();
+        var value = new AccountBalance(amount, number).encode();
         writes.add(new Operation.Put(span.key(), value, 0, false, false, false));
       }
     }

@@ -2,9 +2,9 @@ package io.concordkv.sim.workload;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.node.api.Caller;
-import io.concordkv.node.api.Credentials;
+import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.api.Reply;
-import io.concordkv.node.auth.User;
+import io.concordkv.node.auth.AuthUser;
 import java.util.function.Consumer;
 
 /// A reply to a request that is sent with credentials.
@@ -21,13 +21,13 @@ public record AsUser<T>(Reply<T> reply, Caller caller) implements Reply<T> {
 
   /// The credentials of the administrator.
   public static Caller root() {
-    return caller(new Credentials.Certificate(User.ROOT));
+    return caller(new CallerCredentials.Certificate(AuthUser.ROOT));
   }
 
-  static Caller caller(Credentials credentials) {
+  static Caller caller(CallerCredentials credentials) {
     return new Caller() {
       @Override
-      public Credentials credentials() {
+      public CallerCredentials credentials() {
         return credentials;
       }
     };

@@ -1,14 +1,14 @@
 package io.concordkv.sim.workload;
 
-import io.concordkv.sim.check.Action;
-import io.concordkv.sim.check.Call;
 import io.concordkv.sim.check.CallOutcome;
+import io.concordkv.sim.check.KeyAction;
+import io.concordkv.sim.check.RecordedCall;
 import java.util.ArrayList;
 import java.util.List;
 
 /// All requests of clients with their answers, ordered by one logical clock.
 final class RequestHistory {
-  private final List<Call> calls = new ArrayList<>();
+  private final List<RecordedCall> calls = new ArrayList<>();
   private long moment;
   private int unknown;
 
@@ -16,16 +16,18 @@ final class RequestHistory {
     return ++moment;
   }
 
-  void answered(int client, String key, Action action, CallOutcome outcome, long invoked) {
-    calls.add(new Call(client, key, action, outcome, invoked, now()));
+  void answered(int client, String key, KeyAction action, CallOutcome outcome, long invoked) {
+    calls.add(new RecordedCall(client, key, action, outcome, invoked, now()));
   }
 
-  void unanswered(int client, String key, Action action, long invoked) {
+  void unanswered(int client, String key, KeyAction action, long invoked) {
     unknown++;
-    calls.add(new Call(client, key, action, new CallOutcome.Unknown(), invoked, Call.NEVER));
+    calls.add(
+        new RecordedCall(
+            client, key, action, new CallOutcome.Unknown(), invoked, RecordedCall.NEVER));
   }
 
-  List<Call> calls() {
+  List<RecordedCall> calls() {
     return calls;
   }
 

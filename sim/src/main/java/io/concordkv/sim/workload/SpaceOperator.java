@@ -18,10 +18,10 @@ import java.util.SplittableRandom;
 final class SpaceOperator {
   private static final long MAX_PAUSE_NANOS = Duration.ofSeconds(2).toNanos();
 
-  private final Clients world;
+  private final SimClients world;
   private final SplittableRandom chance;
 
-  SpaceOperator(Clients world, SplittableRandom chance) {
+  SpaceOperator(SimClients world, SplittableRandom chance) {
     this.world = world;
     this.chance = chance;
   }

@@ -24,7 +24,7 @@ final class WatchingClient {
   private static final int MAX_WATCHES = 4;
 
   private final String name;
-  private final Clients world;
+  private final SimClients world;
   private final SplittableRandom chance;
   private final RequestGenerator requests;
   private final boolean slow;
@@ -41,7 +41,11 @@ final class WatchingClient {
   /// @param home the only member to connect to, in all its lives, with one watch on all keys; null
   ///   allows all members
   WatchingClient(
-      String name, Clients world, SplittableRandom chance, @Nullable SimNode home, boolean slow) {
+      String name,
+      SimClients world,
+      SplittableRandom chance,
+      @Nullable SimNode home,
+      boolean slow) {
     this.name = name;
     this.world = world;
     this.chance = chance;
@@ -180,13 +184,13 @@ final class WatchingClient {
     private final SimNode node;
     private final int life;
     private final WatchHandle handle;
-    private final Room room;
+    private final WatcherCapacity room;
     private boolean closed;
 
     Stream(SimNode node, Node running) {
       this.node = node;
       life = node.lives();
-      room = new Room(name, answers());
+      room = new WatcherCapacity(name, answers());
       handle = running.watch(this, AsUser.root());
     }
 

@@ -17,7 +17,7 @@ class RetentionCheckTest {
 
   /// Creates a revision each second, and compacts in the second `at`.
   private void compact(HistoryRetention retention, double at, long revision) {
-    var writes = new Writes(log.replay(), new RetentionCheck(log.replay(), retention, 0));
+    var writes = new WriteCheck(log.replay(), new RetentionCheck(log.replay(), retention, 0));
     for (int second = 1; second < at; second++) {
       log.at(second);
       var put = put("a", "" + second);

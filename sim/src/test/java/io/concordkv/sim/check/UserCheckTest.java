@@ -12,8 +12,8 @@ import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.PasswordHash;
-import io.concordkv.node.auth.Permission;
 import io.concordkv.node.auth.Principal;
+import io.concordkv.node.auth.RolePermission;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.Command;
 import io.concordkv.sim.check.UserCheck.Ask;
@@ -54,7 +54,8 @@ class UserCheckTest {
 
   private long grant() {
     return change(
-        new AuthChange.GrantPermission("r", new Permission(Permission.READ_WRITE, LETTER_A)));
+        new AuthChange.GrantPermission(
+            "r", new RolePermission(RolePermission.READ_WRITE, LETTER_A)));
   }
 
   private long revoke() {
@@ -147,6 +148,6 @@ class UserCheckTest {
 
   private void permit(String from, String to) {
     var span = new Span(Bytes.of(from), Bytes.of(to));
-    change(new AuthChange.GrantPermission("r", new Permission(Permission.WRITE, span)));
+    change(new AuthChange.GrantPermission("r", new RolePermission(RolePermission.WRITE, span)));
   }
 }

@@ -11,7 +11,7 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.command.Envelope;
+import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.raft.Configuration;
@@ -24,11 +24,11 @@ import java.util.Objects;
 public final class PlantedLog {
   public static final long MEMBER = 7;
 
-  private final Replay replay = new Replay(() -> this.nanos);
+  private final ModelReplay replay = new ModelReplay(() -> this.nanos);
   private long nanos;
   private long requests;
 
-  public Replay replay() {
+  public ModelReplay replay() {
     return replay;
   }
 
@@ -59,7 +59,7 @@ public final class PlantedLog {
   }
 
   private Outcome commit(Mutation mutation, RequestId request, Principal by) {
-    var envelope = Envelope.of(1, request, by, 0, new Command.Change(mutation));
+    var envelope = CommandEnvelope.of(1, request, by, 0, new Command.Change(mutation));
     add(Entry.Kind.COMMAND, EnvelopeCodec.encode(envelope));
     return Objects.requireNonNull(replay.step(replay.size()).outcome());
   }
@@ -69,7 +69,7 @@ public final class PlantedLog {
     var request = new RequestId(MEMBER, 1, ++requests);
     add(
         Entry.Kind.COMMAND,
-        EnvelopeCodec.encode(Envelope.of(1, request, Principal.CLUSTER, 0, command)));
+        EnvelopeCodec.encode(CommandEnvelope.of(1, request, Principal.CLUSTER, 0, command)));
     return replay.size();
   }
 

@@ -20,7 +20,7 @@ class MutantPatchesTest {
 
   @TestFactory
   List<DynamicTest> a_patch_applies() {
-    return Patch.all(MUTANTS).stream()
+    return MutantPatch.all(MUTANTS).stream()
         .map(patch ->
             DynamicTest.dynamicTest(
                 patch.name(),
@@ -37,8 +37,8 @@ class MutantPatchesTest {
   @Tag("long")
   @TestFactory
   List<DynamicTest> a_patch_compiles() {
-    var forge = new Forge();
-    return Patch.all(MUTANTS).stream()
+    var forge = new MemoryCompiler();
+    return MutantPatch.all(MUTANTS).stream()
         .map(patch ->
             DynamicTest.dynamicTest(
                 patch.name(),
@@ -51,23 +51,23 @@ class MutantPatchesTest {
 
   @Test
   void every_known_bug_has_a_patch_or_a_reason_for_having_none() {
-    var patched = new TreeSet<>(Rows::compare);
-    for (var patch : Patch.all(MUTANTS)) {
+    var patched = new TreeSet<>(KnownBugs::compare);
+    for (var patch : MutantPatch.all(MUTANTS)) {
       var number = patch.name().split("-", 2)[0];
-      assertThat(Rows.compare(patch.row(), number)).as(patch.name()).isZero();
+      assertThat(KnownBugs.compare(patch.row(), number)).as(patch.name()).isZero();
       patched.add(patch.row());
     }
-    var reasons = Rows.notApplicable(MUTANTS.resolve("not-applicable.txt"));
-    var missing = new ArrayList<>(Rows.all());
+    var reasons = KnownBugs.notApplicable(MUTANTS.resolve("not-applicable.txt"));
+    var missing = new ArrayList<>(KnownBugs.all());
     missing.removeIf(row -> patched.contains(row) || reasons.containsKey(row));
     assertThat(missing).isEmpty();
     assertThat(reasons.keySet()).doesNotContainAnyElementsOf(patched);
-    assertThat(Rows.all()).containsAll(patched).containsAll(reasons.keySet());
+    assertThat(KnownBugs.all()).containsAll(patched).containsAll(reasons.keySet());
   }
 
   @Test
   void the_guards_named_by_the_patches_exist() {
-    Rows.notApplicable(MUTANTS.resolve("not-applicable.txt"))
+    KnownBugs.notApplicable(MUTANTS.resolve("not-applicable.txt"))
         .forEach((row, reason) -> assertThat(ROOT.resolve(reason.file())).as(row).exists());
   }
 
@@ -79,7 +79,7 @@ class MutantPatchesTest {
   @Test
   void a_patch_does_not_apply_to_other_code() {
     assertThatThrownBy(() -> patch("-b\n+c\n").apply("a\nB\nz\n"))
-        .isInstanceOf(Patch.Mismatch.class)
+        .isInstanceOf(MutantPatch.Mismatch.class)
         .hasMessageContaining("does not apply");
   }
 
@@ -88,14 +88,14 @@ class MutantPatchesTest {
     var patch = patch("-b\n+c\n");
     assertThat(patch.apply("a\nb\nz\na\nb\nz\n")).isEqualTo("a\nc\nz\na\nb\nz\n");
     assertThatThrownBy(() -> patch.apply("new\na\nb\nz\na\nb\nz\n"))
-        .isInstanceOf(Patch.Mismatch.class)
+        .isInstanceOf(MutantPatch.Mismatch.class)
         .hasMessageContaining("several places");
   }
 
   @Test
   void a_hunk_with_a_wrong_length_is_refused() {
     assertThatThrownBy(() -> patch("-b\n-b\n+c\n"))
-        .isInstanceOf(Patch.Mismatch.class)
+        .isInstanceOf(MutantPatch.Mismatch.class)
         .hasMessageContaining("other lengths");
   }
 
@@ -110,7 +110,8 @@ class MutantPatchesTest {
         +b
         """;
     var head = "Row: R1\nBug: planted\nCheck: none\n\n";
-    var patch = Patch.parse("R1-planted", head + file.formatted("One") + file.formatted("Two"));
+    var patch =
+        MutantPatch.parse("R1-planted", head + file.formatted("One") + file.formatted("Two"));
 
     assertThat(patch.files())
         .extracting(PatchedFile::className)
@@ -123,7 +124,7 @@ class MutantPatchesTest {
   }
 
   private static PatchedFile patch(String change) {
-    return Patch.parse(
+    return MutantPatch.parse(
             "R1-planted",
             """
             Row: R1

@@ -35,7 +35,7 @@ class SimNetworkTest {
 
   @Test
   void a_link_that_is_cut_one_way_works_the_other_way() {
-    network.add(new NetworkFault.Cut(Route.link(1, 2)));
+    network.add(new NetworkFault.Cut(LinkSet.link(1, 2)));
     send(one, 2, "lost");
     send(two, 1, "there");
     settle();
@@ -47,9 +47,9 @@ class SimNetworkTest {
 
   @Test
   void removing_one_fault_keeps_the_others() {
-    var first = new NetworkFault.Cut(Route.of(1));
+    var first = new NetworkFault.Cut(LinkSet.of(1));
     network.add(first);
-    network.add(new NetworkFault.Cut(Route.link(1, 2)));
+    network.add(new NetworkFault.Cut(LinkSet.link(1, 2)));
     network.remove(first);
     send(one, 2, "lost");
     send(one, 3, "there");
@@ -60,7 +60,7 @@ class SimNetworkTest {
 
   @Test
   void a_node_in_two_partition_groups_reaches_both() {
-    network.add(new NetworkFault.Cut(Route.between(List.of(List.of(1L, 2L), List.of(2L, 3L)))));
+    network.add(new NetworkFault.Cut(LinkSet.between(List.of(List.of(1L, 2L), List.of(2L, 3L)))));
     send(one, 3, "lost");
     send(one, 2, "a");
     send(three, 2, "b");
@@ -71,7 +71,7 @@ class SimNetworkTest {
 
   @Test
   void only_frames_of_the_chosen_kind_are_lost() {
-    network.add(new NetworkFault.Deaf(Route.ALL, List.of(KIND)));
+    network.add(new NetworkFault.Deaf(LinkSet.ALL, List.of(KIND)));
     send(one, 2, "lost");
     one.send(2, new Frame(Lane.DATA, 1, KIND + 1, Bytes.of("there")));
     settle();
@@ -81,7 +81,7 @@ class SimNetworkTest {
 
   @Test
   void a_blocked_link_releases_all_frames_at_once() {
-    var clog = new NetworkFault.Clog(Route.ALL);
+    var clog = new NetworkFault.Clog(LinkSet.ALL);
     network.add(clog);
     send(one, 2, "a");
     send(one, 2, "b");
@@ -95,7 +95,7 @@ class SimNetworkTest {
 
   @Test
   void a_link_with_low_bandwidth_delays_frames() {
-    network.add(new NetworkFault.Narrow(Route.ALL, 100));
+    network.add(new NetworkFault.Narrow(LinkSet.ALL, 100));
     send(one, 2, "x".repeat(182));
     simulation.runFor(Duration.ofMillis(1900));
     assertThat(arrived).isEmpty();
@@ -107,7 +107,7 @@ class SimNetworkTest {
   @Test
   void messages_in_flight_on_a_broken_connection_are_lost() {
     send(one, 2, "lost");
-    network.reset(Route.ALL);
+    network.reset(LinkSet.ALL);
     send(one, 2, "there");
     settle();
 
@@ -116,7 +116,8 @@ class SimNetworkTest {
 
   @Test
   void damage_is_noticed() {
-    network.add(new NetworkFault.Foul(Route.ALL, new Weather(0, 0, 1000, 100, 500, 0, 1, false)));
+    network.add(
+        new NetworkFault.Foul(LinkSet.ALL, new NetworkQuality(0, 0, 1000, 100, 500, 0, 1, false)));
     send(one, 2, "damaged");
     settle();
 
@@ -125,7 +126,8 @@ class SimNetworkTest {
 
   @Test
   void only_replication_frames_are_repeated() {
-    network.add(new NetworkFault.Foul(Route.ALL, new Weather(0, 1000, 0, 100, 500, 0, 1, true)));
+    network.add(
+        new NetworkFault.Foul(LinkSet.ALL, new NetworkQuality(0, 1000, 0, 100, 500, 0, 1, true)));
     send(one, 2, "twice");
     one.send(2, new Frame(Lane.DATA, 0, ReplicaHost.FIRST_NODE_KIND, Bytes.of("once")));
     simulation.runFor(Duration.ofMinutes(4));
@@ -137,7 +139,7 @@ class SimNetworkTest {
   void an_old_frame_is_repeated_before_a_similar_new_one() {
     send(one, 2, "old");
     settle();
-    network.add(new NetworkFault.Echo(Route.to(2)));
+    network.add(new NetworkFault.Echo(LinkSet.to(2)));
     three.send(2, new Frame(Lane.DATA, 1, KIND + 1, Bytes.of("another kind")));
     send(three, 2, "new");
     settle();
@@ -154,7 +156,7 @@ class SimNetworkTest {
     one.send(2, new StreamFrame.Chunk(old, 7, Bytes.of("seven")).encode(1));
     one.send(2, new StreamFrame.Chunk(old, 8, Bytes.of("eight")).encode(1));
     settle();
-    network.add(new NetworkFault.Echo(Route.ALL));
+    network.add(new NetworkFault.Echo(LinkSet.ALL));
     three.send(2, new StreamFrame.Offer(new StreamId(2, 1), 8, Bytes.EMPTY, digest).encode(1));
     settle();
 

@@ -11,7 +11,7 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
-import io.concordkv.sim.model.Replay;
+import io.concordkv.sim.model.ModelReplay;
 import io.concordkv.sim.net.SimNetwork;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.testkit.SimEnv;
@@ -67,8 +67,8 @@ final class FilesCheckTest {
     var network =
         new SimNetwork(
             simulation,
-            new Oracle(
-                new Replay(simulation::nanos),
+            new ClusterOracle(
+                new ModelReplay(simulation::nanos),
                 name -> simulation.disk(name).medium(),
                 _ -> false,
                 _ -> false));

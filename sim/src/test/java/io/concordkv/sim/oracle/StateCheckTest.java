@@ -13,7 +13,7 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
-import io.concordkv.sim.model.Replay;
+import io.concordkv.sim.model.ModelReplay;
 import io.concordkv.sim.net.SimNetwork;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.storage.engine.WriteBatch;
@@ -32,9 +32,9 @@ class StateCheckTest {
   private static final String NAME = "n";
 
   private final Simulation simulation = new Simulation(1).withoutFaultSites();
-  private final Replay replay = new Replay(simulation::nanos);
-  private final Oracle oracle =
-      new Oracle(replay, name -> simulation.disk(name).medium(), _ -> false, _ -> false);
+  private final ModelReplay replay = new ModelReplay(simulation::nanos);
+  private final ClusterOracle oracle =
+      new ClusterOracle(replay, name -> simulation.disk(name).medium(), _ -> false, _ -> false);
   private final StateCheck states = new StateCheck(replay, _ -> false);
   private final SimNetwork network = new SimNetwork(simulation, oracle);
   private @Nullable SimEnv env;
@@ -83,7 +83,7 @@ class StateCheckTest {
   void a_read_of_all_data_notices_a_changed_value() {
     // As many revisions as the log made, but not the same ones.
     tamper(put("c", "wrong"));
-    var contents = new Contents(node().shard().store(), 100);
+    var contents = new KeyspaceContents(node().shard().store(), 100);
     write(put("d", "3"), false);
     assertThat(contents.difference(contents.get(), replay.model())).contains("wrong");
   }

@@ -35,6 +35,7 @@ class TransferGeneratorTest {
 
   @Test
   void a_balance_is_stored_with_its_writer() {
-    assertThat(Balance.parse(new Balance(-17, 4).encode())).isEqualTo(new Balance(-17, 4));
+    assertThat(AccountBalance.parse(new AccountBalance(-17, 4).encode()))
+        .isEqualTo(new AccountBalance(-17, 4));
   }
 }

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// The settings of an engine, given or by default, all within their ranges.
 public final class Settings {
@@ -22,25 +23,39 @@ public final class Settings {
   /// [ConcordException] with [ErrorCode#BAD_SETTING] that lists the allowed ones.
   public static Settings parse(String engine, List<Setting> known, Map<String, String> given) {
     var settings = new Settings(engine);
+    var texts = new TreeMap<>(given);
     for (var setting : known) {
-      var text = given.get(setting.name());
+      var text = texts.remove(setting.name());
+      var alias = alias(setting);
+      if (alias != null && texts.containsKey(alias)) {
+        if (text != null) {
+          throw new ConcordException(
+              ErrorCode.BAD_SETTING,
+              "%s and %s are the same setting of engine %s: give only one of them"
+                  .formatted(setting.name(), alias, engine));
+        }
+        text = texts.remove(alias);
+      }
       settings.values.put(
           setting.name(), text == null ? setting.defaults() : setting.parse(engine, text));
     }
-    for (var name : new TreeMap<>(given).keySet()) {
-      if (!settings.values.containsKey(name)) {
-        var names = known.stream().map(Setting::name).collect(Collectors.joining(", "));
-        throw new ConcordException(
-            ErrorCode.BAD_SETTING,
-            "engine "
-                + engine
-                + " has no setting '"
-                + name
-                + "': it has "
-                + (names.isEmpty() ? "none" : names));
-      }
+    if (!texts.isEmpty()) {
+      var names = known.stream().map(Setting::name).collect(Collectors.joining(", "));
+      throw new ConcordException(
+          ErrorCode.BAD_SETTING,
+          "engine "
+              + engine
+              + " has no setting '"
+              + texts.firstKey()
+              + "': it has "
+              + (names.isEmpty() ? "none" : names));
     }
     return settings;
+  }
+
+  /// The earlier name of a setting, which stays valid.
+  private static @Nullable String alias(Setting setting) {
+    return setting.name().equals("tombstone-density") ? "crowded-deletions" : null;
   }
 
   /// The name of the engine.

@@ -45,7 +45,7 @@ final class LogWriter {
   private boolean lost;
 
   /// The segments that the current write has begun, and whether the spare is one of them.
-  private final List<Segment> opened = new ArrayList<>(0);
+  private final List<OpenSegment> opened = new ArrayList<>(0);
 
   private boolean spareUsed;
 
@@ -55,14 +55,14 @@ final class LogWriter {
   /// @param almostFull whether the next segment should be prepared
   /// @param room the free bytes of the newest segment
   record Written(
-      long end, List<Segment> opened, boolean usedSpare, boolean almostFull, long room) {}
+      long end, List<OpenSegment> opened, boolean usedSpare, boolean almostFull, long room) {}
 
   LogWriter(
       FileSystem files,
       String directory,
       WalOptions options,
       RandomGenerator epochs,
-      Recovery recovered) {
+      WalRecovery recovered) {
     this.files = files;
     this.directory = directory;
     this.options = options;
@@ -80,7 +80,7 @@ final class LogWriter {
   ///
   /// After a loss the marker stays above the end. So the next opening still reports the loss if the
   /// host dies before its first write.
-  Segment begin() {
+  OpenSegment begin() {
     if (lost) {
       marker.write(Math.max(marker.position(), end + 1));
       marker.sync();
@@ -159,7 +159,7 @@ final class LogWriter {
   }
 
   /// Begins a segment in a new file. On an almost full disk it tries smaller and smaller sizes.
-  private Segment rotateUnprepared(long bytes) {
+  private OpenSegment rotateUnprepared(long bytes) {
     long size = Math.min(SMALL_SEGMENT_BYTES, options.segmentBytes());
     while (true) {
       try {
@@ -173,7 +173,7 @@ final class LogWriter {
     }
   }
 
-  private Segment rotate(@Nullable SpareSegment spare, long prepared, long bytes) {
+  private OpenSegment rotate(@Nullable SpareSegment spare, long prepared, long bytes) {
     var from = spare == null ? directory + "/" + UNPREPARED : spare.path();
     long room = Math.max(prepared, WalFormat.SEGMENT_HEADER_BYTES + bytes);
     var next = new SegmentHeader(sequence(), end, epochs.nextLong(), chain);
@@ -189,7 +189,7 @@ final class LogWriter {
     header = next;
     nextSequence = next.sequence() + 1;
     records = 0;
-    return new Segment(path, end, capacity);
+    return new OpenSegment(path, end, capacity);
   }
 
   /// Writes the header `first` to the file `path` and extends the file to `bytes`.

@@ -24,7 +24,7 @@ final class SegmentPool {
   private final Env env;
   private final String directory;
   private final long segmentBytes;
-  private final ArrayDeque<Segment> retired = new ArrayDeque<>();
+  private final ArrayDeque<OpenSegment> retired = new ArrayDeque<>();
   private @Nullable SpareSegment ready;
   private @Nullable SpareSegment growing;
   private boolean wanted;
@@ -56,7 +56,7 @@ final class SegmentPool {
     }
   }
 
-  void retire(Segment segment) {
+  void retire(OpenSegment segment) {
     retired.add(segment);
     step();
   }
@@ -109,7 +109,7 @@ final class SegmentPool {
             });
   }
 
-  private Optional<SpareSegment> retire(Segment segment, @Nullable SpareSegment spare) {
+  private Optional<SpareSegment> retire(OpenSegment segment, @Nullable SpareSegment spare) {
     if (spare == null) {
       env.files().delete(segment.path());
       env.files().syncDirectory(directory);

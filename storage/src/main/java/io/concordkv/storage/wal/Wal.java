@@ -56,7 +56,7 @@ public final class Wal implements AutoCloseable {
   private final long maxUnsyncedBytes;
   private final LogWriter writer;
   private final SegmentPool spares;
-  private final ArrayDeque<Segment> segments;
+  private final ArrayDeque<OpenSegment> segments;
   private final ArrayDeque<Waiter> waiters = new ArrayDeque<>();
   private final ArrayDeque<GroupBuffer> free = new ArrayDeque<>();
 
@@ -79,7 +79,7 @@ public final class Wal implements AutoCloseable {
 
   private record Waiter(long position, Runnable then) {}
 
-  private Wal(Env env, String directory, WalOptions options, Recovery recovered) {
+  private Wal(Env env, String directory, WalOptions options, WalRecovery recovered) {
     this.env = env;
     this.options = options;
     tail = recovered.tail();
@@ -134,7 +134,7 @@ public final class Wal implements AutoCloseable {
       WalOptions options,
       ObjLongConsumer<WalRecord> replay,
       Consumer<WalDamage> damaged) {
-    var recovered = Recovery.run(env.files(), directory, replay, damaged);
+    var recovered = WalRecovery.run(env.files(), directory, replay, damaged);
     boolean opened = false;
     try {
       var wal = new Wal(env, directory, options, recovered);
@@ -268,7 +268,7 @@ public final class Wal implements AutoCloseable {
   }
 
   /// Adds a new segment. It replaces an empty one, whose name it takes.
-  private void opened(Segment segment) {
+  private void opened(OpenSegment segment) {
     if (segments.getLast().first() == segment.first()) {
       segments.removeLast();
     }
@@ -364,7 +364,7 @@ public final class Wal implements AutoCloseable {
   /// The oldest complete segment that ends above `position`; null if there is none. It does not
   /// change until it is trimmed.
   public @Nullable WalSegment completeFrom(long position) {
-    Segment before = null;
+    OpenSegment before = null;
     for (var segment : segments) {
       if (before != null && segment.first() > position) {
         return new WalSegment(before.path(), before.first(), segment.first());

@@ -55,7 +55,7 @@ public final class WalFollower {
     var firsts = new TreeSet<Long>();
     for (var name : files.list(directory)) {
       if (name.endsWith(WalFormat.SEGMENT_SUFFIX)) {
-        firsts.add(Recovery.first(directory, name));
+        firsts.add(WalRecovery.first(directory, name));
       }
     }
     return firsts;

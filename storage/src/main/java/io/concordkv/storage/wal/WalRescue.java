@@ -20,6 +20,6 @@ public final class WalRescue {
     if (!files.exists(directory)) {
       return WalTail.CLEAN;
     }
-    return Recovery.look(files, directory, (record, _) -> records.accept(record), damages);
+    return WalRecovery.look(files, directory, (record, _) -> records.accept(record), damages);
   }
 }

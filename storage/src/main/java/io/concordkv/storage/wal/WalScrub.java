@@ -13,12 +13,12 @@ public final class WalScrub implements AutoCloseable {
   private final FileSystem files;
 
   /// The last element only marks the end of the previous one.
-  private final ArrayDeque<Segment> segments;
+  private final ArrayDeque<OpenSegment> segments;
 
   private final GroupChain chain = new GroupChain();
   private @Nullable SegmentReader reader;
 
-  WalScrub(FileSystem files, List<Segment> segments) {
+  WalScrub(FileSystem files, List<OpenSegment> segments) {
     this.files = files;
     this.segments = new ArrayDeque<>(segments);
   }
@@ -69,7 +69,7 @@ public final class WalScrub implements AutoCloseable {
   }
 
   /// Keeps the segment for the next step unless its end is reached.
-  private void requeue(Segment segment, long end) {
+  private void requeue(OpenSegment segment, long end) {
     if (chain.end() < end) {
       segments.addFirst(segment);
     } else {
@@ -77,7 +77,7 @@ public final class WalScrub implements AutoCloseable {
     }
   }
 
-  private @Nullable SegmentReader open(Segment segment) {
+  private @Nullable SegmentReader open(OpenSegment segment) {
     try {
       return SegmentReader.open(files, segment.path(), SegmentReader.WINDOW_BYTES);
     } catch (FileException gone) {

@@ -45,7 +45,7 @@ public final class WalSnapshot implements AutoCloseable {
         var names = new TreeMap<Long, String>();
         for (var name : files.list(directory)) {
           if (name.endsWith(WalFormat.SEGMENT_SUFFIX)) {
-            names.put(Recovery.first(directory, name), name);
+            names.put(WalRecovery.first(directory, name), name);
           }
         }
         snapshot.open(files, directory, names);
@@ -75,7 +75,7 @@ public final class WalSnapshot implements AutoCloseable {
   public static WalSnapshot ofSegment(FileSystem files, String directory, String name) {
     var snapshot = new WalSnapshot();
     var names = new TreeMap<Long, String>();
-    names.put(Recovery.first(directory, name), name);
+    names.put(WalRecovery.first(directory, name), name);
     try {
       snapshot.open(files, directory, names);
       snapshot.scan(Long.MIN_VALUE, false);
@@ -177,7 +177,7 @@ public final class WalSnapshot implements AutoCloseable {
       chain = walk(entry, before, chain);
       sequence = end > header.first() ? header.sequence() : header.sequence() - 1;
       if (!last && end != before) {
-        damage = Recovery.damaged(entry.path, header, end, "there is a later segment behind it");
+        damage = WalRecovery.damaged(entry.path, header, end, "there is a later segment behind it");
         keep(i + 1);
         return;
       }
@@ -211,7 +211,7 @@ public final class WalSnapshot implements AutoCloseable {
     for (int tried = 0; tried < TRIES; tried++) {
       damage = null;
       try {
-        tail = Recovery.judge(entry.path, entry.reader, end, acked);
+        tail = WalRecovery.judge(entry.path, entry.reader, end, acked);
       } catch (CorruptionError found) {
         damage = found;
       }

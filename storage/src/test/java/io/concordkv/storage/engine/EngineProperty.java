@@ -112,7 +112,7 @@ class EngineProperty {
           case 2 -> get(model, List.copyOf(engines));
           case 3 -> scan(model, List.copyOf(engines));
           case 4 -> hold();
-          case 5 -> letGo();
+          case 5 -> release();
           case 6 -> engines.forEach(Engine::flush);
           case 7 -> reopen();
           case 8 -> replace();
@@ -129,7 +129,7 @@ class EngineProperty {
         }
       }
       while (!held.isEmpty()) {
-        letGo();
+        release();
       }
       simulation.runFor(Duration.ofMinutes(5));
       check();
@@ -305,7 +305,7 @@ class EngineProperty {
       }
     }
 
-    private void letGo() {
+    private void release() {
       if (!held.isEmpty()) {
         held.remove(gen.below(held.size())).views().forEach(View::close);
       }
@@ -345,7 +345,7 @@ class EngineProperty {
 
     private void letAllGo() {
       while (!held.isEmpty()) {
-        letGo();
+        release();
       }
     }
 

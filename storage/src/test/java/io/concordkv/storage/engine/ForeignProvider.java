@@ -1,7 +1,7 @@
 package io.concordkv.storage.engine;
 
-import io.concordkv.storage.engine.memory.Content;
 import io.concordkv.storage.engine.memory.Epochs;
+import io.concordkv.storage.engine.memory.MemoryContent;
 import io.concordkv.storage.engine.memory.MemoryProvider;
 import java.util.function.Function;
 
@@ -12,7 +12,7 @@ public final class ForeignProvider extends MemoryProvider {
   }
 
   @Override
-  protected Function<Epochs, Content> contents(Settings settings) {
+  protected Function<Epochs, MemoryContent> contents(Settings settings) {
     return TreeMapContent::new;
   }
 }

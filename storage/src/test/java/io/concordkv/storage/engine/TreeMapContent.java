@@ -1,10 +1,10 @@
 package io.concordkv.storage.engine;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.storage.engine.memory.Content;
 import io.concordkv.storage.engine.memory.Epoch;
 import io.concordkv.storage.engine.memory.Epochs;
-import io.concordkv.storage.engine.memory.Walk;
+import io.concordkv.storage.engine.memory.MemoryContent;
+import io.concordkv.storage.engine.memory.PairWalk;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// The simplest possible content: a map that is copied for each epoch.
-final class TreeMapContent implements Content {
+final class TreeMapContent implements MemoryContent {
   private final NavigableMap<Bytes, Bytes> map = new TreeMap<>();
 
   TreeMapContent(Epochs epochs) {
@@ -44,7 +44,7 @@ final class TreeMapContent implements Content {
       }
 
       @Override
-      public Walk walk(KeyRange range) {
+      public PairWalk walk(KeyRange range) {
         return new MapWalk(copy);
       }
     };
@@ -60,7 +60,7 @@ final class TreeMapContent implements Content {
     return 200L * map.size();
   }
 
-  private static final class MapWalk implements Walk {
+  private static final class MapWalk implements PairWalk {
     private final NavigableMap<Bytes, Bytes> map;
     private Map.@Nullable Entry<Bytes, Bytes> at;
 

@@ -9,7 +9,7 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.Crc32c;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.wal.WalFormat.SegmentHeader;
-import io.concordkv.testkit.Fuzz;
+import io.concordkv.testkit.DecoderFuzzer;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
 import java.util.ArrayList;
@@ -34,7 +34,7 @@ final class WalDecodingProperty {
 
   @Test
   void another_group_with_a_valid_checksum_is_refused_or_read_as_it_is() {
-    Fuzz.check(
+    DecoderFuzzer.check(
         1000,
         List.of(records("one", "two"), records("three", "four"), records("x".repeat(300), "")),
         body -> read(body, 2, true).size() + read(body, 2, false).size());
@@ -43,7 +43,7 @@ final class WalDecodingProperty {
   @Test
   void a_header_in_another_form_is_refused_or_read_as_it_is() {
     var header = new SegmentHeader(1, 0, EPOCH, 0).encode();
-    Fuzz.check(
+    DecoderFuzzer.check(
         1000,
         List.of(header.slice(0, header.length() - 4)),
         damaged -> {
@@ -67,7 +67,7 @@ final class WalDecodingProperty {
   void another_marker_is_refused_or_read_as_it_is() {
     var path = DIRECTORY + "/" + WalFormat.MARKER;
     var slot = new ByteWriter().u64(1).u64(90).finish();
-    Fuzz.check(
+    DecoderFuzzer.check(
         1000,
         List.of(slot, new ByteWriter().u64(3).u64(200).finish()),
         damaged -> {

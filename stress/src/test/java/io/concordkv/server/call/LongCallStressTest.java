@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 final class LongCallStressTest {
   /// Checks the rules of gRPC: one end, and no message after it.
-  private static final class Strict extends ServerCall<Received<String>, String> {
+  private static final class Strict extends ServerCall<ReceivedMessage<String>, String> {
     private volatile boolean closed;
 
     @Override
@@ -44,7 +44,7 @@ final class LongCallStressTest {
     }
 
     @Override
-    public MethodDescriptor<Received<String>, String> getMethodDescriptor() {
+    public MethodDescriptor<ReceivedMessage<String>, String> getMethodDescriptor() {
       throw new UnsupportedOperationException();
     }
   }

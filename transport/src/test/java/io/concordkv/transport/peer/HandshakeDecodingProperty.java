@@ -2,7 +2,7 @@ package io.concordkv.transport.peer;
 
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
-import io.concordkv.testkit.Fuzz;
+import io.concordkv.testkit.DecoderFuzzer;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.FrameCodec;
 import io.concordkv.transport.Lane;
@@ -20,19 +20,19 @@ final class HandshakeDecodingProperty {
   void a_modified_hello_is_refused_or_decoded_exactly() {
     var short_ = Handshake.write(new Handshake.Hello(2, Lane.BULK, 0xC1, 0xA, 0xB, 0xD, ""));
     var whole = Handshake.write(new Handshake.Hello(2, Lane.DATA, 1, 2, 3, 4, "host:2380"));
-    Fuzz.check(
+    DecoderFuzzer.check(
         CASES,
         List.of(short_, whole),
-        Fuzz::withChecksum,
+        DecoderFuzzer::withChecksum,
         words -> Objects.requireNonNullElse(Handshake.readHello(words), "none"));
   }
 
   @Test
   void a_modified_answer_is_refused_or_decoded_exactly() {
-    Fuzz.check(
+    DecoderFuzzer.check(
         CASES,
         List.of(Handshake.write(Handshake.Answer.WELCOME)),
-        Fuzz::withChecksum,
+        DecoderFuzzer::withChecksum,
         words -> Objects.requireNonNullElse(Handshake.readAnswer(words), "none"));
   }
 
@@ -42,7 +42,7 @@ final class HandshakeDecodingProperty {
         List.of(
             FrameCodec.encode(new Frame(Lane.DATA, 7, 65, Bytes.of("concord"))),
             FrameCodec.encode(new Frame(Lane.CONTROL, -1, 255, Bytes.EMPTY)));
-    Fuzz.check(
+    DecoderFuzzer.check(
         CASES,
         frames,
         HandshakeDecodingProperty::withChecksumBefore,

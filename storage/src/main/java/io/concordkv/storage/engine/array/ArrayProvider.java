@@ -2,8 +2,8 @@ package io.concordkv.storage.engine.array;
 
 import io.concordkv.storage.engine.Setting;
 import io.concordkv.storage.engine.Settings;
-import io.concordkv.storage.engine.memory.Content;
 import io.concordkv.storage.engine.memory.Epochs;
+import io.concordkv.storage.engine.memory.MemoryContent;
 import io.concordkv.storage.engine.memory.MemoryProvider;
 import java.util.List;
 import java.util.function.Function;
@@ -21,7 +21,7 @@ public final class ArrayProvider extends MemoryProvider {
   }
 
   @Override
-  protected Function<Epochs, Content> contents(Settings settings) {
+  protected Function<Epochs, MemoryContent> contents(Settings settings) {
     boolean appends = settings.of(MODE) == 0;
     return epochs -> new SortedArray(epochs, appends);
   }

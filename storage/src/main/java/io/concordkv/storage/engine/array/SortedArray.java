@@ -3,14 +3,14 @@ package io.concordkv.storage.engine.array;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.storage.engine.KeyRange;
-import io.concordkv.storage.engine.memory.Content;
 import io.concordkv.storage.engine.memory.Epoch;
 import io.concordkv.storage.engine.memory.Epochs;
 import io.concordkv.storage.engine.memory.KeyPrefix;
+import io.concordkv.storage.engine.memory.MemoryContent;
 import io.concordkv.storage.engine.memory.PairHeap;
+import io.concordkv.storage.engine.memory.PairWalk;
 import io.concordkv.storage.engine.memory.SortedPairs;
 import io.concordkv.storage.engine.memory.SortedWalk;
-import io.concordkv.storage.engine.memory.Walk;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A view keeps the arrays of its epoch. Appended pairs lie behind its end and do not affect it;
 /// the first other write copies the arrays.
-final class SortedArray implements Content {
+final class SortedArray implements MemoryContent {
   private static final int MIN_CAPACITY = 16;
 
   /// The minimum limit of waiting changes. Half the number of pairs may wait if that is more.
@@ -165,7 +165,7 @@ final class SortedArray implements Content {
       }
 
       @Override
-      public Walk walk(KeyRange range) {
+      public PairWalk walk(KeyRange range) {
         return new SortedWalk(frozenPrefixes, frozenReferences, frozenSize, segments);
       }
     };

@@ -47,7 +47,7 @@ public final class BPlusTreeEngine implements Engine {
   private final AtomicLong nextFile;
   private final AtomicBoolean closed = new AtomicBoolean();
   private final ArrayDeque<Waiting> whenDurable = new ArrayDeque<>();
-  private Tree tree;
+  private CheckpointTree tree;
 
   /// The newest first; only that one receives writes.
   private Memtable[] deltas;
@@ -395,7 +395,7 @@ public final class BPlusTreeEngine implements Engine {
   private void finish(TreeCheckpoint job) {
     checkpoint = null;
     var old = tree;
-    tree = new Tree(old.file, job.head());
+    tree = new CheckpointTree(old.file, job.head());
     deltas = Arrays.copyOf(deltas, deltas.length - job.deltas.size());
     durableMark = tree.head.mark();
     counters.wrote(job.written());
@@ -449,7 +449,7 @@ public final class BPlusTreeEngine implements Engine {
   /// Switches to the content of `file`.
   private void use(TreeFile file) {
     var head = file.head();
-    tree = new Tree(file, head);
+    tree = new CheckpointTree(file, head);
     // Pages of a checkpoint that a crash interrupted must never match a later generation.
     int gap = env.random("bplustree/generation/" + directory).nextInt(GENERATION_GAP);
     nextGeneration = head.generation() + 1 + gap;
@@ -459,20 +459,20 @@ public final class BPlusTreeEngine implements Engine {
     deltas = new Memtable[] {newDelta()};
   }
 
-  private void releaseFromAnyThread(Tree held) {
+  private void releaseFromAnyThread(CheckpointTree held) {
     if (held.release()) {
       env.loop().post(() -> retire(held));
     }
   }
 
-  private void release(Tree held) {
+  private void release(CheckpointTree held) {
     if (held.release()) {
       retire(held);
     }
   }
 
   /// Frees a tree without readers.
-  private void retire(Tree gone) {
+  private void retire(CheckpointTree gone) {
     var file = gone.file;
     if (file.space.end(gone.head.generation())) {
       file.close();

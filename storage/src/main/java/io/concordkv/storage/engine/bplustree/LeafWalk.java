@@ -2,7 +2,7 @@ package io.concordkv.storage.engine.bplustree;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
-import io.concordkv.storage.engine.bplustree.page.Page;
+import io.concordkv.storage.engine.bplustree.page.TreePage;
 import org.jspecify.annotations.Nullable;
 
 /// A walk over the leaves of a tree in both directions.
@@ -11,22 +11,22 @@ import org.jspecify.annotations.Nullable;
 /// have to be rewritten too. Instead the walk keeps the path from the root, whose pages are in
 /// memory, and finds the next leaf there.
 final class LeafWalk {
-  private final Tree tree;
+  private final CheckpointTree tree;
 
   /// The branch pages from the root to the leaf, and the index of the child taken in each.
-  private Page[] way = new Page[0];
+  private TreePage[] way = new TreePage[0];
 
   private int[] child = new int[0];
 
   /// Whether a page on the path could not be read.
   private boolean lost;
 
-  LeafWalk(Tree tree) {
+  LeafWalk(CheckpointTree tree) {
     this.tree = tree;
   }
 
   /// Goes to the leaf for `key`, or with null to the last leaf. Null if the tree is empty.
-  @Nullable Page to(@Nullable Bytes key) {
+  @Nullable TreePage to(@Nullable Bytes key) {
     if (tree.isEmpty()) {
       return null;
     }
@@ -34,7 +34,7 @@ final class LeafWalk {
     var top = tree.top();
     var page = top.page;
     if (way.length != page.level) {
-      way = new Page[page.level];
+      way = new TreePage[page.level];
       child = new int[page.level];
     }
     for (int depth = 0; !page.isLeaf(); depth++) {
@@ -51,7 +51,7 @@ final class LeafWalk {
   }
 
   /// Goes to the next leaf, or with `behind` false to the previous one; null if there is none.
-  @Nullable Page beside(boolean behind) {
+  @Nullable TreePage beside(boolean behind) {
     Check.that(!lost, "the walk stopped at a damaged page");
     int depth = way.length - 1;
     while (depth >= 0 && child[depth] == (behind ? way[depth].count - 1 : 0)) {
@@ -72,7 +72,7 @@ final class LeafWalk {
     return page;
   }
 
-  private Page child(int depth) {
+  private TreePage child(int depth) {
     return tree.child(way[depth], child[depth], way[depth].level > 1);
   }
 }

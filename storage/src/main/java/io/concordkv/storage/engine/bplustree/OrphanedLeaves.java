@@ -2,8 +2,8 @@ package io.concordkv.storage.engine.bplustree;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.StoredFile;
-import io.concordkv.storage.engine.bplustree.page.Page;
 import io.concordkv.storage.engine.bplustree.page.PageFormat;
+import io.concordkv.storage.engine.bplustree.page.TreePage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,7 +25,7 @@ final class OrphanedLeaves {
   private record Found(long place, long generation, Bytes first, Bytes last) {}
 
   /// A pair in a leaf.
-  record Pair(Page leaf, int index) {}
+  record Pair(TreePage leaf, int index) {}
 
   private OrphanedLeaves(TreeFile file, List<Found> leaves) {
     this.file = file;

@@ -1,8 +1,8 @@
 package io.concordkv.storage.engine.bplustree;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.storage.engine.bplustree.page.Page;
 import io.concordkv.storage.engine.bplustree.page.PageFormat;
+import io.concordkv.storage.engine.bplustree.page.TreePage;
 import java.nio.ByteBuffer;
 
 /// Writes the pages of one generation to newly allocated places. Adjacent pages are written
@@ -115,7 +115,7 @@ final class PageWriter {
     }
     written += bytes;
     if (warm && type != PageFormat.SPACE) {
-      file.keep(new Page(page, place));
+      file.keep(new TreePage(page, place));
     }
   }
 

@@ -3,10 +3,10 @@ package io.concordkv.storage.engine.bplustree;
 import static io.concordkv.storage.engine.bplustree.page.PageFormat.HEADER_BYTES;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.storage.engine.bplustree.page.Cells;
-import io.concordkv.storage.engine.bplustree.page.Page;
+import io.concordkv.storage.engine.bplustree.page.PackedCells;
 import io.concordkv.storage.engine.bplustree.page.PageCapacity;
 import io.concordkv.storage.engine.bplustree.page.PageFormat;
+import io.concordkv.storage.engine.bplustree.page.TreePage;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -33,7 +33,7 @@ final class TreeBuilder {
   private final BPlusTreeOptions options;
   private final FreedPages dead;
   private final int largeBytes;
-  private final List<Cells> levels = new ArrayList<>();
+  private final List<PackedCells> levels = new ArrayList<>();
 
   /// The lower bound of the first waiting leaf.
   private Bytes low = Bytes.EMPTY;
@@ -57,7 +57,7 @@ final class TreeBuilder {
     this.count = count;
     this.pairBytes = pairBytes;
     largeBytes = largeBytes(options, writer.file().unitBytes);
-    levels.add(new Cells(true));
+    levels.add(new PackedCells(true));
   }
 
   /// The largest value in bytes that is stored in a leaf.
@@ -84,19 +84,19 @@ final class TreeBuilder {
   }
 
   /// Copies a pair of an older leaf. A large value stays in its page.
-  void add(Page leaf, int index) {
+  void add(TreePage leaf, int index) {
     levels.getFirst().add(leaf, index);
     drain(0);
   }
 
   /// Copies a pair of an older leaf whose large value has moved.
-  void addMoved(Page leaf, int index, long place) {
+  void addMoved(TreePage leaf, int index, long place) {
     levels.getFirst().addLarge(leaf.key(index), leaf.valueLength(index), place, writer.generation);
     drain(0);
   }
 
   /// Removes a pair of the older tree.
-  void drop(Page leaf, int index) {
+  void drop(TreePage leaf, int index) {
     count--;
     pairBytes -= leaf.keyLength(index) + leaf.valueLength(index);
     if (leaf.isLarge(index)) {
@@ -159,9 +159,9 @@ final class TreeBuilder {
     return true;
   }
 
-  private Cells level(int level) {
+  private PackedCells level(int level) {
     while (levels.size() <= level) {
-      levels.add(new Cells(false));
+      levels.add(new PackedCells(false));
     }
     return levels.get(level);
   }
@@ -244,7 +244,7 @@ final class TreeBuilder {
     cells.drainAt = cells.roughBytes() + capacity(level);
   }
 
-  private void writePage(int level, Cells cells, int from, int to) {
+  private void writePage(int level, PackedCells cells, int from, int to) {
     int prefix = cells.commonPrefix(from, to);
     var page = cells.page(from, to, prefix);
     var lowest = level == 0 ? low : cells.key(from);
@@ -269,7 +269,7 @@ final class TreeBuilder {
       var page = writer.file().peek(cells.childPlace(last), cells.childGeneration(last), above - 1);
       dead.add(page.place, page.generation);
       cells.removeLast();
-      var opened = new Cells(above == 1);
+      var opened = new PackedCells(above == 1);
       for (int i = 0; i < page.count; i++) {
         opened.add(page, i);
       }

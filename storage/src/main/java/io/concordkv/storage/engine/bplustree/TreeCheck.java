@@ -2,8 +2,8 @@ package io.concordkv.storage.engine.bplustree;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
-import io.concordkv.storage.engine.bplustree.page.Page;
 import io.concordkv.storage.engine.bplustree.page.PageFormat;
+import io.concordkv.storage.engine.bplustree.page.TreePage;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 /// pages, its counts, and that no two pages share a unit. The fill is checked only for pages
 /// written since the file was opened, because the options may have been different before.
 final class TreeCheck {
-  private final Tree tree;
+  private final CheckpointTree tree;
   private final @Nullable BPlusTreeOptions options;
   private final BitSet units = new BitSet();
   private @Nullable Bytes last;
   private long count;
   private long pairBytes;
 
-  private TreeCheck(Tree tree, @Nullable BPlusTreeOptions options) {
+  private TreeCheck(CheckpointTree tree, @Nullable BPlusTreeOptions options) {
     this.tree = tree;
     this.options = options;
   }
@@ -26,7 +26,7 @@ final class TreeCheck {
   /// Returns the number of units that the pages use.
   ///
   /// @param options null to skip the check of the fill
-  static int check(Tree tree, @Nullable BPlusTreeOptions options) {
+  static int check(CheckpointTree tree, @Nullable BPlusTreeOptions options) {
     var check = new TreeCheck(tree, options);
     var head = tree.head;
     check.take(head.space());
@@ -43,7 +43,7 @@ final class TreeCheck {
     return check.units.cardinality();
   }
 
-  private void walk(Page page, Bytes low, @Nullable Bytes end, boolean root) {
+  private void walk(TreePage page, Bytes low, @Nullable Bytes end, boolean root) {
     take(page.place);
     Check.that(page.count >= (page.isLeaf() ? 1 : 2), "a page has enough cells");
     if (options != null && page.generation > tree.file.found) {
@@ -63,14 +63,14 @@ final class TreeCheck {
     }
   }
 
-  private void fill(Page page, BPlusTreeOptions options, boolean root) {
+  private void fill(TreePage page, BPlusTreeOptions options, boolean root) {
     int order = options.order();
     Check.that(page.count <= order, "a page of %d cells has the order %d", page.count, order);
     boolean filled = root || 8 * page.count >= order || page.data.length >= least(page, options);
     Check.that(filled, "page %d is not underfull: it has %d bytes", page.place, page.data.length);
   }
 
-  private void pair(Page leaf, int index, Bytes low, @Nullable Bytes end) {
+  private void pair(TreePage leaf, int index, Bytes low, @Nullable Bytes end) {
     var key = leaf.key(index);
     boolean inside = key.compareTo(low) >= 0 && (end == null || key.compareTo(end) < 0);
     Check.that(inside, "a key lies within the bounds of its branches");
@@ -91,7 +91,7 @@ final class TreeCheck {
   }
 
   /// The minimum size of a page in bytes. A page beside a large pair may be nearly empty.
-  private int least(Page page, BPlusTreeOptions options) {
+  private int least(TreePage page, BPlusTreeOptions options) {
     int capacity = (page.isLeaf() ? 1 : options.branchUnits()) * tree.file.unitBytes;
     int largest = 0;
     for (int i = 0; i < page.count; i++) {

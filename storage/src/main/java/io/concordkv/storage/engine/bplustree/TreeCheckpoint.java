@@ -5,11 +5,11 @@ import io.concordkv.base.Check;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileException;
 import io.concordkv.storage.engine.Order;
-import io.concordkv.storage.engine.bplustree.page.Page;
 import io.concordkv.storage.engine.bplustree.page.PageFormat;
+import io.concordkv.storage.engine.bplustree.page.TreePage;
 import io.concordkv.storage.engine.memtable.Memtable;
 import io.concordkv.storage.engine.run.MergingIterator;
-import io.concordkv.storage.engine.run.Run;
+import io.concordkv.storage.engine.run.SortedRun;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,13 +31,13 @@ final class TreeCheckpoint {
   private static final int STEP_BYTES = 1 << 20;
   private static final int STEP_PAGES = 512;
 
-  private static final Page EMPTY_LEAF =
-      new Page(new byte[PageFormat.HEADER_BYTES], PageFormat.NOWHERE);
+  private static final TreePage EMPTY_LEAF =
+      new TreePage(new byte[PageFormat.HEADER_BYTES], PageFormat.NOWHERE);
 
   /// Whether the loop has processed the result.
   boolean settled;
 
-  final Tree tree;
+  final CheckpointTree tree;
 
   /// The merged deltas: the oldest ones of the engine, newest first.
   List<Memtable> deltas;
@@ -51,7 +51,7 @@ final class TreeCheckpoint {
   private final TreeBuilder builder;
   private final ArrayDeque<Branch> path = new ArrayDeque<>();
   private Stage stage = Stage.BEGIN;
-  private @Nullable Page leaf;
+  private @Nullable TreePage leaf;
   private int leafIndex;
   private @Nullable Bytes leafEnd;
   private boolean leafMoves;
@@ -72,12 +72,12 @@ final class TreeCheckpoint {
 
   /// A branch page on the path to the current position.
   private static final class Branch {
-    final Page page;
+    final TreePage page;
     final Bytes low;
     final @Nullable Bytes end;
     int child;
 
-    Branch(Page page, Bytes low, @Nullable Bytes end) {
+    Branch(TreePage page, Bytes low, @Nullable Bytes end) {
       this.page = page;
       this.low = low;
       this.end = end;
@@ -89,7 +89,7 @@ final class TreeCheckpoint {
 
   /// Retains `tree` until the engine releases it. `generation` is that of the new pages.
   TreeCheckpoint(
-      Tree tree,
+      CheckpointTree tree,
       BPlusTreeOptions options,
       long generation,
       List<Memtable> deltas,
@@ -101,7 +101,7 @@ final class TreeCheckpoint {
     this.moveFrom = moveFrom;
     writer = new PageWriter(tree.file, generation, true);
     builder = new TreeBuilder(writer, options, dead, tree.head.count(), tree.head.pairBytes());
-    var runs = new ArrayList<Run>();
+    var runs = new ArrayList<SortedRun>();
     for (var delta : deltas) {
       runs.add(delta.walk(Long.MAX_VALUE));
     }
@@ -289,7 +289,7 @@ final class TreeCheckpoint {
   }
 
   /// Whether a leaf or one of its large values lies in the area to clear.
-  private boolean reachesBehind(Page page) {
+  private boolean reachesBehind(TreePage page) {
     boolean behind = PageFormat.unit(page.place) >= moveFrom;
     for (int i = 0; i < page.count && !behind; i++) {
       behind = page.isLarge(i) && PageFormat.unit(page.largePlace(i)) >= moveFrom;
@@ -297,7 +297,7 @@ final class TreeCheckpoint {
     return behind;
   }
 
-  private void enter(Page page, Bytes low, @Nullable Bytes end) {
+  private void enter(TreePage page, Bytes low, @Nullable Bytes end) {
     leaf = page;
     leafIndex = 0;
     leafEnd = end;
@@ -308,7 +308,7 @@ final class TreeCheckpoint {
     return changes.valid() && (end == null || changes.key().compareTo(end) < 0);
   }
 
-  private void mergeLeaf(Page page, long written) {
+  private void mergeLeaf(TreePage page, long written) {
     while (changesBefore(leafEnd)) {
       if (writer.written() >= written) {
         return;
@@ -331,7 +331,7 @@ final class TreeCheckpoint {
     leafEnd = null;
   }
 
-  private void copy(Page page, int to) {
+  private void copy(TreePage page, int to) {
     for (; leafIndex < to; leafIndex++) {
       if (leafMoves
           && page.isLarge(leafIndex)
@@ -343,7 +343,7 @@ final class TreeCheckpoint {
     }
   }
 
-  private void moveLarge(Page page, int index) {
+  private void moveLarge(TreePage page, int index) {
     long place = page.largePlace(index);
     long generation = page.largeGeneration(index);
     var large = tree.file.peek(place, generation, PageFormat.OF_A_VALUE);

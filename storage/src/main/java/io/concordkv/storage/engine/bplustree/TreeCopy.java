@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class TreeCopy {
   private static final int STEP_BYTES = 1 << 20;
 
-  final Tree tree;
+  final CheckpointTree tree;
   private final FileSystem files;
   private final String target;
   private final BPlusTreeOptions options;
@@ -23,7 +23,7 @@ final class TreeCopy {
   private @Nullable TreeLoader loader;
 
   /// Takes over one reference to `tree`; the caller of [#run] releases it.
-  TreeCopy(Tree tree, FileSystem files, String target, BPlusTreeOptions options) {
+  TreeCopy(CheckpointTree tree, FileSystem files, String target, BPlusTreeOptions options) {
     this.tree = tree;
     this.files = files;
     this.target = target;

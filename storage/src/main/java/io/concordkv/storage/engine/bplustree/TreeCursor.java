@@ -6,20 +6,20 @@ import io.concordkv.storage.engine.Cursor;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;
-import io.concordkv.storage.engine.bplustree.page.Page;
+import io.concordkv.storage.engine.bplustree.page.TreePage;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// A scan of a tree without deltas above it. The end of the range is computed once for each leaf,
 /// so a step only moves to the next cell.
 final class TreeCursor implements Cursor {
-  private final Tree tree;
+  private final CheckpointTree tree;
   private final LeafWalk leaves;
   private final KeyRange range;
   private final boolean ascending;
   private final int step;
   private final @Nullable View owned;
-  private @Nullable Page leaf;
+  private @Nullable TreePage leaf;
   private int index;
 
   /// The last index of the leaf that belongs to the range.
@@ -31,7 +31,7 @@ final class TreeCursor implements Cursor {
   private boolean started;
 
   /// `owned` is closed with the cursor.
-  TreeCursor(Tree tree, KeyRange range, Order order, @Nullable View owned) {
+  TreeCursor(CheckpointTree tree, KeyRange range, Order order, @Nullable View owned) {
     this.tree = tree;
     this.range = range;
     this.ascending = order == Order.ASCENDING;
@@ -101,11 +101,11 @@ final class TreeCursor implements Cursor {
     return isIn(page, first) ? enter(page, first) : enter(leaves.beside(ascending));
   }
 
-  private boolean enter(@Nullable Page page) {
+  private boolean enter(@Nullable TreePage page) {
     return page == null ? end() : enter(page, ascending ? 0 : page.count - 1);
   }
 
-  private boolean enter(Page page, int first) {
+  private boolean enter(TreePage page, int first) {
     leaf = page;
     index = first;
     if (ascending) {
@@ -120,12 +120,12 @@ final class TreeCursor implements Cursor {
   }
 
   /// The index of the first pair behind `bound`; outside the page if it is in a neighbour.
-  private int first(Page page, @Nullable Bytes bound) {
+  private int first(TreePage page, @Nullable Bytes bound) {
     int ceiling = bound == null ? page.count : page.ceiling(bound);
     return ascending ? ceiling : ceiling - 1;
   }
 
-  private static boolean isIn(Page page, int first) {
+  private static boolean isIn(TreePage page, int first) {
     return first >= 0 && first < page.count;
   }
 
@@ -145,7 +145,7 @@ final class TreeCursor implements Cursor {
     return false;
   }
 
-  private Page leaf() {
+  private TreePage leaf() {
     return Objects.requireNonNull(leaf);
   }
 }

@@ -5,9 +5,9 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.FileSystem.Mode;
 import io.concordkv.base.env.StoredFile;
-import io.concordkv.storage.engine.bplustree.page.Page;
 import io.concordkv.storage.engine.bplustree.page.PageCache;
 import io.concordkv.storage.engine.bplustree.page.PageFormat;
+import io.concordkv.storage.engine.bplustree.page.TreePage;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -117,7 +117,7 @@ final class TreeFile {
   ///
   /// @param kind the expected level of the tree or one of the other kinds in [PageFormat]; another
   ///   kind is damage
-  Page page(long place, long generation, int kind, boolean used) {
+  TreePage page(long place, long generation, int kind, boolean used) {
     var cached = cache.get(place, generation, used);
     if (cached != null) {
       return checked(cached, kind);
@@ -129,13 +129,13 @@ final class TreeFile {
   }
 
   /// As [#page], but without caching: for a page that will soon be replaced.
-  Page peek(long place, long generation, int kind) {
+  TreePage peek(long place, long generation, int kind) {
     var cached = cache.get(place, generation, false);
     return cached == null ? read(place, generation, kind) : checked(cached, kind);
   }
 
   /// As [#page], but always from the disk.
-  Page read(long place, long generation, int kind) {
+  TreePage read(long place, long generation, int kind) {
     long start = PageFormat.unit(place) * unitBytes;
     long room = Math.min((long) PageFormat.units(place) * unitBytes, bytes.get() - start);
     var data = new byte[Math.clamp(room, 0, PageFormat.MAX_BYTES)];
@@ -149,7 +149,7 @@ final class TreeFile {
     if (PageFormat.crc(data, said, position) != (int) PageFormat.INT.get(data, 0)) {
       throw damaged(place, "the checksum does not match");
     }
-    var page = new Page(said == data.length ? data : Arrays.copyOf(data, said), place);
+    var page = new TreePage(said == data.length ? data : Arrays.copyOf(data, said), place);
     if (page.generation != generation) {
       throw damaged(place, "it is of generation " + page.generation + " and not of " + generation);
     }
@@ -159,7 +159,7 @@ final class TreeFile {
     return checked(page, kind);
   }
 
-  private Page checked(Page page, int kind) {
+  private TreePage checked(TreePage page, int kind) {
     if (!page.is(kind)) {
       throw damaged(page.place, "its kind does not match the reference to it");
     }
@@ -171,7 +171,7 @@ final class TreeFile {
   }
 
   /// The leaf that begins at `unit`; null if there is no valid one.
-  @Nullable Page leafAt(long unit) {
+  @Nullable TreePage leafAt(long unit) {
     var header = ByteBuffer.allocate(PageFormat.HEADER_BYTES);
     int read = stored.read(unit * unitBytes, header);
     int length = read < PageFormat.HEADER_BYTES ? 0 : header.getInt(PageFormat.LENGTH_AT);
@@ -195,7 +195,7 @@ final class TreeFile {
   }
 
   /// The value of a pair, as a window into its page.
-  Bytes value(Page leaf, int index, boolean used) {
+  Bytes value(TreePage leaf, int index, boolean used) {
     var small = leaf.smallValue(index);
     return small != null
         ? small
@@ -204,7 +204,7 @@ final class TreeFile {
   }
 
   /// Caches a page that was just written. A leaf needs a get to stay in the cache.
-  void keep(Page page) {
+  void keep(TreePage page) {
     cache.put(page, !page.isLeaf());
   }
 
@@ -244,7 +244,7 @@ final class TreeFile {
     return bytes.get();
   }
 
-  void wanted(Page leaf) {
+  void wanted(TreePage leaf) {
     wanted[COUNTER_LONGS * (int) (PageFormat.unit(leaf.place) % COUNTERS)]++;
   }
 

@@ -5,8 +5,8 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.engine.Findings;
 import io.concordkv.storage.engine.KeyRange;
-import io.concordkv.storage.engine.bplustree.page.Page;
 import io.concordkv.storage.engine.bplustree.page.PageFormat;
+import io.concordkv.storage.engine.bplustree.page.TreePage;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -61,7 +61,7 @@ final class TreeRescue {
 
   /// Reads a page with keys from `low` (inclusive) to `end` (exclusive).
   private void walk(long place, long generation, int kind, Bytes low, @Nullable Bytes end) {
-    Page page;
+    TreePage page;
     try {
       page = file.read(place, generation, kind);
     } catch (CorruptionError damaged) {
@@ -80,7 +80,7 @@ final class TreeRescue {
     }
   }
 
-  private void pass(Page leaf, int index) {
+  private void pass(TreePage leaf, int index) {
     var key = leaf.key(index);
     try {
       pairs.accept(key, value(leaf, index));
@@ -90,7 +90,7 @@ final class TreeRescue {
     }
   }
 
-  private Bytes value(Page leaf, int index) {
+  private Bytes value(TreePage leaf, int index) {
     var small = leaf.smallValue(index);
     return small != null
         ? small

@@ -1,19 +1,19 @@
 package io.concordkv.storage.engine.bplustree;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.storage.engine.bplustree.page.Page;
-import io.concordkv.storage.engine.run.Run;
+import io.concordkv.storage.engine.bplustree.page.TreePage;
+import io.concordkv.storage.engine.run.SortedRun;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// A walk over the pairs of a tree.
-final class TreeRun implements Run {
-  private final Tree tree;
+final class TreeRun implements SortedRun {
+  private final CheckpointTree tree;
   private final LeafWalk leaves;
-  private @Nullable Page leaf;
+  private @Nullable TreePage leaf;
   private int index;
 
-  TreeRun(Tree tree) {
+  TreeRun(CheckpointTree tree) {
     this.tree = tree;
     leaves = new LeafWalk(tree);
   }
@@ -92,7 +92,7 @@ final class TreeRun implements Run {
     index = leaf == null ? 0 : leaf.count - 1;
   }
 
-  private Page leaf() {
+  private TreePage leaf() {
     return Objects.requireNonNull(leaf);
   }
 }

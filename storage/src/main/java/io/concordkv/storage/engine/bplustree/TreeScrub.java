@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 
 /// Reads all pages of a tree from the disk, from the root down.
 final class TreeScrub implements Scrub {
-  private final Tree tree;
-  private final Consumer<Tree> release;
+  private final CheckpointTree tree;
+  private final Consumer<CheckpointTree> release;
 
   /// The place, generation and kind of each page that is still to be read.
   private long[] waiting = new long[64];
@@ -18,7 +18,7 @@ final class TreeScrub implements Scrub {
   private boolean closed;
 
   /// Retains `tree` until it is closed.
-  TreeScrub(Tree tree, Consumer<Tree> release) {
+  TreeScrub(CheckpointTree tree, Consumer<CheckpointTree> release) {
     this.tree = tree.retain();
     this.release = release;
   }

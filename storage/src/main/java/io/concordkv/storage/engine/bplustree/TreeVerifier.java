@@ -4,8 +4,8 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.InvariantError;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.engine.Findings;
-import io.concordkv.storage.engine.bplustree.page.Page;
 import io.concordkv.storage.engine.bplustree.page.PageFormat;
+import io.concordkv.storage.engine.bplustree.page.TreePage;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
@@ -66,7 +66,7 @@ final class TreeVerifier {
         if (head.space() != PageFormat.NOWHERE) {
           file.loadSpace(head);
         }
-        TreeCheck.check(new Tree(file, head), null);
+        TreeCheck.check(new CheckpointTree(file, head), null);
       } catch (CorruptionError damaged) {
         findings.damaged(damaged);
       } catch (InvariantError broken) {
@@ -75,7 +75,7 @@ final class TreeVerifier {
     }
   }
 
-  private @Nullable Page read(Reference reference) {
+  private @Nullable TreePage read(Reference reference) {
     try {
       return file.read(reference.place, reference.generation, reference.kind);
     } catch (CorruptionError damaged) {

@@ -9,7 +9,7 @@ import io.concordkv.storage.engine.memtable.Memtable;
 import io.concordkv.storage.engine.run.BloomFilter;
 import io.concordkv.storage.engine.run.MergeCursor;
 import io.concordkv.storage.engine.run.MergingIterator;
-import io.concordkv.storage.engine.run.Run;
+import io.concordkv.storage.engine.run.SortedRun;
 import java.util.ArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -18,12 +18,13 @@ import org.jspecify.annotations.Nullable;
 final class TreeView implements View {
   private final Memtable[] deltas;
   private final long sequence;
-  private final Tree tree;
-  private final Consumer<Tree> release;
+  private final CheckpointTree tree;
+  private final Consumer<CheckpointTree> release;
   private boolean closed;
 
   /// `deltas` are sorted from newest to oldest. Retains `tree`.
-  TreeView(Memtable[] deltas, long sequence, Tree tree, Consumer<Tree> release) {
+  TreeView(
+      Memtable[] deltas, long sequence, CheckpointTree tree, Consumer<CheckpointTree> release) {
     this.deltas = deltas;
     this.sequence = sequence;
     this.tree = tree.retain();
@@ -35,7 +36,7 @@ final class TreeView implements View {
     return get(deltas, sequence, tree, key);
   }
 
-  static @Nullable Bytes get(Memtable[] deltas, long sequence, Tree tree, Bytes key) {
+  static @Nullable Bytes get(Memtable[] deltas, long sequence, CheckpointTree tree, Bytes key) {
     if (deltas.length > 1 || deltas[0].keys() > 0) {
       long hash = BloomFilter.hash(key);
       for (var delta : deltas) {
@@ -59,7 +60,7 @@ final class TreeView implements View {
   }
 
   private Cursor cursor(KeyRange range, Order order, @Nullable View owned) {
-    var runs = new ArrayList<Run>();
+    var runs = new ArrayList<SortedRun>();
     for (var delta : deltas) {
       if (delta.keys() > 0) {
         runs.add(delta.walk(sequence));

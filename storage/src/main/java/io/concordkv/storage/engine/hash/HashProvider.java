@@ -2,8 +2,8 @@ package io.concordkv.storage.engine.hash;
 
 import io.concordkv.storage.engine.Setting;
 import io.concordkv.storage.engine.Settings;
-import io.concordkv.storage.engine.memory.Content;
 import io.concordkv.storage.engine.memory.Epochs;
+import io.concordkv.storage.engine.memory.MemoryContent;
 import io.concordkv.storage.engine.memory.MemoryProvider;
 import java.util.function.Function;
 
@@ -17,7 +17,7 @@ public final class HashProvider extends MemoryProvider {
   }
 
   @Override
-  protected Function<Epochs, Content> contents(Settings settings) {
+  protected Function<Epochs, MemoryContent> contents(Settings settings) {
     int slots = settings.intOf(PAGE);
     return epochs -> new HashTable(epochs, slots);
   }

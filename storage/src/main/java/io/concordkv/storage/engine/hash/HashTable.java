@@ -3,15 +3,15 @@ package io.concordkv.storage.engine.hash;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.storage.engine.KeyRange;
-import io.concordkv.storage.engine.memory.Content;
 import io.concordkv.storage.engine.memory.Epoch;
 import io.concordkv.storage.engine.memory.Epochs;
 import io.concordkv.storage.engine.memory.KeyHash;
 import io.concordkv.storage.engine.memory.KeyPrefix;
+import io.concordkv.storage.engine.memory.MemoryContent;
 import io.concordkv.storage.engine.memory.PairHeap;
+import io.concordkv.storage.engine.memory.PairWalk;
 import io.concordkv.storage.engine.memory.SortedPairs;
 import io.concordkv.storage.engine.memory.SortedWalk;
-import io.concordkv.storage.engine.memory.Walk;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
 /// A view keeps the directory of its epoch. The first later write copies the directory, and each
 /// write copies the page that it changes, once per epoch. A scan collects the pairs in its range
 /// and sorts them.
-final class HashTable implements Content {
+final class HashTable implements MemoryContent {
   /// Only many keys with the same hash would need a longer directory; their page grows instead.
   private static final int MAX_DEPTH = 24;
 
   private final Epochs epochs;
   private final PairHeap heap;
   private final int maxSlots;
-  private Slots[] directory;
+  private SlotPage[] directory;
 
   /// The epoch number at which the directory was created.
   private long born;
@@ -44,7 +44,7 @@ final class HashTable implements Content {
     this.maxSlots = maxSlots;
     heap = new PairHeap(epochs);
     born = epochs.now();
-    directory = new Slots[] {new Slots(born, 0)};
+    directory = new SlotPage[] {new SlotPage(born, 0)};
     pageBytes = directory[0].bytes();
   }
 
@@ -53,7 +53,8 @@ final class HashTable implements Content {
     return get(directory, depth, heap.segments(), key);
   }
 
-  private static @Nullable Bytes get(Slots[] directory, int depth, byte[][] segments, Bytes key) {
+  private static @Nullable Bytes get(
+      SlotPage[] directory, int depth, byte[][] segments, Bytes key) {
     long hash = KeyHash.of(key);
     var page = directory[place(hash, depth)];
     int at = find(page, segments, hash, key);
@@ -61,11 +62,11 @@ final class HashTable implements Content {
   }
 
   /// The index of `key`, or the complement of its insertion point.
-  private static int find(Slots page, byte[][] segments, long hash, Bytes key) {
+  private static int find(SlotPage page, byte[][] segments, long hash, Bytes key) {
     int at = page.first(hash);
     long tag = page.tag(hash);
     for (long slot = page.slot(at); slot != 0; slot = page.slot(at)) {
-      if (Slots.hasTag(slot, tag) && PairHeap.hasKey(segments, Slots.reference(slot), key)) {
+      if (SlotPage.hasTag(slot, tag) && PairHeap.hasKey(segments, SlotPage.reference(slot), key)) {
         return at;
       }
       at = page.after(at);
@@ -89,7 +90,7 @@ final class HashTable implements Content {
     makeRoom(page, hash);
   }
 
-  private void makeRoom(Slots page, long hash) {
+  private void makeRoom(SlotPage page, long hash) {
     if (page.isCrowded()) {
       if (page.capacity() < maxSlots || page.depth == MAX_DEPTH) {
         pageBytes -= page.bytes();
@@ -125,16 +126,16 @@ final class HashTable implements Content {
   /// The table of one epoch. The first walk sorts the pairs in its range. The second one sorts all
   /// pairs, for itself and all later walks.
   private static final class FrozenTable implements Frozen {
-    private final Slots[] directory;
+    private final SlotPage[] directory;
     private final int depth;
     private final int size;
     private final byte[][] segments;
     private final AtomicInteger walks = new AtomicInteger();
 
     /// Concurrent threads compute equal results.
-    private volatile @Nullable Supplier<Walk> all;
+    private volatile @Nullable Supplier<PairWalk> all;
 
-    FrozenTable(Slots[] directory, int depth, int size, byte[][] segments) {
+    FrozenTable(SlotPage[] directory, int depth, int size, byte[][] segments) {
       this.directory = directory;
       this.depth = depth;
       this.size = size;
@@ -147,7 +148,7 @@ final class HashTable implements Content {
     }
 
     @Override
-    public Walk walk(KeyRange range) {
+    public PairWalk walk(KeyRange range) {
       var sorted = all;
       if (sorted == null) {
         boolean first = walks.getAndIncrement() == 0;
@@ -168,7 +169,7 @@ final class HashTable implements Content {
     heap.reclaim(this::move);
     var old = directory;
     start();
-    Slots before = null;
+    SlotPage before = null;
     for (var page : old) {
       if (page != before) {
         before = page;
@@ -188,7 +189,7 @@ final class HashTable implements Content {
   private void start() {
     born = epochs.now();
     depth = 0;
-    directory = new Slots[] {new Slots(born, 0)};
+    directory = new SlotPage[] {new SlotPage(born, 0)};
     pageBytes = directory[0].bytes();
   }
 
@@ -206,7 +207,7 @@ final class HashTable implements Content {
   public void validate() {
     long pairs = 0;
     long bytes = 0;
-    Slots before = null;
+    SlotPage before = null;
     for (int i = 0; i < directory.length; i++) {
       var page = directory[i];
       if (page == before) {
@@ -254,7 +255,7 @@ final class HashTable implements Content {
   }
 
   /// The page for a hash, made writable.
-  private Slots writable(long hash) {
+  private SlotPage writable(long hash) {
     var page = directory[place(hash, depth)];
     if (page.born > epochs.newest()) {
       return page;
@@ -265,7 +266,7 @@ final class HashTable implements Content {
   }
 
   /// Replaces a page by two, the first in the lower half of its directory entries.
-  private void replace(Slots old, long hash, Slots low, Slots high) {
+  private void replace(SlotPage old, long hash, SlotPage low, SlotPage high) {
     if (born <= epochs.newest()) {
       directory = directory.clone();
       born = epochs.now();
@@ -277,9 +278,9 @@ final class HashTable implements Content {
     }
   }
 
-  private void split(Slots page, long hash) {
+  private void split(SlotPage page, long hash) {
     if (page.depth == depth) {
-      var twice = new Slots[2 * directory.length];
+      var twice = new SlotPage[2 * directory.length];
       for (int i = 0; i < twice.length; i++) {
         twice[i] = directory[i >> 1];
       }
@@ -287,21 +288,21 @@ final class HashTable implements Content {
       born = epochs.now();
       depth++;
     }
-    var low = Slots.halfOf(page, epochs.now());
-    var high = Slots.halfOf(page, epochs.now());
+    var low = SlotPage.halfOf(page, epochs.now());
+    var high = SlotPage.halfOf(page, epochs.now());
     page.split(low, high, this::hash);
     pageBytes += low.bytes() + high.bytes() - page.bytes();
     replace(page, hash, low, high);
   }
 
   /// Sorts the pairs in `range` and returns a factory of walks over them.
-  private static Supplier<Walk> sorted(
-      Slots[] directory, int size, byte[][] segments, KeyRange range) {
+  private static Supplier<PairWalk> sorted(
+      SlotPage[] directory, int size, byte[][] segments, KeyRange range) {
     long[] references = new long[size];
     long[] prefixes = new long[size];
     int found = 0;
     int inRange = 0;
-    Slots before = null;
+    SlotPage before = null;
     for (var page : directory) {
       if (page != before) {
         found += page.collect(references, found);

@@ -26,8 +26,8 @@ import io.concordkv.storage.engine.lsm.level.LiveTables;
 import io.concordkv.storage.engine.lsm.level.TableCaches;
 import io.concordkv.storage.engine.lsm.level.TableScrub;
 import io.concordkv.storage.engine.lsm.level.TableStore;
-import io.concordkv.storage.engine.lsm.manifest.Edit;
 import io.concordkv.storage.engine.lsm.manifest.Manifest;
+import io.concordkv.storage.engine.lsm.manifest.ManifestEdit;
 import io.concordkv.storage.engine.lsm.manifest.ManifestUpdates;
 import io.concordkv.storage.engine.lsm.options.LsmOptions;
 import io.concordkv.storage.engine.lsm.table.Table;
@@ -261,7 +261,8 @@ public final class LsmEngine implements Engine {
 
   /// Switches to other content after all pending flushes and compactions have ended or are aborted:
   /// later jobs may reuse their file ids.
-  private void replace(Supplier<Edit> edit, List<Levels.Placed> placed, long mark, Runnable done) {
+  private void replace(
+      Supplier<ManifestEdit> edit, List<Levels.Placed> placed, long mark, Runnable done) {
     Check.that(!replacing && !ingesting, "one content comes in at a time");
     replacing = true;
     commits.afterPending(() -> {

@@ -13,7 +13,7 @@ import io.concordkv.storage.engine.memtable.MemtableRanges;
 import io.concordkv.storage.engine.run.BloomFilter;
 import io.concordkv.storage.engine.run.MergeCursor;
 import io.concordkv.storage.engine.run.MergingIterator;
-import io.concordkv.storage.engine.run.Run;
+import io.concordkv.storage.engine.run.SortedRun;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -85,8 +85,8 @@ final class LsmView implements View {
   }
 
   /// @param caching whether loaded blocks stay in the cache
-  private List<Run> runs(KeyRange range, boolean caching) {
-    var runs = new ArrayList<Run>();
+  private List<SortedRun> runs(KeyRange range, boolean caching) {
+    var runs = new ArrayList<SortedRun>();
     for (int i = 0; i < memtables.length; i++) {
       var memtable = memtables[i];
       if (!memtable.isEmpty()) {

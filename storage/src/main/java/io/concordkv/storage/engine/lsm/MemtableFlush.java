@@ -10,7 +10,7 @@ import io.concordkv.storage.engine.lsm.table.FileCopies;
 import io.concordkv.storage.engine.lsm.table.Table;
 import io.concordkv.storage.engine.lsm.table.TableWriter;
 import io.concordkv.storage.engine.memtable.Memtable;
-import io.concordkv.storage.engine.run.Run;
+import io.concordkv.storage.engine.run.SortedRun;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.ReentrantLock;
@@ -39,7 +39,7 @@ final class MemtableFlush {
   private final ReentrantLock lock = new ReentrantLock();
   private final TableStore store;
   private final LongSupplier ids;
-  private final Run run;
+  private final SortedRun run;
   private final ValueOutput values;
   private @Nullable TableWriter writer;
   private boolean finished;

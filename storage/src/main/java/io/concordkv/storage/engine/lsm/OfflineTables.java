@@ -8,8 +8,8 @@ import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.lsm.block.BlockCache;
 import io.concordkv.storage.engine.lsm.level.Levels;
-import io.concordkv.storage.engine.lsm.manifest.Edit;
 import io.concordkv.storage.engine.lsm.manifest.Manifest;
+import io.concordkv.storage.engine.lsm.manifest.ManifestEdit;
 import io.concordkv.storage.engine.lsm.manifest.ManifestRescue;
 import io.concordkv.storage.engine.lsm.table.FileCopies;
 import io.concordkv.storage.engine.lsm.table.RescueRun;
@@ -23,7 +23,7 @@ import io.concordkv.storage.engine.lsm.table.ValueFileUsage;
 import io.concordkv.storage.engine.lsm.table.ValueFileVerifier;
 import io.concordkv.storage.engine.lsm.table.ValueFiles;
 import io.concordkv.storage.engine.run.MergingIterator;
-import io.concordkv.storage.engine.run.Run;
+import io.concordkv.storage.engine.run.SortedRun;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -139,13 +139,14 @@ final class OfflineTables {
             files, directory, use, Objects.requireNonNull(copies.get(id)), findings));
   }
 
-  private static void checkLevels(String directory, List<Edit.Placed> placed, Findings findings) {
+  private static void checkLevels(
+      String directory, List<ManifestEdit.Placed> placed, Findings findings) {
     for (int level = 1; level < Levels.COUNT; level++) {
       int number = level;
       var tables =
           placed.stream()
               .filter(each -> each.level() == number)
-              .map(Edit.Placed::table)
+              .map(ManifestEdit.Placed::table)
               .sorted(Comparator.comparing(TableInfo::smallest))
               .toList();
       for (int i = 1; i < tables.size(); i++) {
@@ -190,7 +191,7 @@ final class OfflineTables {
     long newest = tables.stream().mapToLong(TableInfo::mark).max().orElse(-1);
     boolean amid = unnamed.stream().anyMatch(info -> info.mark() <= newest);
     unnamed.forEach(info -> insert(tables, info));
-    var runs = new ArrayList<Run>();
+    var runs = new ArrayList<SortedRun>();
     int uncertain = 0;
     try {
       for (var info : tables) {
@@ -205,7 +206,7 @@ final class OfflineTables {
     return mark == 0 && !manifest.whole() ? -1 : mark;
   }
 
-  private List<TableInfo> unnamed(List<Edit.Placed> named) {
+  private List<TableInfo> unnamed(List<ManifestEdit.Placed> named) {
     var found = new ArrayList<TableInfo>();
     for (var id : ids(files, directory)) {
       if (named.stream().noneMatch(each -> each.table().id() == id)) {
@@ -228,15 +229,16 @@ final class OfflineTables {
     tables.add(at, unnamed);
   }
 
-  private static List<TableInfo> newestFirst(List<Edit.Placed> tables) {
+  private static List<TableInfo> newestFirst(List<ManifestEdit.Placed> tables) {
     var order =
-        Comparator.comparingInt(Edit.Placed::level)
+        Comparator.comparingInt(ManifestEdit.Placed::level)
             .thenComparing(
-                Comparator.<Edit.Placed>comparingLong(each -> each.table().id()).reversed());
-    return new ArrayList<>(tables.stream().sorted(order).map(Edit.Placed::table).toList());
+                Comparator.<ManifestEdit.Placed>comparingLong(each -> each.table().id())
+                    .reversed());
+    return new ArrayList<>(tables.stream().sorted(order).map(ManifestEdit.Placed::table).toList());
   }
 
-  private void add(List<Run> runs, TableInfo info) {
+  private void add(List<SortedRun> runs, TableInfo info) {
     try {
       var table = Table.open(files, directory, info, new BlockCache(0), values);
       open.add(table.checked());
@@ -256,7 +258,7 @@ final class OfflineTables {
   }
 
   /// @param uncertain the number of runs at the front whose order is only probable
-  private void merge(List<Run> runs, int uncertain, BiConsumer<Bytes, Bytes> pairs) {
+  private void merge(List<SortedRun> runs, int uncertain, BiConsumer<Bytes, Bytes> pairs) {
     var merge = new MergingIterator(runs, Order.ASCENDING);
     long doubtful = 0;
     var doubts = uncertain > 1 ? new Doubts(runs.subList(0, uncertain)) : null;
@@ -294,9 +296,9 @@ final class OfflineTables {
   }
 
   /// Finds keys with different values in several runs. Asked before the merge moves on.
-  private record Doubts(List<Run> runs) {
+  private record Doubts(List<SortedRun> runs) {
     boolean concern(Bytes key) {
-      Run first = null;
+      SortedRun first = null;
       for (var run : runs) {
         if (run.valid() && run.key().equals(key)) {
           if (first == null) {
@@ -309,7 +311,7 @@ final class OfflineTables {
       return false;
     }
 
-    private static boolean isSame(Run one, Run other) {
+    private static boolean isSame(SortedRun one, SortedRun other) {
       try {
         var reference = one.reference();
         boolean shared = reference != null && reference.equals(other.reference());

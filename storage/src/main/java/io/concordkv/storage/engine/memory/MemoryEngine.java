@@ -23,27 +23,28 @@ import org.jspecify.annotations.Nullable;
 /// An engine in memory. It writes nothing to a disk, so both marks are always equal.
 public final class MemoryEngine implements Engine {
   private final Env env;
-  private final Function<Epochs, Content> empty;
+  private final Function<Epochs, MemoryContent> empty;
   private Epochs epochs = new Epochs();
-  private Content content;
+  private MemoryContent content;
   private WriteAhead log = WriteAhead.NONE;
   private long mark;
   private boolean closed;
 
-  private MemoryEngine(Env env, Function<Epochs, Content> empty) {
+  private MemoryEngine(Env env, Function<Epochs, MemoryContent> empty) {
     this.env = env;
     this.empty = empty;
     this.content = empty.apply(epochs);
   }
 
   /// Creates an empty engine with the data structure that `empty` makes.
-  public static MemoryEngine empty(Env env, Function<Epochs, Content> empty) {
+  public static MemoryEngine empty(Env env, Function<Epochs, MemoryContent> empty) {
     return new MemoryEngine(env, empty);
   }
 
   /// Creates an engine with the data structure that `empty` makes and loads the checkpoint in
   /// `directory`, if there is one. Blocks.
-  public static MemoryEngine open(Env env, String directory, Function<Epochs, Content> empty) {
+  public static MemoryEngine open(
+      Env env, String directory, Function<Epochs, MemoryContent> empty) {
     var engine = new MemoryEngine(env, empty);
     if (PairFile.exists(env.files(), directory)) {
       // The process that wrote the file may have ended before its name was durable.
@@ -186,7 +187,7 @@ public final class MemoryEngine implements Engine {
     return new EngineSizes(content.bytes(), 0, 0);
   }
 
-  /// As [Content#validate()].
+  /// As [MemoryContent#validate()].
   public void validate() {
     content.validate();
   }

@@ -23,7 +23,7 @@ public abstract class MemoryProvider implements EngineProvider {
   }
 
   /// Creates empty contents.
-  protected abstract Function<Epochs, Content> contents(Settings settings);
+  protected abstract Function<Epochs, MemoryContent> contents(Settings settings);
 
   @Override
   public final String name() {

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
 /// A new content that is built beside the current one.
 final class MemoryReplacement implements Replacement {
   final Epochs epochs = new Epochs();
-  private @Nullable Content content;
+  private @Nullable MemoryContent content;
   private @Nullable Bytes last;
   private boolean sealed;
 
-  MemoryReplacement(Function<Epochs, Content> empty) {
+  MemoryReplacement(Function<Epochs, MemoryContent> empty) {
     content = empty.apply(epochs);
   }
 
@@ -39,7 +39,7 @@ final class MemoryReplacement implements Replacement {
   }
 
   /// Returns the content, which the engine owns afterwards.
-  Content take() {
+  MemoryContent take() {
     var taken = content;
     if (taken == null || !sealed) {
       throw new InvariantError("only a sealed replacement can be installed, and only once");

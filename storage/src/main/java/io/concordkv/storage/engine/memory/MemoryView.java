@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /// A view of a frozen content. Closing it ends the epoch.
 final class MemoryView implements View {
-  private final Content.Frozen frozen;
+  private final MemoryContent.Frozen frozen;
   private final Epoch epoch;
 
-  MemoryView(Content.Frozen frozen, Epoch epoch) {
+  MemoryView(MemoryContent.Frozen frozen, Epoch epoch) {
     this.frozen = frozen;
     this.epoch = epoch;
   }

@@ -4,7 +4,7 @@ import io.concordkv.base.Bytes;
 import org.jspecify.annotations.Nullable;
 
 /// A walk over the first `count` of [SortedPairs].
-public final class SortedWalk implements Walk {
+public final class SortedWalk implements PairWalk {
   private final long[] prefixes;
   private final long[] references;
   private final int count;

@@ -8,9 +8,9 @@ import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;
 import org.jspecify.annotations.Nullable;
 
-/// A cursor over a range, based on a [Walk].
+/// A cursor over a range, based on a [PairWalk].
 public final class WalkCursor implements Cursor {
-  private final Walk walk;
+  private final PairWalk walk;
   private final KeyRange range;
   private final boolean ascending;
   private final @Nullable View owned;
@@ -18,7 +18,7 @@ public final class WalkCursor implements Cursor {
   private boolean ended;
 
   /// `owned` is closed with the cursor.
-  public WalkCursor(Walk walk, KeyRange range, Order order, @Nullable View owned) {
+  public WalkCursor(PairWalk walk, KeyRange range, Order order, @Nullable View owned) {
     this.walk = walk;
     this.range = range;
     this.ascending = order == Order.ASCENDING;

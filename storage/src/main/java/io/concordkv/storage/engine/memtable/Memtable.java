@@ -3,7 +3,7 @@ package io.concordkv.storage.engine.memtable;
 import io.concordkv.base.Bytes;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.run.BloomFilter;
-import io.concordkv.storage.engine.run.Run;
+import io.concordkv.storage.engine.run.SortedRun;
 import org.jspecify.annotations.Nullable;
 
 /// The writes since the last switch of memtables. The loop writes the newest memtable; after a
@@ -110,7 +110,7 @@ public final class Memtable {
   }
 
   /// As [VersionedMap#walk].
-  public Run walk(long sequence) {
+  public SortedRun walk(long sequence) {
     return layered(sequence);
   }
 
@@ -119,7 +119,7 @@ public final class Memtable {
   }
 
   /// As [#walk(long)], for a reader that sees the deleted ranges `seen`.
-  public Run run(long sequence, MemtableRanges seen) {
+  public SortedRun run(long sequence, MemtableRanges seen) {
     return seen.isEmpty() ? layered(sequence) : new RangedRun(layered(sequence), seen);
   }
 

@@ -2,11 +2,11 @@ package io.concordkv.storage.engine.memtable;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.storage.engine.run.RangeTombstones;
-import io.concordkv.storage.engine.run.Run;
+import io.concordkv.storage.engine.run.SortedRun;
 import org.jspecify.annotations.Nullable;
 
 /// The keys of a memtable without those that a later range deletion covers.
-final class RangedRun implements Run {
+final class RangedRun implements SortedRun {
   private final VersionedRun walk;
   private final MemtableRanges ranges;
 

@@ -1,19 +1,19 @@
 package io.concordkv.storage.engine.redblack;
 
-import static io.concordkv.storage.engine.redblack.Nodes.LEFT;
-import static io.concordkv.storage.engine.redblack.Nodes.NONE;
-import static io.concordkv.storage.engine.redblack.Nodes.RIGHT;
+import static io.concordkv.storage.engine.redblack.RedBlackNodes.LEFT;
+import static io.concordkv.storage.engine.redblack.RedBlackNodes.NONE;
+import static io.concordkv.storage.engine.redblack.RedBlackNodes.RIGHT;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.storage.engine.memory.PairHeap;
-import io.concordkv.storage.engine.memory.Walk;
+import io.concordkv.storage.engine.memory.PairWalk;
 import org.jspecify.annotations.Nullable;
 
 /// A position in a tree of immutable nodes.
 ///
 /// Pairs are read in runs. When the walk enters a small subtree, it reads all nodes and pairs of it
 /// together, so that their cache misses overlap, and then steps through a list.
-final class NodeWalk implements Walk {
+final class NodeWalk implements PairWalk {
   /// The number of black nodes on each path through the subtree of a run.
   private static final int SMALL = 3;
 
@@ -80,31 +80,31 @@ final class NodeWalk implements Walk {
 
   @Override
   public void toCeiling(Bytes key) {
-    var seek = new Seek(key);
+    var seek = new KeySearch(key);
     int ceiling = 0;
     boolean found = false;
     depth = 0;
-    for (int link = Nodes.black(root); link >>> 1 != NONE; ) {
+    for (int link = RedBlackNodes.black(root); link >>> 1 != NONE; ) {
       int node = push(link);
       // The next key is found below the node with the key itself.
       int order = found ? -1 : seek.compare(chunks, segments, node);
       ceiling = order <= 0 && !found ? depth : ceiling;
       found |= order == 0;
-      link = Nodes.link(chunks, node, order < 0 ? LEFT : RIGHT);
+      link = RedBlackNodes.link(chunks, node, order < 0 ? LEFT : RIGHT);
     }
     end(ceiling);
   }
 
   @Override
   public void toLower(@Nullable Bytes key) {
-    var seek = key == null ? null : new Seek(key);
+    var seek = key == null ? null : new KeySearch(key);
     int lower = 0;
     depth = 0;
-    for (int link = Nodes.black(root); link >>> 1 != NONE; ) {
+    for (int link = RedBlackNodes.black(root); link >>> 1 != NONE; ) {
       int node = push(link);
       boolean above = seek == null || seek.compare(chunks, segments, node) > 0;
       lower = above ? depth : lower;
-      link = Nodes.link(chunks, node, above ? RIGHT : LEFT);
+      link = RedBlackNodes.link(chunks, node, above ? RIGHT : LEFT);
     }
     end(lower);
   }
@@ -139,7 +139,7 @@ final class NodeWalk implements Walk {
 
   private void goTo(int to) {
     depth = to;
-    reference = depth == 0 ? 0 : Nodes.reference(chunks, path[depth - 1]);
+    reference = depth == 0 ? 0 : RedBlackNodes.reference(chunks, path[depth - 1]);
   }
 
   private void step(int side) {
@@ -166,15 +166,15 @@ final class NodeWalk implements Walk {
     int to = depth;
     do {
       from = path[--to];
-    } while (to > 0 && Nodes.child(chunks, path[to - 1], side) == from);
+    } while (to > 0 && RedBlackNodes.child(chunks, path[to - 1], side) == from);
     goTo(to);
   }
 
   /// Goes from a node above the small subtrees to the nearest of them on `side`.
   private void goDown(int side) {
-    int link = Nodes.link(chunks, path[depth - 1], side);
+    int link = RedBlackNodes.link(chunks, path[depth - 1], side);
     for (int node = push(link); height - blacks[depth - 1] >= SMALL; node = push(link)) {
-      link = Nodes.link(chunks, node, 1 - side);
+      link = RedBlackNodes.link(chunks, node, 1 - side);
     }
     read(path[depth - 1]);
     at = side == RIGHT ? 0 : length - 1;
@@ -184,7 +184,7 @@ final class NodeWalk implements Walk {
   private int push(int link) {
     int node = link >>> 1;
     path[depth] = node;
-    blacks[depth] = (depth == 0 ? 0 : blacks[depth - 1]) + (Nodes.isRed(link) ? 0 : 1);
+    blacks[depth] = (depth == 0 ? 0 : blacks[depth - 1]) + (RedBlackNodes.isRed(link) ? 0 : 1);
     depth++;
     return node;
   }
@@ -210,13 +210,13 @@ final class NodeWalk implements Walk {
     slots[0] = top;
     for (int i = 0; i < MOST >> 1; i++) {
       int node = slots[i];
-      slots[2 * i + 1] = Nodes.child(chunks, node, LEFT);
-      slots[2 * i + 2] = Nodes.child(chunks, node, RIGHT);
+      slots[2 * i + 1] = RedBlackNodes.child(chunks, node, LEFT);
+      slots[2 * i + 2] = RedBlackNodes.child(chunks, node, RIGHT);
     }
     int count = 0;
     for (byte slot : ORDER) {
       int node = slots[slot];
-      run[count] = Nodes.reference(chunks, node);
+      run[count] = RedBlackNodes.reference(chunks, node);
       count += node == NONE ? 0 : 1;
     }
     int sum = 0;

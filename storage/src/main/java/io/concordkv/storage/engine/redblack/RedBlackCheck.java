@@ -18,30 +18,30 @@ final class RedBlackCheck {
   }
 
   void check(int root, long count) {
-    blackHeight(Nodes.black(root));
+    blackHeight(RedBlackNodes.black(root));
     Check.that(pairs == count, "%d pairs are counted as %d", pairs, count);
   }
 
   /// The number of black nodes on each path from here.
   private int blackHeight(int link) {
     int node = link >>> 1;
-    if (node == Nodes.NONE) {
-      Check.that(!Nodes.isRed(link), "a missing child is black");
+    if (node == RedBlackNodes.NONE) {
+      Check.that(!RedBlackNodes.isRed(link), "a missing child is black");
       return 0;
     }
-    int left = Nodes.link(chunks, node, Nodes.LEFT);
-    int right = Nodes.link(chunks, node, Nodes.RIGHT);
+    int left = RedBlackNodes.link(chunks, node, RedBlackNodes.LEFT);
+    int right = RedBlackNodes.link(chunks, node, RedBlackNodes.RIGHT);
     Check.that(
-        !Nodes.isRed(link) || (!Nodes.isRed(left) && !Nodes.isRed(right)),
+        !RedBlackNodes.isRed(link) || (!RedBlackNodes.isRed(left) && !RedBlackNodes.isRed(right)),
         "no red node has a red child");
     int leftHeight = blackHeight(left);
-    var key = PairHeap.key(segments, Nodes.reference(chunks, node));
+    var key = PairHeap.key(segments, RedBlackNodes.reference(chunks, node));
     Check.that(before == null || before.compareTo(key) < 0, "the keys ascend");
-    Check.that(Nodes.isSound(chunks, segments, node), "a node has bytes of its key");
+    Check.that(RedBlackNodes.isSound(chunks, segments, node), "a node has bytes of its key");
     before = key;
     pairs++;
     int rightHeight = blackHeight(right);
     Check.that(leftHeight == rightHeight, "black heights %d and %d", leftHeight, rightHeight);
-    return leftHeight + (Nodes.isRed(link) ? 0 : 1);
+    return leftHeight + (RedBlackNodes.isRed(link) ? 0 : 1);
   }
 }

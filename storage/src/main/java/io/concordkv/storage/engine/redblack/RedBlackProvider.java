@@ -1,8 +1,8 @@
 package io.concordkv.storage.engine.redblack;
 
 import io.concordkv.storage.engine.Settings;
-import io.concordkv.storage.engine.memory.Content;
 import io.concordkv.storage.engine.memory.Epochs;
+import io.concordkv.storage.engine.memory.MemoryContent;
 import io.concordkv.storage.engine.memory.MemoryProvider;
 import java.util.function.Function;
 
@@ -13,7 +13,7 @@ public final class RedBlackProvider extends MemoryProvider {
   }
 
   @Override
-  protected Function<Epochs, Content> contents(Settings settings) {
+  protected Function<Epochs, MemoryContent> contents(Settings settings) {
     return RedBlackTree::new;
   }
 }

@@ -1,19 +1,19 @@
 package io.concordkv.storage.engine.redblack;
 
-import static io.concordkv.storage.engine.redblack.Nodes.LEFT;
-import static io.concordkv.storage.engine.redblack.Nodes.NONE;
-import static io.concordkv.storage.engine.redblack.Nodes.RIGHT;
-import static io.concordkv.storage.engine.redblack.Nodes.black;
-import static io.concordkv.storage.engine.redblack.Nodes.isRed;
-import static io.concordkv.storage.engine.redblack.Nodes.red;
+import static io.concordkv.storage.engine.redblack.RedBlackNodes.LEFT;
+import static io.concordkv.storage.engine.redblack.RedBlackNodes.NONE;
+import static io.concordkv.storage.engine.redblack.RedBlackNodes.RIGHT;
+import static io.concordkv.storage.engine.redblack.RedBlackNodes.black;
+import static io.concordkv.storage.engine.redblack.RedBlackNodes.isRed;
+import static io.concordkv.storage.engine.redblack.RedBlackNodes.red;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.storage.engine.KeyRange;
-import io.concordkv.storage.engine.memory.Content;
 import io.concordkv.storage.engine.memory.Epoch;
 import io.concordkv.storage.engine.memory.Epochs;
+import io.concordkv.storage.engine.memory.MemoryContent;
 import io.concordkv.storage.engine.memory.PairHeap;
-import io.concordkv.storage.engine.memory.Walk;
+import io.concordkv.storage.engine.memory.PairWalk;
 import org.jspecify.annotations.Nullable;
 
 /// Pairs in a red-black tree. A red node has no red child, and all paths have the same number of
@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A view keeps the root of its epoch. Later writes copy the nodes on their path, each once per
 /// epoch.
-final class RedBlackTree implements Content {
+final class RedBlackTree implements MemoryContent {
   /// The length of a path is at most twice the binary logarithm of the number of nodes.
   private static final int MAX_HEIGHT = 64;
 
   private final Epochs epochs;
-  private Nodes nodes;
+  private RedBlackNodes nodes;
   private final PairHeap heap;
   private int root = NONE;
   private long count;
@@ -49,7 +49,7 @@ final class RedBlackTree implements Content {
 
   RedBlackTree(Epochs epochs) {
     this.epochs = epochs;
-    nodes = new Nodes(epochs);
+    nodes = new RedBlackNodes(epochs);
     heap = new PairHeap(epochs);
   }
 
@@ -60,32 +60,32 @@ final class RedBlackTree implements Content {
 
   static @Nullable Bytes get(int root, long[][] chunks, byte[][] segments, Bytes key) {
     int node = find(root, chunks, segments, key);
-    return node == NONE ? null : PairHeap.value(segments, Nodes.reference(chunks, node));
+    return node == NONE ? null : PairHeap.value(segments, RedBlackNodes.reference(chunks, node));
   }
 
   private static int find(int root, long[][] chunks, byte[][] segments, Bytes key) {
-    var seek = new Seek(key);
+    var seek = new KeySearch(key);
     int node = root;
     while (node != NONE) {
       int order = seek.compare(chunks, segments, node);
       if (order == 0) {
         return node;
       }
-      node = Nodes.child(chunks, node, order < 0 ? LEFT : RIGHT);
+      node = RedBlackNodes.child(chunks, node, order < 0 ? LEFT : RIGHT);
     }
     return NONE;
   }
 
   @Override
   public void put(Bytes key, Bytes value) {
-    var seek = new Seek(key);
+    var seek = new KeySearch(key);
     boolean behindAll = largest != null && seek.compare(largest) > 0;
     int depth =
         behindAll && end >= 0 && endNow == epochs.now() ? end + 1 : descend(seek, behindAll);
     int node = path[depth];
     if (node != NONE) {
-      long old = Nodes.reference(nodes.chunks(), node);
-      int oldBytes = Nodes.pairBytes(nodes.chunks(), heap.segments(), node);
+      long old = RedBlackNodes.reference(nodes.chunks(), node);
+      int oldBytes = RedBlackNodes.pairBytes(nodes.chunks(), heap.segments(), node);
       nodes.replace(node, key, value, heap.add(key, value));
       heap.drop(old, oldBytes);
       return;
@@ -119,14 +119,14 @@ final class RedBlackTree implements Content {
     if (epochs.newest() > 0 && get(key) == null) {
       return;
     }
-    int depth = descend(new Seek(key), false);
+    int depth = descend(new KeySearch(key), false);
     int gone = path[depth];
     if (gone == NONE) {
       return;
     }
     heap.drop(
-        Nodes.reference(nodes.chunks(), gone),
-        Nodes.pairBytes(nodes.chunks(), heap.segments(), gone));
+        RedBlackNodes.reference(nodes.chunks(), gone),
+        RedBlackNodes.pairBytes(nodes.chunks(), heap.segments(), gone));
     count--;
     if (key.equals(largest)) {
       largest = null;
@@ -165,7 +165,7 @@ final class RedBlackTree implements Content {
       }
 
       @Override
-      public Walk walk(KeyRange range) {
+      public PairWalk walk(KeyRange range) {
         return new NodeWalk(top, chunks, segments);
       }
     };
@@ -180,8 +180,8 @@ final class RedBlackTree implements Content {
   public void reclaim() {
     heap.reclaim(this::move);
     var old = nodes.chunks();
-    nodes = new Nodes(epochs);
-    root = copy(old, Nodes.black(root)) >>> 1;
+    nodes = new RedBlackNodes(epochs);
+    root = copy(old, RedBlackNodes.black(root)) >>> 1;
     end = -1;
   }
 
@@ -201,8 +201,8 @@ final class RedBlackTree implements Content {
   }
 
   private void move(long reference, Bytes key, Bytes value) {
-    int node = path[descend(new Seek(key), false)];
-    if (node != NONE && Nodes.reference(nodes.chunks(), node) == reference) {
+    int node = path[descend(new KeySearch(key), false)];
+    if (node != NONE && RedBlackNodes.reference(nodes.chunks(), node) == reference) {
       nodes.setReference(node, heap.add(key, value));
       heap.drop(reference);
     }
@@ -215,21 +215,21 @@ final class RedBlackTree implements Content {
       return link;
     }
     int copy = nodes.makeLike(old, node);
-    nodes.setLink(copy, LEFT, copy(old, Nodes.link(old, node, LEFT)));
-    nodes.setLink(copy, RIGHT, copy(old, Nodes.link(old, node, RIGHT)));
+    nodes.setLink(copy, LEFT, copy(old, RedBlackNodes.link(old, node, LEFT)));
+    nodes.setLink(copy, RIGHT, copy(old, RedBlackNodes.link(old, node, RIGHT)));
     return copy << 1 | (link & 1);
   }
 
   /// Goes to the node of the key, or to its insertion point, and returns the depth. All nodes on
   /// the path are writable afterwards. With `behindAll` the key is above all others and is not
   /// compared.
-  private int descend(Seek seek, boolean behindAll) {
+  private int descend(KeySearch seek, boolean behindAll) {
     end = -1;
     return epochs.newest() == 0 && !behindAll ? descend(seek) : descendCopying(seek, behindAll);
   }
 
   /// Without open epochs all nodes are writable.
-  private int descend(Seek seek) {
+  private int descend(KeySearch seek) {
     var chunks = nodes.chunks();
     var segments = heap.segments();
     int node = root;
@@ -240,11 +240,11 @@ final class RedBlackTree implements Content {
         return depth;
       }
       side[depth] = order < 0 ? LEFT : RIGHT;
-      node = Nodes.child(chunks, node, side[depth]);
+      node = RedBlackNodes.child(chunks, node, side[depth]);
     }
   }
 
-  private int descendCopying(Seek seek, boolean behindAll) {
+  private int descendCopying(KeySearch seek, boolean behindAll) {
     int depth = 0;
     if (root != NONE) {
       root = nodes.writable(root);

@@ -1,5 +1,5 @@
 /// A red-black tree (Guibas and Sedgewick, 1978) without an object for each node: [RedBlackTree]
-/// over [Nodes].
+/// over [RedBlackNodes].
 @NullMarked
 package io.concordkv.storage.engine.redblack;
 

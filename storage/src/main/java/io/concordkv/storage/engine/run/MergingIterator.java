@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 /// skips to its end.
 public final class MergingIterator {
   private static final class Source {
-    final Run run;
+    final SortedRun run;
     final int age;
     Bytes key = Bytes.EMPTY;
 
-    Source(Run run, int age) {
+    Source(SortedRun run, int age) {
       this.run = run;
       this.age = age;
     }
@@ -55,7 +55,7 @@ public final class MergingIterator {
   private int size;
 
   /// @param runs newest first
-  public MergingIterator(List<Run> runs, Order order) {
+  public MergingIterator(List<SortedRun> runs, Order order) {
     sources = new Source[runs.size()];
     var deleting = new ArrayList<Eraser>();
     for (int i = 0; i < sources.length; i++) {
@@ -181,12 +181,12 @@ public final class MergingIterator {
     return heap[0].run.value();
   }
 
-  /// As [Run#deletes()].
+  /// As [SortedRun#deletes()].
   public boolean deletes() {
     return heap[0].run.deletes();
   }
 
-  /// As [Run#reference()].
+  /// As [SortedRun#reference()].
   public @Nullable ValueReference reference() {
     return heap[0].run.reference();
   }

@@ -1,8 +1,9 @@
 /// Sorted runs and their merge, shared by the engines that keep several versions of a key in
 /// several places.
 ///
-/// A [Run] is a cursor over sorted keys with tombstones. A [MergingIterator] reads several runs as
-/// one, newest first. This package knows neither memtables nor tables; both implement [Run].
+/// A [SortedRun] is a cursor over sorted keys with tombstones. A [MergingIterator] reads several
+/// runs as one, newest first. This package knows neither memtables nor tables; both implement
+/// [SortedRun].
 @NullMarked
 package io.concordkv.storage.engine.run;
 

@@ -3,11 +3,11 @@ package io.concordkv.storage.engine.skiplist;
 import static io.concordkv.storage.engine.skiplist.OffHeap.NOWHERE;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.storage.engine.memory.Walk;
+import io.concordkv.storage.engine.memory.PairWalk;
 import org.jspecify.annotations.Nullable;
 
 /// A position in an [ArenaSkipList] among the values of one epoch.
-final class ArenaWalk implements Walk {
+final class ArenaWalk implements PairWalk {
   private final ArenaSkipList list;
   private final long number;
   private int node = NOWHERE;

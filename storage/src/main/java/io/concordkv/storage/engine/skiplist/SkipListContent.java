@@ -2,17 +2,17 @@ package io.concordkv.storage.engine.skiplist;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.storage.engine.KeyRange;
-import io.concordkv.storage.engine.memory.Content;
 import io.concordkv.storage.engine.memory.Epoch;
 import io.concordkv.storage.engine.memory.Epochs;
-import io.concordkv.storage.engine.memory.Walk;
+import io.concordkv.storage.engine.memory.MemoryContent;
+import io.concordkv.storage.engine.memory.PairWalk;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /// Pairs in an off-heap skip list with versions. Overwritten and deleted versions are removed at
 /// once if no epoch is open. Otherwise they are removed after the last epoch that can access them,
 /// a few keys with each write.
-final class SkipListContent implements Content {
+final class SkipListContent implements MemoryContent {
   /// The number of keys that a write cleans up in addition to the number of its own changes.
   private static final int TRIMS_PER_WRITE = 4;
 
@@ -53,7 +53,7 @@ final class SkipListContent implements Content {
       }
 
       @Override
-      public Walk walk(KeyRange range) {
+      public PairWalk walk(KeyRange range) {
         return new ArenaWalk(frozen, epoch.number());
       }
     };

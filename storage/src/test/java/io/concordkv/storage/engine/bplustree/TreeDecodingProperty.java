@@ -12,9 +12,9 @@ import io.concordkv.storage.engine.Findings;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.WriteBatch;
-import io.concordkv.storage.engine.bplustree.page.Page;
 import io.concordkv.storage.engine.bplustree.page.PageFormat;
-import io.concordkv.testkit.Fuzz;
+import io.concordkv.storage.engine.bplustree.page.TreePage;
+import io.concordkv.testkit.DecoderFuzzer;
 import io.concordkv.testkit.SimDisk;
 import io.concordkv.testkit.Simulation;
 import java.nio.ByteBuffer;
@@ -50,7 +50,7 @@ final class TreeDecodingProperty {
   private final Simulation simulation = new Simulation(3);
   private final SimDisk disk = simulation.disk("n1");
   private final Env env = simulation.env("n1");
-  private final List<Page> pages = new ArrayList<>();
+  private final List<TreePage> pages = new ArrayList<>();
   private String path = "";
   private byte[] intact = new byte[0];
   private byte[] head = new byte[0];
@@ -77,7 +77,7 @@ final class TreeDecodingProperty {
   }
 
   /// Collects the first page of each kind.
-  private void collect(TreeFile file, Page page) {
+  private void collect(TreeFile file, TreePage page) {
     pages.add(page);
     for (int i = 0; i < page.count; i++) {
       if (!page.isLeaf()) {
@@ -88,7 +88,7 @@ final class TreeDecodingProperty {
     }
   }
 
-  private Page page(Kind kind) {
+  private TreePage page(Kind kind) {
     var root = pages.getFirst();
     return pages.stream()
         .filter(page ->
@@ -103,7 +103,7 @@ final class TreeDecodingProperty {
         .orElseThrow();
   }
 
-  private static boolean hasLarge(Page leaf) {
+  private static boolean hasLarge(TreePage leaf) {
     for (int i = 0; i < leaf.count; i++) {
       if (leaf.isLarge(i)) {
         return true;
@@ -126,12 +126,12 @@ final class TreeDecodingProperty {
   void another_page_with_a_valid_checksum_is_refused_or_read_as_it_is(Kind kind) {
     var page = page(kind);
     var content = Bytes.wrap(page.data);
-    Fuzz.check(400, List.of(content), damaged -> read(() -> forge(page, damaged)));
+    DecoderFuzzer.check(400, List.of(content), damaged -> read(() -> forge(page, damaged)));
   }
 
   @Test
   void another_header_with_a_valid_checksum_is_refused_or_read_as_it_is() {
-    Fuzz.check(400, List.of(headFields()), damaged -> read(() -> forgeHead(damaged)));
+    DecoderFuzzer.check(400, List.of(headFields()), damaged -> read(() -> forgeHead(damaged)));
   }
 
   @Test
@@ -228,7 +228,7 @@ final class TreeDecodingProperty {
   }
 
   /// Writes `content` to the place of `page`, as far as it fits.
-  private void forge(Page page, Bytes content) {
+  private void forge(TreePage page, Bytes content) {
     int room = PageFormat.units(page.place) * OPTIONS.unitBytes();
     var data = Arrays.copyOf(content.toArray(), room);
     int length = Math.clamp(content.length(), PageFormat.HEADER_BYTES, room);

@@ -8,8 +8,8 @@ import io.concordkv.storage.engine.EngineContract;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.WriteBatch;
-import io.concordkv.storage.engine.bplustree.page.Page;
 import io.concordkv.storage.engine.bplustree.page.PageFormat;
+import io.concordkv.storage.engine.bplustree.page.TreePage;
 import io.concordkv.testkit.Gen;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
@@ -114,7 +114,7 @@ final class TreeOrderTest extends EngineContract {
     }
   }
 
-  private static void checkPage(TreeFile file, Page page, int order, int least) {
+  private static void checkPage(TreeFile file, TreePage page, int order, int least) {
     assertThat(page.count).as("cells on level %d", page.level).isBetween(least, order);
     for (int i = 0; i < page.count && !page.isLeaf(); i++) {
       var child = file.read(page.childPlace(i), page.childGeneration(i), page.level - 1);

@@ -14,7 +14,7 @@ import io.concordkv.storage.engine.Engines;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.WriteBatch;
-import io.concordkv.testkit.Fuzz;
+import io.concordkv.testkit.DecoderFuzzer;
 import io.concordkv.testkit.PowerCut;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
@@ -39,7 +39,7 @@ final class JsonEngineTest extends EngineContract {
     engine.sync();
     var valid = Bytes.wrap(simulation.disk("n1").content(FILE));
     var unchecked = valid.toUtf8().replaceFirst("\"crc32c\": *\"[0-9a-f]*\",?", "");
-    Fuzz.check(
+    DecoderFuzzer.check(
         5000, List.of(valid, Bytes.of(unchecked)), bytes -> new JsonReader(FILE, bytes).read());
   }
 

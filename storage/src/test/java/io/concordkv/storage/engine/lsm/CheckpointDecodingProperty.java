@@ -6,7 +6,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.lsm.transfer.LsmCheckpoint;
-import io.concordkv.testkit.Fuzz;
+import io.concordkv.testkit.DecoderFuzzer;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;
@@ -34,7 +34,7 @@ final class CheckpointDecodingProperty {
         List.of(
             Bytes.wrap(simulation.disk("n1").content(SEAL)),
             Bytes.wrap(simulation.disk("n1").content("copies/first/checkpoint")));
-    Fuzz.check(2000, examples, Fuzz::withChecksum, this::verify);
+    DecoderFuzzer.check(2000, examples, DecoderFuzzer::withChecksum, this::verify);
   }
 
   private static void write(LsmEngine engine, int mark) {

@@ -187,12 +187,12 @@ final class CompactionsTest {
 
   @Test
   void deletions_that_stand_close_together_go_down_until_they_are_gone() {
-    try (var engine = consumed("crowded-deletions=0")) {
+    try (var engine = consumed("tombstone-density=0")) {
       assertThat(deletions(engine)).isEqualTo(3000);
       assertThat(engine.levels().level(0).getFirst().info().tombstoneDensity()).isEqualTo(1024);
       assertThat(read(engine)).isEqualTo(content);
     }
-    try (var engine = open("crowded-deletions=0")) {
+    try (var engine = open("tombstone-density=0")) {
       settle();
       assertThat(engine.levels().level(0).getFirst().info().tombstoneDensity()).isEqualTo(1024);
     }
@@ -207,7 +207,7 @@ final class CompactionsTest {
 
   @Test
   void tiered_compaction_merges_tombstones_with_the_deleted_entries() {
-    try (var engine = consumed("compaction=tiered crowded-deletions=0")) {
+    try (var engine = consumed("compaction=tiered tombstone-density=0")) {
       assertThat(deletions(engine)).isEqualTo(3000);
     }
     try (var engine = open("compaction=tiered")) {

@@ -7,8 +7,8 @@ import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.lsm.block.BlockCache;
 import io.concordkv.storage.engine.lsm.block.Compression;
-import io.concordkv.storage.engine.lsm.manifest.Edit;
 import io.concordkv.storage.engine.lsm.manifest.Manifest;
+import io.concordkv.storage.engine.lsm.manifest.ManifestEdit;
 import io.concordkv.storage.engine.lsm.options.LsmOptions;
 import io.concordkv.storage.engine.lsm.table.PrefixExtractor;
 import io.concordkv.storage.engine.lsm.table.Table;
@@ -138,7 +138,8 @@ final class FormatTest {
     var table = exampleTable();
     simulation.env("n1").files().createDirectories("e");
     var manifest = Manifest.open(simulation.env("n1").files(), "e");
-    manifest.append(new Edit(0, false, 8, 5, List.of(), List.of(new Edit.Placed(0, table))));
+    manifest.append(
+        new ManifestEdit(0, false, 8, 5, List.of(), List.of(new ManifestEdit.Placed(0, table))));
     var page = page("manifest.md");
     assertThat(page).contains(block(dump("e/manifest-0000000000000001")));
     assertThat(page)
@@ -180,9 +181,11 @@ final class FormatTest {
         new TableInfo(7, 100, 3, 1, 5, Bytes.of("apple"), Bytes.of("banana"))
             .with(List.of(new ValueFileUsage(8, 100, 34)));
     try (var manifest = Manifest.open(files, "f")) {
-      manifest.append(new Edit(0, false, 9, 5, List.of(), List.of(new Edit.Placed(0, table))));
+      manifest.append(
+          new ManifestEdit(0, false, 9, 5, List.of(), List.of(new ManifestEdit.Placed(0, table))));
     }
-    assertThat(Manifest.look(files, "f", 0).tables()).containsExactly(new Edit.Placed(0, table));
+    assertThat(Manifest.look(files, "f", 0).tables())
+        .containsExactly(new ManifestEdit.Placed(0, table));
   }
 
   @Test

@@ -11,7 +11,7 @@ import io.concordkv.storage.engine.Engines;
 import io.concordkv.storage.engine.Findings;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
-import io.concordkv.testkit.Fuzz;
+import io.concordkv.testkit.DecoderFuzzer;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
 import java.util.List;
@@ -38,7 +38,7 @@ final class PairDecodingProperty {
   @ParameterizedTest
   @ValueSource(strings = {"array", "hash", "redblack", "skiplist", "bplustree-memory"})
   void another_block_with_a_valid_checksum_is_refused_or_read_as_it_is(String engine) {
-    Fuzz.check(
+    DecoderFuzzer.check(
         500, List.of(block("d", "e"), block("d", "e", "f")), block -> read(engine, block, 2));
   }
 

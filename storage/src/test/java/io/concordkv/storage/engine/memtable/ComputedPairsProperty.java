@@ -7,7 +7,7 @@ import io.concordkv.storage.engine.ComputedPairs;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.run.BloomFilter;
-import io.concordkv.storage.engine.run.Run;
+import io.concordkv.storage.engine.run.SortedRun;
 import io.concordkv.testkit.Gen;
 import java.util.ArrayList;
 import java.util.List;
@@ -138,7 +138,7 @@ final class ComputedPairsProperty {
     }
   }
 
-  private static void samePlace(Run run, Run expected) {
+  private static void samePlace(SortedRun run, SortedRun expected) {
     assertThat(run.valid()).isEqualTo(expected.valid());
     if (expected.valid()) {
       assertThat(run.key()).isEqualTo(expected.key());

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.storage.engine.run.BloomFilter;
-import io.concordkv.storage.engine.run.Run;
+import io.concordkv.storage.engine.run.SortedRun;
 import io.concordkv.testkit.Gen;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,11 +20,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class VersionedMapProperty {
   /// A walk that began at an earlier sequence number, and its expected position.
   private static final class Open {
-    final Run walk;
+    final SortedRun walk;
     final List<Map.Entry<Bytes, Optional<Bytes>>> expected;
     int at;
 
-    Open(Run walk, Map<Bytes, Optional<Bytes>> expected) {
+    Open(SortedRun walk, Map<Bytes, Optional<Bytes>> expected) {
       this.walk = walk;
       this.expected = List.copyOf(expected.entrySet());
     }
@@ -165,7 +165,8 @@ final class VersionedMapProperty {
       }
     }
 
-    private void seek(Run walk, NavigableMap<Bytes, Optional<Bytes>> seen, Bytes key, long number) {
+    private void seek(
+        SortedRun walk, NavigableMap<Bytes, Optional<Bytes>> seen, Bytes key, long number) {
       walk.toCeiling(key);
       assertOn(walk, seen.ceilingEntry(key));
       walk.toLower(key);
@@ -179,7 +180,8 @@ final class VersionedMapProperty {
       }
     }
 
-    private static void assertOn(Run walk, Map.@Nullable Entry<Bytes, Optional<Bytes>> entry) {
+    private static void assertOn(
+        SortedRun walk, Map.@Nullable Entry<Bytes, Optional<Bytes>> entry) {
       assertThat(walk.valid()).isEqualTo(entry != null);
       if (entry != null) {
         assertThat(walk.key()).isEqualTo(entry.getKey());

@@ -4,7 +4,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.run.BloomFilter;
-import io.concordkv.storage.engine.run.Run;
+import io.concordkv.storage.engine.run.SortedRun;
 import io.concordkv.stress.Stress;
 import java.util.Map;
 import java.util.SortedMap;
@@ -131,12 +131,12 @@ final class MemtableStressTest {
       return text.toString();
     }
 
-    private Run run() {
+    private SortedRun run() {
       var now = published;
       return memtable.run(now.sequence, now.ranges);
     }
 
-    private static String here(Run run) {
+    private static String here(SortedRun run) {
       return run.valid() ? run.key() + "=" + run.value() + " " : "none";
     }
   }

@@ -3,13 +3,13 @@ package io.concordkv.storage.engine.bplustree.memory;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.storage.engine.KeyRange;
-import io.concordkv.storage.engine.memory.Content;
 import io.concordkv.storage.engine.memory.Epoch;
 import io.concordkv.storage.engine.memory.Epochs;
 import io.concordkv.storage.engine.memory.KeyHash;
 import io.concordkv.storage.engine.memory.KeyPrefix;
+import io.concordkv.storage.engine.memory.MemoryContent;
 import io.concordkv.storage.engine.memory.PairHeap;
-import io.concordkv.storage.engine.memory.Walk;
+import io.concordkv.storage.engine.memory.PairWalk;
 import org.jspecify.annotations.Nullable;
 
 /// Pairs in a B+Tree. A node has at most `order` pairs or children and at least half as many. Nodes
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The pairs are stored in a [PairHeap]. A view keeps the root of its epoch. Later writes copy the
 /// nodes on their path, each once per epoch.
-final class MemoryTree implements Content {
+final class MemoryTree implements MemoryContent {
   private static final int MAX_HEIGHT = 64;
 
   private final Epochs epochs;
@@ -141,7 +141,7 @@ final class MemoryTree implements Content {
       }
 
       @Override
-      public Walk walk(KeyRange range) {
+      public PairWalk walk(KeyRange range) {
         return new MemoryTreeWalk(frozen, segments);
       }
     };

@@ -2,8 +2,8 @@ package io.concordkv.storage.engine.bplustree.memory;
 
 import io.concordkv.storage.engine.Setting;
 import io.concordkv.storage.engine.Settings;
-import io.concordkv.storage.engine.memory.Content;
 import io.concordkv.storage.engine.memory.Epochs;
+import io.concordkv.storage.engine.memory.MemoryContent;
 import io.concordkv.storage.engine.memory.MemoryProvider;
 import java.util.function.Function;
 
@@ -17,12 +17,12 @@ public final class MemoryTreeProvider extends MemoryProvider {
   }
 
   /// Creates trees of this order.
-  public static Function<Epochs, Content> trees(int order) {
+  public static Function<Epochs, MemoryContent> trees(int order) {
     return epochs -> new MemoryTree(epochs, order);
   }
 
   @Override
-  protected Function<Epochs, Content> contents(Settings settings) {
+  protected Function<Epochs, MemoryContent> contents(Settings settings) {
     return trees(settings.intOf(ORDER));
   }
 }

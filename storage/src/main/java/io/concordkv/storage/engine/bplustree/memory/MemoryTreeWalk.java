@@ -2,7 +2,7 @@ package io.concordkv.storage.engine.bplustree.memory;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.storage.engine.memory.PairHeap;
-import io.concordkv.storage.engine.memory.Walk;
+import io.concordkv.storage.engine.memory.PairWalk;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The pairs are scattered in memory. So the walk reads the first bytes of the next pairs together,
 /// and their cache misses overlap.
-final class MemoryTreeWalk implements Walk {
+final class MemoryTreeWalk implements PairWalk {
   /// The number of pairs that are prefetched together.
   private static final int AHEAD = 16;
 

@@ -60,7 +60,7 @@ public final class PageCache {
   }
 
   /// The cached page at `place`, or null. `used` extends its time in the cache.
-  public @Nullable Page get(long place, long generation, boolean used) {
+  public @Nullable TreePage get(long place, long generation, boolean used) {
     long unit = PageFormat.unit(place);
     var chunk = chunk(chunks, unit);
     if (chunk == null) {
@@ -77,10 +77,10 @@ public final class PageCache {
         chunk.lives[slot] = lives;
       }
     }
-    return new Page(data, place);
+    return new TreePage(data, place);
   }
 
-  public void put(Page page, boolean used) {
+  public void put(TreePage page, boolean used) {
     lock.lock();
     try {
       int charge = charge(page.data);

@@ -13,7 +13,7 @@ public record PageCapacity(int bytes, int order, int prefix) {
   }
 
   /// The parts that the cells from `from` to `to` (exclusive) take.
-  public long taken(Cells cells, int from, int to) {
+  public long taken(PackedCells cells, int from, int to) {
     long taken = 0;
     for (int i = from; i < to; i++) {
       taken += taken(cells, i);
@@ -22,7 +22,7 @@ public record PageCapacity(int bytes, int order, int prefix) {
   }
 
   /// The end (exclusive) of a page that begins with cell `from` and takes about `target` parts.
-  public int cut(Cells cells, int from, long target) {
+  public int cut(PackedCells cells, int from, long target) {
     int to = from;
     long taken = 0;
     while (to < cells.count()) {
@@ -36,7 +36,7 @@ public record PageCapacity(int bytes, int order, int prefix) {
     return to;
   }
 
-  private long taken(Cells cells, int index) {
+  private long taken(PackedCells cells, int index) {
     return Math.max(bytes, (long) order * cells.cost(index, prefix));
   }
 }

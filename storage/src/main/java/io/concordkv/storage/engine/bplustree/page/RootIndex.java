@@ -10,7 +10,7 @@ import java.util.Arrays;
 /// heads of its other keys are often equal. This index removes the common prefix of the other keys
 /// before it takes their heads.
 public final class RootIndex {
-  public final Page page;
+  public final TreePage page;
 
   /// The common prefix of all keys but the first.
   private final byte[] common;
@@ -18,7 +18,7 @@ public final class RootIndex {
   /// The heads of all keys but the first.
   private final long[] heads;
 
-  public RootIndex(Page page) {
+  public RootIndex(TreePage page) {
     this.page = page;
     heads = new long[page.isLeaf() ? 0 : page.count - 1];
     if (heads.length == 0) {
@@ -33,7 +33,7 @@ public final class RootIndex {
     }
   }
 
-  /// As [Page#childFor].
+  /// As [TreePage#childFor].
   public int childFor(Bytes key) {
     int side = KeyPrefix.compareStart(common, key);
     if (side != 0) {

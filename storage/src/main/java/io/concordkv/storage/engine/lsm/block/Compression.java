@@ -77,7 +77,7 @@ public enum Compression {
   ///   `target`
   int unpack(byte[] source, int offset, int length, byte[] target) {
     return switch (this) {
-      case NONE -> throw new IllegalStateException("what is stored as it is is not unpacked");
+      case NONE -> throw new IllegalStateException("an uncompressed block needs no decompression");
       case LZ4 -> Lz4Unpacker.INSTANCE.decompress(source, offset, length, target, 0, target.length);
       case SNAPPY ->
           new SnappyJavaDecompressor().decompress(source, offset, length, target, 0, target.length);

@@ -13,7 +13,7 @@ import io.concordkv.storage.engine.lsm.table.Table;
 import io.concordkv.storage.engine.lsm.table.ValueFileUsage;
 import io.concordkv.storage.engine.run.DeletedRanges;
 import io.concordkv.storage.engine.run.MergingIterator;
-import io.concordkv.storage.engine.run.Run;
+import io.concordkv.storage.engine.run.SortedRun;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -62,7 +62,7 @@ public final class Compaction {
     this.ids = ids;
     this.task = task;
     this.levels = levels.retain();
-    var runs = new ArrayList<Run>();
+    var runs = new ArrayList<SortedRun>();
     for (var source : task.sources()) {
       var deletions = LevelTombstones.of(source.tables());
       runs.add(new LevelRun(source.tables(), deletions, false, KeyRange.ALL));

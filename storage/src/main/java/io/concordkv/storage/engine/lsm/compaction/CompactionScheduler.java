@@ -7,7 +7,7 @@ import io.concordkv.storage.engine.lsm.level.FileIds;
 import io.concordkv.storage.engine.lsm.level.Levels;
 import io.concordkv.storage.engine.lsm.level.LiveTables;
 import io.concordkv.storage.engine.lsm.level.TableStore;
-import io.concordkv.storage.engine.lsm.manifest.Edit;
+import io.concordkv.storage.engine.lsm.manifest.ManifestEdit;
 import io.concordkv.storage.engine.lsm.manifest.ManifestUpdates;
 import io.concordkv.storage.engine.lsm.options.LsmOptions;
 import io.concordkv.storage.engine.lsm.table.Table;
@@ -392,7 +392,7 @@ public final class CompactionScheduler {
             drop(job, null);
             return null;
           }
-          return store.edit(false, Edit.SAME_MARK, job.task.inputs(), job.placed());
+          return store.edit(false, ManifestEdit.SAME_MARK, job.task.inputs(), job.placed());
         },
         () -> {
           live.use(live.levels().with(job.task.inputs(), job.placed()));

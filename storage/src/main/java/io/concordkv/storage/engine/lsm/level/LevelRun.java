@@ -5,14 +5,14 @@ import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.lsm.table.Table;
 import io.concordkv.storage.engine.lsm.table.TableRun;
 import io.concordkv.storage.engine.run.RangeTombstones;
-import io.concordkv.storage.engine.run.Run;
+import io.concordkv.storage.engine.run.SortedRun;
 import io.concordkv.storage.engine.run.ValueReference;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// The tables of a level below level 0 as one run. Each table is opened when the cursor reaches it.
-public final class LevelRun implements Run {
+public final class LevelRun implements SortedRun {
   private final List<Table> tables;
   private final @Nullable RangeTombstones deletions;
   private final boolean caching;

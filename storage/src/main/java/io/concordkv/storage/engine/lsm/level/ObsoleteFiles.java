@@ -1,7 +1,7 @@
 package io.concordkv.storage.engine.lsm.level;
 
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.storage.engine.lsm.manifest.Edit;
+import io.concordkv.storage.engine.lsm.manifest.ManifestEdit;
 import io.concordkv.storage.engine.lsm.table.Table;
 import io.concordkv.storage.engine.lsm.table.TableFormat;
 import io.concordkv.storage.engine.lsm.table.ValueFileFormat;
@@ -29,7 +29,7 @@ public final class ObsoleteFiles {
   /// Deletes obsolete files. Returns the lowest id above all that were ever used. A missing file of
   /// the content, or a table with another length, is a `CorruptionError`.
   public static long remove(
-      FileSystem files, String directory, List<Edit.Placed> alive, long nextFile) {
+      FileSystem files, String directory, List<ManifestEdit.Placed> alive, long nextFile) {
     var tables = new TreeSet<String>();
     var values = new TreeSet<String>();
     for (var placed : alive) {

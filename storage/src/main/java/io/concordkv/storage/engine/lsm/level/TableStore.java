@@ -3,8 +3,8 @@ package io.concordkv.storage.engine.lsm.level;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.engine.EngineMetrics;
 import io.concordkv.storage.engine.WriteWork;
-import io.concordkv.storage.engine.lsm.manifest.Edit;
 import io.concordkv.storage.engine.lsm.manifest.Manifest;
+import io.concordkv.storage.engine.lsm.manifest.ManifestEdit;
 import io.concordkv.storage.engine.lsm.options.LsmOptions;
 import io.concordkv.storage.engine.lsm.options.TableOptions;
 import io.concordkv.storage.engine.lsm.options.ValueOptions;
@@ -97,7 +97,7 @@ public final class TableStore {
     return Table.open(files, directory, info, caches.blocks(), caches.files(), valueFiles);
   }
 
-  public List<Levels.Placed> open(List<Edit.Placed> placed) {
+  public List<Levels.Placed> open(List<ManifestEdit.Placed> placed) {
     var tables =
         placed.stream().map(each -> new Levels.Placed(level(each), open(each.table()))).toList();
     var overlap = Levels.overlap(tables);
@@ -110,7 +110,7 @@ public final class TableStore {
     return tables;
   }
 
-  private int level(Edit.Placed placed) {
+  private int level(ManifestEdit.Placed placed) {
     if (placed.level() >= Levels.COUNT) {
       throw TableFormat.damaged(
           TableFormat.path(directory, placed.table()),
@@ -145,20 +145,21 @@ public final class TableStore {
   }
 
   /// A manifest edit whose next file id is above all assigned ones.
-  public Edit edit(boolean replaced, long mark, List<Table> removed, List<Levels.Placed> added) {
+  public ManifestEdit edit(
+      boolean replaced, long mark, List<Table> removed, List<Levels.Placed> added) {
     return edit(replaced, ids.above(), mark, removed, added);
   }
 
-  public Edit edit(
+  public ManifestEdit edit(
       boolean replaced, long nextFile, long mark, List<Table> removed, List<Levels.Placed> added) {
-    return new Edit(
+    return new ManifestEdit(
         Manifest.MAIN_TREE,
         replaced,
         nextFile,
         mark,
         removed.stream().map(table -> table.info().id()).toList(),
         added.stream()
-            .map(placed -> new Edit.Placed(placed.level(), placed.table().info()))
+            .map(placed -> new ManifestEdit.Placed(placed.level(), placed.table().info()))
             .toList());
   }
 

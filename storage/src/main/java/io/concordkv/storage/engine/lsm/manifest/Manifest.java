@@ -44,7 +44,7 @@ public final class Manifest implements AutoCloseable {
   private boolean closed;
 
   /// Applied in memory but not written, because the disk was full.
-  private @Nullable Edit unwritten;
+  private @Nullable ManifestEdit unwritten;
 
   private Manifest(
       FileSystem files, String directory, long number, Map<Long, TreeState> trees, long next) {
@@ -76,7 +76,7 @@ public final class Manifest implements AutoCloseable {
     var names = files.list(directory);
     // After an interrupted change of `CURRENT`, an older or newer manifest is left.
     boolean clean = names.stream().filter(ManifestFile::isManifest).count() <= 1;
-    if (!clean || !names.contains(Current.NAME)) {
+    if (!clean || !names.contains(CurrentFile.NAME)) {
       return open(files, directory);
     }
     var manifest = read(files, directory, names);
@@ -91,12 +91,12 @@ public final class Manifest implements AutoCloseable {
   /// The content of the valid manifest, not yet written again.
   private static Manifest read(FileSystem files, String directory, List<String> names) {
     var trees = new TreeMap<Long, TreeState>();
-    if (!names.contains(Current.NAME)) {
+    if (!names.contains(CurrentFile.NAME)) {
       refuseTablesAlone(directory, names);
       deleteOthers(files, directory, 0);
       return new Manifest(files, directory, 0, trees, 1);
     }
-    long number = Current.read(files, directory);
+    long number = CurrentFile.read(files, directory);
     deleteOthers(files, directory, number);
     long nextFile = 1;
     for (var edit : ManifestFile.read(files, directory, number)) {
@@ -114,7 +114,7 @@ public final class Manifest implements AutoCloseable {
   }
 
   /// One edit with the whole content of `tree` in the manifest of `directory`. Only reads.
-  public static Edit summary(FileSystem files, String directory, long tree) {
+  public static ManifestEdit summary(FileSystem files, String directory, long tree) {
     var state = new TreeState();
     long nextFile = read(files, directory, tree, state);
     return state.summary(tree, nextFile);
@@ -123,8 +123,8 @@ public final class Manifest implements AutoCloseable {
   /// Applies all edits of `tree` to `state`. Returns the lowest file id that was never assigned.
   private static long read(FileSystem files, String directory, long tree, TreeState state) {
     long nextFile = 1;
-    if (files.exists(directory + "/" + Current.NAME)) {
-      long number = Current.read(files, directory);
+    if (files.exists(directory + "/" + CurrentFile.NAME)) {
+      long number = CurrentFile.read(files, directory);
       for (var edit : ManifestFile.read(files, directory, number)) {
         nextFile = next(nextFile, edit);
         if (edit.tree() == tree) {
@@ -138,7 +138,7 @@ public final class Manifest implements AutoCloseable {
   }
 
   /// Applies a record from the file to `state`.
-  private static void apply(Edit edit, TreeState state, String directory, long number) {
+  private static void apply(ManifestEdit edit, TreeState state, String directory, long number) {
     var refusal = state.apply(edit);
     if (refusal != null) {
       throw ManifestFile.damaged(ManifestFile.path(directory, number), 0, refusal);
@@ -146,7 +146,7 @@ public final class Manifest implements AutoCloseable {
   }
 
   /// Replaced content brings the file ids of its sender, which may be lower.
-  private static long next(long known, Edit edit) {
+  private static long next(long known, ManifestEdit edit) {
     return edit.replaced() ? edit.nextFile() : Math.max(known, edit.nextFile());
   }
 
@@ -178,7 +178,7 @@ public final class Manifest implements AutoCloseable {
   ///
   /// If the disk is full it throws. The caller must repeat the same edit before any other, because
   /// it may be durable already.
-  public void append(Edit edit) {
+  public void append(ManifestEdit edit) {
     lock.lock();
     try {
       if (closed) {
@@ -262,7 +262,7 @@ public final class Manifest implements AutoCloseable {
       end += write(fresh, end, ManifestFile.confirmation(number, end));
       fresh.sync();
       files.syncDirectory(directory);
-      Current.write(files, directory, number);
+      CurrentFile.write(files, directory, number);
       size = end;
       rewriteAt = Math.max(REWRITE_BYTES, REWRITE_FACTOR * size);
       return fresh;
@@ -278,7 +278,7 @@ public final class Manifest implements AutoCloseable {
   private static void refuseTablesAlone(String directory, List<String> names) {
     if (names.stream().anyMatch(name -> name.endsWith(".sst"))) {
       throw new CorruptionError(
-          directory + "/" + Current.NAME,
+          directory + "/" + CurrentFile.NAME,
           0,
           "it is missing although there are tables" + CorruptionError.ADVICE);
     }
@@ -292,7 +292,7 @@ public final class Manifest implements AutoCloseable {
   private static void deleteOthers(FileSystem files, String directory, long number) {
     for (var name : files.list(directory)) {
       if ((ManifestFile.isManifest(name) && !name.equals(ManifestFile.name(number)))
-          || name.equals(Current.TEMPORARY)) {
+          || name.equals(CurrentFile.TEMPORARY)) {
         files.delete(directory + "/" + name);
       }
     }

@@ -59,7 +59,7 @@ final class ManifestFile {
     return out.u32(out.crc(0)).finish();
   }
 
-  static Bytes edit(Edit edit, long number, long position) {
+  static Bytes edit(ManifestEdit edit, long number, long position) {
     var out = new ByteWriter(256).u32(0).u8(edit.hasParts() ? EDIT_WITH_PARTS : EDIT);
     edit.write(out);
     return close(out, number, position);
@@ -79,13 +79,13 @@ final class ManifestFile {
   }
 
   /// The edits of a manifest, without a torn one at the end.
-  static List<Edit> read(FileSystem files, String directory, long number) {
+  static List<ManifestEdit> read(FileSystem files, String directory, long number) {
     var path = path(directory, number);
     var content = load(files, path);
     if (content.length() < HEADER_BYTES || !content.slice(0, HEADER_BYTES).equals(header(number))) {
       throw damaged(path, 0, "the header is not one of a manifest");
     }
-    var edits = new ArrayList<Edit>();
+    var edits = new ArrayList<ManifestEdit>();
     boolean confirmed = false;
     int position = HEADER_BYTES;
     while (position < content.length()) {
@@ -118,9 +118,9 @@ final class ManifestFile {
     return edits;
   }
 
-  private static Edit edit(ByteReader in, boolean parts, String path, int position) {
+  private static ManifestEdit edit(ByteReader in, boolean parts, String path, int position) {
     try {
-      return Edit.read(in, parts);
+      return ManifestEdit.read(in, parts);
     } catch (CorruptionError malformed) {
       throw damaged(path, position, "the record is no edit: " + malformed.getMessage());
     }
@@ -131,15 +131,15 @@ final class ManifestFile {
   }
 
   /// All valid edits, with damage between them ignored.
-  static List<Edit> salvage(FileSystem files, String directory, long number) {
+  static List<ManifestEdit> salvage(FileSystem files, String directory, long number) {
     var content = load(files, path(directory, number));
-    var edits = new ArrayList<Edit>();
+    var edits = new ArrayList<ManifestEdit>();
     for (int position = 0; position < content.length(); ) {
       var payload = record(content, number, position);
       if (payload != null && payload.at(0) != CONFIRMATION) {
         boolean parts = payload.at(0) == EDIT_WITH_PARTS;
         try {
-          edits.add(Edit.read(new ByteReader(payload.slice(1)), parts));
+          edits.add(ManifestEdit.read(new ByteReader(payload.slice(1)), parts));
         } catch (CorruptionError malformed) {
           // The caller has reported the damage already.
         }

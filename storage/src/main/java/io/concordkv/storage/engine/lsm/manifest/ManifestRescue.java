@@ -12,7 +12,7 @@ import java.util.TreeMap;
 /// @param tables the named tables. If the manifest is damaged, some may be missing or obsolete
 /// @param mark 0 if unknown
 /// @param whole whether the manifest is undamaged
-public record ManifestRescue(List<Edit.Placed> tables, long mark, boolean whole) {
+public record ManifestRescue(List<ManifestEdit.Placed> tables, long mark, boolean whole) {
   public ManifestRescue {
     tables = List.copyOf(tables);
   }
@@ -29,7 +29,7 @@ public record ManifestRescue(List<Edit.Placed> tables, long mark, boolean whole)
           "the manifest is damaged: if it was the only one to name a table whose file is gone too,"
               + " nothing is known of that table");
     }
-    var tables = new TreeMap<Long, Edit.Placed>();
+    var tables = new TreeMap<Long, ManifestEdit.Placed>();
     long mark = 0;
     for (var edit : edits(files, directory, findings)) {
       if (edit.tree() == tree) {
@@ -45,7 +45,7 @@ public record ManifestRescue(List<Edit.Placed> tables, long mark, boolean whole)
   }
 
   /// The valid edits of the current manifest, or of the newest one if `CURRENT` is damaged.
-  private static List<Edit> edits(FileSystem files, String directory, Findings findings) {
+  private static List<ManifestEdit> edits(FileSystem files, String directory, Findings findings) {
     long number = -1;
     for (var name : files.list(directory)) {
       if (ManifestFile.isManifest(name)) {
@@ -53,7 +53,7 @@ public record ManifestRescue(List<Edit.Placed> tables, long mark, boolean whole)
       }
     }
     try {
-      number = Current.read(files, directory);
+      number = CurrentFile.read(files, directory);
     } catch (CorruptionError | FileException unreadable) {
       // Two manifests exist only for a moment, and the newer is complete before CURRENT names it.
     }

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 public final class ManifestUpdates {
   /// An edit in progress. A worker or the loop writes it, whichever is first.
   private static final class Commit {
-    final Supplier<@Nullable Edit> prepare;
+    final Supplier<@Nullable ManifestEdit> prepare;
     final Runnable effect;
     private final ReentrantLock lock = new ReentrantLock();
-    private @Nullable Edit edit;
+    private @Nullable ManifestEdit edit;
     private boolean durable;
 
-    Commit(Supplier<@Nullable Edit> prepare, Runnable effect) {
+    Commit(Supplier<@Nullable ManifestEdit> prepare, Runnable effect) {
       this.prepare = prepare;
       this.effect = effect;
     }
@@ -58,7 +58,7 @@ public final class ManifestUpdates {
   ///
   /// @param prepare creates the edit when its turn comes; null if it is not needed any more
   /// @param effect runs when the edit is durable
-  public void submit(Supplier<@Nullable Edit> prepare, Runnable effect) {
+  public void submit(Supplier<@Nullable ManifestEdit> prepare, Runnable effect) {
     waiting.addLast(new Commit(prepare, effect));
     startNext();
   }

@@ -7,13 +7,13 @@ import org.jspecify.annotations.Nullable;
 
 /// The state of a tree after all edits so far.
 public final class TreeState {
-  private final TreeMap<Long, Edit.Placed> tables = new TreeMap<>();
+  private final TreeMap<Long, ManifestEdit.Placed> tables = new TreeMap<>();
   private long mark;
 
   TreeState() {}
 
   /// The tables, ordered by id.
-  public List<Edit.Placed> tables() {
+  public List<ManifestEdit.Placed> tables() {
     return List.copyOf(tables.values());
   }
 
@@ -23,7 +23,7 @@ public final class TreeState {
   }
 
   /// Applies `edit`. Returns null, or the reason for a refusal; the state is then unusable.
-  @Nullable String apply(Edit edit) {
+  @Nullable String apply(ManifestEdit edit) {
     if (edit.replaced()) {
       tables.clear();
       mark = 0;
@@ -44,7 +44,8 @@ public final class TreeState {
   }
 
   /// An edit that describes the entire state.
-  Edit summary(long tree, long nextFile) {
-    return new Edit(tree, true, nextFile, mark, List.of(), new ArrayList<>(tables.values()));
+  ManifestEdit summary(long tree, long nextFile) {
+    return new ManifestEdit(
+        tree, true, nextFile, mark, List.of(), new ArrayList<>(tables.values()));
   }
 }

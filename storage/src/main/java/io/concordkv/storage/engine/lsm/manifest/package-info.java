@@ -1,7 +1,7 @@
 /// The manifest: the log that names all tables of a store and its durable mark. Its last edit
 /// defines the content.
 ///
-/// A table exists from the moment an [Edit] that adds it is durable. The format is
+/// A table exists from the moment an [ManifestEdit] that adds it is durable. The format is
 /// `docs/formats/manifest.md`.
 @NullMarked
 package io.concordkv.storage.engine.lsm.manifest;

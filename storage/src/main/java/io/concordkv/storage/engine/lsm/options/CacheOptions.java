@@ -10,12 +10,11 @@ import java.util.List;
 /// @param openTables the number of table files that stay open
 public record CacheOptions(long blockBytes, int openTables) {
   private static final Setting BLOCKS =
-      Setting.bytes(
-          "block-cache-bytes", 0, 1L << 40, 64 << 20, "how much of the blocks stays in memory");
+      Setting.bytes("block-cache-bytes", 0, 1L << 40, 64 << 20, "the size of the block cache");
 
   private static final Setting OPEN_TABLES =
       Setting.number(
-          "max-open-tables", 1, 1 << 20, 512, "of how many tables the files stay open, about");
+          "max-open-tables", 1, 1 << 20, 512, "the approximate number of open table files");
 
   static final List<Setting> SETTINGS = List.of(BLOCKS, OPEN_TABLES);
 

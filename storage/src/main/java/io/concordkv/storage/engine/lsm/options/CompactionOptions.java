@@ -31,33 +31,38 @@ public record CompactionOptions(
           "leveled: less space, faster reads; tiered: fewer bytes written");
   private static final Setting TIER_RUNS =
       Setting.number(
-          "tier-runs", 2, 32, 4, "if tiered: so many runs of similar size are merged to one");
+          "tier-runs", 2, 32, 4, "if tiered: the number of runs of similar size that are merged");
   private static final Setting LEVEL_0 =
-      Setting.number("level0-tables", 1, 64, 4, "with so many tables level 0 is compacted");
+      Setting.number(
+          "level0-tables", 1, 64, 4, "the number of tables at which level 0 is compacted");
   private static final Setting LEVEL_1 =
       Setting.bytes(
-          "level1-bytes", 1 << 10, 64L << 30, 128 << 20, "if leveled: what level 1 may hold");
+          "level1-bytes", 1 << 10, 64L << 30, 128 << 20, "if leveled: the size limit of level 1");
   private static final Setting FACTOR =
       Setting.number(
-          "level-factor", 2, 100, 10, "if leveled: how much more each further level holds");
-  private static final Setting CROWDED =
+          "level-factor",
+          2,
+          100,
+          10,
+          "if leveled: the ratio between the sizes of successive levels");
+  private static final Setting TOMBSTONE_DENSITY =
       Setting.number(
-          "crowded-deletions",
+          "tombstone-density",
           0,
           TableInfo.DENSITY_WINDOW,
           TableInfo.DENSITY_WINDOW / 2,
-          "with so many deletions among "
+          "the number of tombstones among "
               + TableInfo.DENSITY_WINDOW
-              + " successive entries a table is compacted early; 0: never");
+              + " successive entries at which a table is compacted early; 0: never");
 
   /// Two on any machine: there are two background threads. On a single core they alternate step by
   /// step, so level 0 does not wait for a long merge.
   private static final Setting AT_ONCE =
       Setting.number(
-          "compactions", 1, 16, 2, "so many work at a time, and one more if it is of level 0");
+          "compactions", 1, 16, 2, "the number of concurrent compactions, plus one of level 0");
 
   static final List<Setting> SETTINGS =
-      List.of(STRATEGY, TIER_RUNS, LEVEL_0, LEVEL_1, FACTOR, CROWDED, AT_ONCE);
+      List.of(STRATEGY, TIER_RUNS, LEVEL_0, LEVEL_1, FACTOR, TOMBSTONE_DENSITY, AT_ONCE);
 
   /// Whether a table has enough dense tombstones to be compacted.
   public boolean areTombstonesDense(List<Table> tables) {
@@ -72,7 +77,7 @@ public record CompactionOptions(
         settings.intOf(LEVEL_0),
         settings.of(LEVEL_1),
         settings.intOf(FACTOR),
-        settings.intOf(CROWDED),
+        settings.intOf(TOMBSTONE_DENSITY),
         settings.intOf(AT_ONCE));
   }
 }

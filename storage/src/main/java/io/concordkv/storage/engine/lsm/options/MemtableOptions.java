@@ -15,14 +15,14 @@ import java.util.stream.Stream;
 public record MemtableOptions(long bytes, int most, MemtableLayout layout) {
   private static final Setting BYTES =
       Setting.bytes(
-          "memtable-bytes",
-          1 << 10,
-          1 << 30,
-          32 << 20,
-          "a memtable is flushed when it holds so much");
+          "memtable-bytes", 1 << 10, 1 << 30, 32 << 20, "the size at which a memtable is flushed");
   private static final Setting MOST =
       Setting.number(
-          "max-memtables", 1, 64, 4, "with so many waiting to be flushed the engine is stalled");
+          "max-memtables",
+          1,
+          64,
+          4,
+          "the number of unflushed memtables at which the engine is stalled");
 
   static final List<Setting> SETTINGS =
       Stream.concat(Stream.of(BYTES, MOST), MemtableLayout.SETTINGS.stream()).toList();

@@ -47,7 +47,7 @@ public record TableOptions(
           1,
           1 << 20,
           8 << 10,
-          "about how much of a table is read and checked at once");
+          "the approximate size of a block, the unit of reads and checksums");
   private static final Setting INDEX_BLOCK =
       Setting.bytes(
           "index-block-bytes",
@@ -70,7 +70,7 @@ public record TableOptions(
           COMPRESSIONS.stream().map(each -> each.name().toLowerCase(Locale.ROOT)).toList(),
           LEVELS,
           List.of("lz4"),
-          "of data blocks, for each level, the last for all deeper ones");
+          "the compression of data blocks in each level; the last one applies to deeper levels");
 
   private static final Setting PREFIX_BYTES =
       Setting.number(
@@ -78,14 +78,14 @@ public record TableOptions(
           0,
           1024,
           0,
-          "filters tell which prefixes of so many bytes a table has, for scans of one; 0: none");
+          "the length of the key prefixes in the filters for prefix scans; 0: no filters");
   private static final Setting PREFIX_DELIMITER =
       Setting.number(
           "prefix-delimiter",
           0,
           255,
           0,
-          "the same for prefixes that end with the first such byte: 47 for '/'; 0: none");
+          "the byte that ends a prefix in these filters: 47 for '/'; 0: none");
 
   static final List<Setting> SETTINGS =
       List.of(BYTES, BLOCK, INDEX_BLOCK, BLOOM, COMPRESSION, PREFIX_BYTES, PREFIX_DELIMITER);

@@ -28,7 +28,7 @@ public record ValueOptions(
           0,
           1 << 30,
           4 << 10,
-          "values of so many bytes and more lie in files of their own; 0: none");
+          "the minimum size of a value that is stored in a value file; 0: no value files");
   private static final Setting FILE =
       Setting.bytes(
           "value-file-bytes",
@@ -42,7 +42,7 @@ public record ValueOptions(
           0,
           90,
           50,
-          "compactions rewrite what is used of a value file when less than this is; 0: never");
+          "compactions rewrite a value file with less live data than this; 0: never");
   private static final List<Compression> COMPRESSIONS = List.of(Compression.values());
   private static final Setting COMPRESSION =
       Setting.choices(
@@ -50,7 +50,7 @@ public record ValueOptions(
           COMPRESSIONS.stream().map(each -> each.name().toLowerCase(Locale.ROOT)).toList(),
           1,
           List.of("lz4"),
-          "of values in files of their own, each alone");
+          "the compression of each value in value files");
 
   static final List<Setting> SETTINGS = List.of(SEPARATE, FILE, LIVE, COMPRESSION);
 

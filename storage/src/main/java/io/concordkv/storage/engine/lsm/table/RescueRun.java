@@ -6,14 +6,14 @@ import io.concordkv.storage.engine.Findings;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.lsm.block.BlockCursor;
 import io.concordkv.storage.engine.run.RangeTombstones;
-import io.concordkv.storage.engine.run.Run;
+import io.concordkv.storage.engine.run.SortedRun;
 import io.concordkv.storage.engine.run.ValueReference;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the intact blocks of a damaged table, once from front to back. Damaged blocks are skipped
 /// and reported.
-public final class RescueRun implements Run {
+public final class RescueRun implements SortedRun {
   private final Table table;
   private final Findings findings;
   private @Nullable IndexCursor index;
@@ -127,12 +127,12 @@ public final class RescueRun implements Run {
 
   @Override
   public void toLower(@Nullable Bytes key) {
-    throw new UnsupportedOperationException("what is rescued is read from the front");
+    throw new UnsupportedOperationException("a damaged table is read forwards only");
   }
 
   @Override
   public void previous() {
-    throw new UnsupportedOperationException("what is rescued is read from the front");
+    throw new UnsupportedOperationException("a damaged table is read forwards only");
   }
 
   private BlockCursor current() {

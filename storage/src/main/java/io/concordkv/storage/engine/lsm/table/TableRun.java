@@ -5,14 +5,14 @@ import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.lsm.block.BlockCursor;
 import io.concordkv.storage.engine.lsm.block.EntryValue;
 import io.concordkv.storage.engine.run.RangeTombstones;
-import io.concordkv.storage.engine.run.Run;
+import io.concordkv.storage.engine.run.SortedRun;
 import io.concordkv.storage.engine.run.ValueReference;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// A cursor over a table. If a prefix filter excludes the range of interest, it reads no block and
 /// has no entries.
-public final class TableRun implements Run {
+public final class TableRun implements SortedRun {
   private final Table table;
   private final boolean caching;
   private final KeyRange range;

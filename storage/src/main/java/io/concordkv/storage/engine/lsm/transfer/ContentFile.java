@@ -1,8 +1,8 @@
 package io.concordkv.storage.engine.lsm.transfer;
 
 import io.concordkv.storage.engine.lsm.level.Levels;
-import io.concordkv.storage.engine.lsm.manifest.Edit;
 import io.concordkv.storage.engine.lsm.manifest.Manifest;
+import io.concordkv.storage.engine.lsm.manifest.ManifestEdit;
 import io.concordkv.storage.engine.lsm.table.FileCopies;
 import io.concordkv.storage.engine.lsm.table.TableFormat;
 import io.concordkv.storage.engine.lsm.table.ValueFileFormat;
@@ -17,14 +17,14 @@ import java.util.TreeMap;
 /// @param bytes the size of the file
 record ContentFile(long id, boolean values, long bytes) {
   /// The manifest edit that describes the content of `levels` completely.
-  static Edit content(Levels levels, long nextFile, long mark) {
-    var placed = LsmCheckpoint.placed(levels).stream().map(Edit.Placed::original).toList();
-    return new Edit(Manifest.MAIN_TREE, true, nextFile, mark, List.of(), placed);
+  static ManifestEdit content(Levels levels, long nextFile, long mark) {
+    var placed = LsmCheckpoint.placed(levels).stream().map(ManifestEdit.Placed::original).toList();
+    return new ManifestEdit(Manifest.MAIN_TREE, true, nextFile, mark, List.of(), placed);
   }
 
   /// All files of the content in the order of transfer: value files before the tables that refer to
   /// them.
-  static List<ContentFile> of(Edit content) {
+  static List<ContentFile> of(ManifestEdit content) {
     var values = new TreeMap<Long, ContentFile>();
     var tables = new ArrayList<ContentFile>();
     for (var placed : content.added()) {

@@ -7,7 +7,7 @@ import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.StoredFile;
 import io.concordkv.storage.engine.lsm.level.Levels;
 import io.concordkv.storage.engine.lsm.level.TableStore;
-import io.concordkv.storage.engine.lsm.manifest.Edit;
+import io.concordkv.storage.engine.lsm.manifest.ManifestEdit;
 import io.concordkv.storage.engine.lsm.table.FileCopies;
 import io.concordkv.storage.engine.lsm.table.Table;
 import io.concordkv.storage.engine.lsm.table.TableInfo;
@@ -43,7 +43,7 @@ public final class FileReplacement {
 
   private final List<String> written = new ArrayList<>();
   private final TreeMap<Long, Integer> copies = new TreeMap<>();
-  private @Nullable Edit content;
+  private @Nullable ManifestEdit content;
 
   /// The tables of the new content by id, and all its files.
   private final TreeMap<Long, TableInfo> told = new TreeMap<>();
@@ -79,7 +79,7 @@ public final class FileReplacement {
   /// Starts with the description of the content, [FrozenFiles#description()].
   public void begin(Bytes description) {
     Check.that(content == null && !over, "a content is told of once");
-    content = Edit.decode(description);
+    content = ManifestEdit.decode(description);
     files = ContentFile.of(content);
     if (files.stream().anyMatch(each -> each.bytes() <= 0)) {
       throw new CorruptionError("a snapshot tells of a file that has nothing in it");
@@ -234,7 +234,7 @@ public final class FileReplacement {
     placed = all.added().stream().map(each -> place(each, here)).toList();
   }
 
-  private Levels.Placed place(Edit.Placed told, FileCopies here) {
+  private Levels.Placed place(ManifestEdit.Placed told, FileCopies here) {
     var info = told.table().with(here.of(told.table().files()));
     var living = ownTables.get(info.id());
     var table = living != null && living.info().equals(info) ? living : store.open(info);

@@ -5,7 +5,7 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.engine.lsm.level.Levels;
 import io.concordkv.storage.engine.lsm.level.TableStore;
-import io.concordkv.storage.engine.lsm.manifest.Edit;
+import io.concordkv.storage.engine.lsm.manifest.ManifestEdit;
 import io.concordkv.storage.engine.lsm.table.Table;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -22,7 +22,7 @@ public final class FrozenFiles implements AutoCloseable {
   private final TableStore store;
   private final Levels levels;
   private final Consumer<Levels> release;
-  private final Edit content;
+  private final ManifestEdit content;
   private final ArrayDeque<ContentFile> left;
   private long offset;
 

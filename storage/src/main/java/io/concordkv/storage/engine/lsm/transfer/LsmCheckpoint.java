@@ -13,8 +13,8 @@ import io.concordkv.storage.engine.lsm.level.Levels;
 import io.concordkv.storage.engine.lsm.level.LiveTables;
 import io.concordkv.storage.engine.lsm.level.TableScrub;
 import io.concordkv.storage.engine.lsm.level.TableStore;
-import io.concordkv.storage.engine.lsm.manifest.Edit;
 import io.concordkv.storage.engine.lsm.manifest.Manifest;
+import io.concordkv.storage.engine.lsm.manifest.ManifestEdit;
 import io.concordkv.storage.engine.lsm.table.TableFormat;
 import io.concordkv.storage.engine.lsm.table.TableInfo;
 import io.concordkv.storage.engine.lsm.table.ValueFileFormat;
@@ -156,8 +156,9 @@ public record LsmCheckpoint(String base, long mark, List<Stored> tables, List<St
           }
         }
         files.syncDirectory(target);
-        var original = placed.stream().map(Edit.Placed::original).toList();
-        manifest.append(new Edit(Manifest.MAIN_TREE, true, nextFile, mark, List.of(), original));
+        var original = placed.stream().map(ManifestEdit.Placed::original).toList();
+        manifest.append(
+            new ManifestEdit(Manifest.MAIN_TREE, true, nextFile, mark, List.of(), original));
       }
       confirm(files, target);
       var checkpoint = new LsmCheckpoint(base, mark, tables, List.copyOf(values.values()));
@@ -215,7 +216,7 @@ public record LsmCheckpoint(String base, long mark, List<Stored> tables, List<St
   }
 
   /// The content of the manifest in `directory`, which must name the same files as the seal.
-  private Edit manifest(FileSystem files, String directory) {
+  private ManifestEdit manifest(FileSystem files, String directory) {
     var content = Manifest.summary(files, directory, Manifest.MAIN_TREE);
     var named = new TreeSet<Long>();
     for (var placed : content.added()) {
@@ -339,12 +340,12 @@ public record LsmCheckpoint(String base, long mark, List<Stored> tables, List<St
   }
 
   /// All tables with their levels.
-  static List<Edit.Placed> placed(Levels levels) {
-    var placed = new ArrayList<Edit.Placed>();
+  static List<ManifestEdit.Placed> placed(Levels levels) {
+    var placed = new ArrayList<ManifestEdit.Placed>();
     for (int level = 0; level < Levels.COUNT; level++) {
       for (var table : levels.level(level)) {
         TableInfo info = table.info();
-        placed.add(new Edit.Placed(level, info));
+        placed.add(new ManifestEdit.Placed(level, info));
       }
     }
     return placed;

@@ -80,15 +80,15 @@ final class PageCacheTest {
     assertThat(cache.bytes()).isZero();
   }
 
-  private @Nullable Page get(long unit, long generation) {
+  private @Nullable TreePage get(long unit, long generation) {
     return cache.get(PageFormat.place(unit, 1), generation, true);
   }
 
-  private static Page page(long unit, int level, long generation) {
+  private static TreePage page(long unit, int level, long generation) {
     var data = new byte[PAGE_BYTES];
     long place = PageFormat.place(unit, 1);
     int type = level == 0 ? PageFormat.LEAF : PageFormat.BRANCH;
     PageFormat.seal(data, type, level, 0, 0, new PageFormat.Position(1, place), generation);
-    return new Page(data, place);
+    return new TreePage(data, place);
   }
 }

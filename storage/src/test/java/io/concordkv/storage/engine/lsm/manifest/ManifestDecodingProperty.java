@@ -10,7 +10,7 @@ import io.concordkv.base.Crc32c;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.engine.Findings;
 import io.concordkv.storage.engine.lsm.table.TableInfo;
-import io.concordkv.testkit.Fuzz;
+import io.concordkv.testkit.DecoderFuzzer;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
 import java.util.ArrayList;
@@ -25,16 +25,17 @@ final class ManifestDecodingProperty {
 
   private final SimEnv env = new Simulation(1).env("n1");
 
-  private static Edit edit(List<Long> removed, long... added) {
-    var placed = new ArrayList<Edit.Placed>();
+  private static ManifestEdit edit(List<Long> removed, long... added) {
+    var placed = new ArrayList<ManifestEdit.Placed>();
     for (long id : added) {
       placed.add(
-          new Edit.Placed(2, new TableInfo(id, 4096, 30, 4, 99, Bytes.of("aa"), Bytes.of("zz"))));
+          new ManifestEdit.Placed(
+              2, new TableInfo(id, 4096, 30, 4, 99, Bytes.of("aa"), Bytes.of("zz"))));
     }
-    return new Edit(0, false, 20, 99, removed, placed);
+    return new ManifestEdit(0, false, 20, 99, removed, placed);
   }
 
-  private static Bytes payload(Edit edit) {
+  private static Bytes payload(ManifestEdit edit) {
     var out = new ByteWriter();
     edit.write(out);
     return out.finish();
@@ -44,7 +45,7 @@ final class ManifestDecodingProperty {
   void another_edit_under_a_right_checksum_is_refused_or_read_as_it_is() {
     var first = payload(edit(List.of(), 3, 4));
     var second = payload(edit(List.of(3L), 7));
-    Fuzz.check(2000, List.of(second, first), damaged -> read(first, damaged));
+    DecoderFuzzer.check(2000, List.of(second, first), damaged -> read(first, damaged));
   }
 
   @Test
@@ -71,18 +72,18 @@ final class ManifestDecodingProperty {
   void another_pointer_is_refused_or_names_a_manifest() {
     var files = env.files();
     files.createDirectories(DIRECTORY);
-    Current.write(files, DIRECTORY, NUMBER);
-    assertThat(Current.read(files, DIRECTORY)).isEqualTo(NUMBER);
-    Fuzz.check(
+    CurrentFile.write(files, DIRECTORY, NUMBER);
+    assertThat(CurrentFile.read(files, DIRECTORY)).isEqualTo(NUMBER);
+    DecoderFuzzer.check(
         3000,
         List.of(Bytes.of(ManifestFile.name(NUMBER)), Bytes.of(ManifestFile.name(1L << 62))),
         ManifestDecodingProperty::pointer,
         line -> {
-          try (var file = files.open(DIRECTORY + "/" + Current.NAME, FileSystem.Mode.WRITE)) {
+          try (var file = files.open(DIRECTORY + "/" + CurrentFile.NAME, FileSystem.Mode.WRITE)) {
             file.truncate(0);
             file.write(0, line.toByteBuffer());
           }
-          return Current.read(files, DIRECTORY);
+          return CurrentFile.read(files, DIRECTORY);
         });
   }
 
@@ -103,7 +104,7 @@ final class ManifestDecodingProperty {
       file.truncate(0);
       file.write(0, out.finish().toByteBuffer());
     }
-    Current.write(files, DIRECTORY, NUMBER);
+    CurrentFile.write(files, DIRECTORY, NUMBER);
     var rescued = ManifestRescue.read(files, DIRECTORY, 0, new Findings(_ -> {}));
     var looked = Manifest.look(files, DIRECTORY, 0);
     assertThat(rescued.tables()).isEqualTo(looked.tables());

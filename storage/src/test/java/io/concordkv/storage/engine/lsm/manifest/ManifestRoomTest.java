@@ -15,10 +15,11 @@ final class ManifestRoomTest {
   /// Enough edits for a replacement of the manifest file.
   private static final int EDITS = 60;
 
-  private static Edit edit(long id) {
+  private static ManifestEdit edit(long id) {
     var table = new TableInfo(id, 4096, 30, 4, id, Bytes.of("aa"), Bytes.of("zz"));
     var removed = id == 1 ? List.<Long>of() : List.of(id - 1);
-    return new Edit(0, false, id + 1, id, removed, List.of(new Edit.Placed(2, table)));
+    return new ManifestEdit(
+        0, false, id + 1, id, removed, List.of(new ManifestEdit.Placed(2, table)));
   }
 
   @Test

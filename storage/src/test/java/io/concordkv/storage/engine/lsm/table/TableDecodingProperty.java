@@ -16,7 +16,7 @@ import io.concordkv.storage.engine.lsm.block.BlockWriter;
 import io.concordkv.storage.engine.lsm.block.Compression;
 import io.concordkv.storage.engine.run.BloomFilter;
 import io.concordkv.storage.engine.run.DeletedRanges;
-import io.concordkv.testkit.Fuzz;
+import io.concordkv.testkit.DecoderFuzzer;
 import io.concordkv.testkit.Simulation;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -107,7 +107,7 @@ final class TableDecodingProperty {
   @ParameterizedTest
   @EnumSource
   void another_part_under_a_right_checksum_is_refused_or_read_as_it_is(Part part) {
-    Fuzz.check(1500, List.of(whole(part)), body -> read(part, body));
+    DecoderFuzzer.check(1500, List.of(whole(part)), body -> read(part, body));
   }
 
   @Test

@@ -10,7 +10,7 @@ import io.concordkv.storage.engine.lsm.block.BlockCodec;
 import io.concordkv.storage.engine.lsm.block.BlockHandle;
 import io.concordkv.storage.engine.lsm.block.Compression;
 import io.concordkv.storage.engine.run.ValueReference;
-import io.concordkv.testkit.Fuzz;
+import io.concordkv.testkit.DecoderFuzzer;
 import io.concordkv.testkit.Simulation;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -50,7 +50,7 @@ final class ValueDecodingProperty {
   @ParameterizedTest
   @EnumSource
   void another_part_under_a_right_checksum_is_refused_or_read_as_it_is(Part part) {
-    Fuzz.check(
+    DecoderFuzzer.check(
         2000,
         List.of(whole(part)),
         body -> {
@@ -62,7 +62,7 @@ final class ValueDecodingProperty {
   @Test
   void another_reference_of_a_table_is_refused_or_read_as_it_is() {
     var valid = new ValueReference(ID, 18, 300).encoded();
-    Fuzz.check(
+    DecoderFuzzer.check(
         2000,
         List.of(valid),
         encoded -> {

@@ -78,7 +78,7 @@ final class PageCacheStressTest {
       var data = new byte[PAGE_BYTES];
       PageFormat.LONG.set(data, PageFormat.GENERATION_AT, generation);
       PageFormat.INT.set(data, PageFormat.PREFIX_AT, unit);
-      cache.put(new Page(data, PageFormat.place(unit, 1)), true);
+      cache.put(new TreePage(data, PageFormat.place(unit, 1)), true);
       return cache.bytes() <= ROOM;
     }
 

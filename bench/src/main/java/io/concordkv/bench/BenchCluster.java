@@ -1,0 +1,365 @@
+package io.concordkv.bench;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.proto.etcdserverpb.ClusterGrpc;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
+import io.concordkv.proto.etcdserverpb.MemberAddRequest;
+import io.concordkv.proto.etcdserverpb.MoveLeaderRequest;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.etcdserverpb.StatusRequest;
+import io.concordkv.proto.etcdserverpb.StatusResponse;
+import io.concordkv.transport.LoopbackPorts;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/// One or three nodes of one binary on the loopback interface, with fresh data. The binary takes
+/// etcd's flags.
+public final class BenchCluster implements AutoCloseable {
+  public static final int NODES = 3;
+
+  /// The node that [#only] adds.
+  private static final int LEARNER = NODES;
+
+  private static final long PROBE_MILLIS = 5;
+
+  private static final long START_SECONDS = 60;
+
+  public final String name;
+  private final int nodes;
+  private final ClusterAccess access;
+  private final Path binary;
+  private final Path directory;
+  private final List<Integer> clientPorts;
+  private final List<Integer> peerPorts;
+  private List<Integer> asked;
+  private String token = "";
+  private final List<Process> processes = new ArrayList<>();
+  private final List<ProcessBuilder> starts = new ArrayList<>();
+
+  private BenchCluster(
+      String name,
+      Path binary,
+      Path directory,
+      int nodes,
+      ClusterAccess access,
+      List<Integer> ports) {
+    this.name = name;
+    this.nodes = nodes;
+    this.access = access;
+    this.binary = binary;
+    this.directory = directory;
+    this.clientPorts = ports.subList(0, NODES + 1);
+    this.peerPorts = ports.subList(NODES + 1, 2 * (NODES + 1));
+    this.asked = clientPorts.subList(0, nodes);
+  }
+
+  /// Three nodes, the first of which leads.
+  public static BenchCluster start(String name, Path binary, Path directory, ClusterAccess access) {
+    var cluster = launch(name, binary, directory, NODES, access);
+    try {
+      cluster.awaitHealthy();
+      cluster.firstLeads();
+      return cluster;
+    } catch (RuntimeException e) {
+      cluster.close();
+      throw e;
+    }
+  }
+
+  /// Starts the processes and does not wait for them.
+  static BenchCluster launch(
+      String name, Path binary, Path directory, int nodes, ClusterAccess access) {
+    var cluster =
+        new BenchCluster(name, binary, directory, nodes, access, freePorts(2 * (NODES + 1)));
+    try {
+      deleteTree(directory);
+      Files.createDirectories(directory);
+      for (int i = 0; i < nodes; i++) {
+        cluster.start(i, nodes, "new");
+      }
+      return cluster;
+    } catch (IOException e) {
+      cluster.close();
+      throw new UncheckedIOException("cannot start " + binary, e);
+    } catch (RuntimeException e) {
+      cluster.close();
+      throw e;
+    }
+  }
+
+  private void start(int node, int members, String state) throws IOException {
+    var client = url(clientPorts.get(node));
+    var peer = url(peerPorts.get(node));
+    var peers =
+        IntStream.range(0, members)
+            .mapToObj(i -> "n" + i + "=" + url(peerPorts.get(i)))
+            .collect(Collectors.joining(","));
+    var command = new ArrayList<>(access.flags());
+    Stream.of(System.getenv().getOrDefault("FLAGS", "").split(" ", -1))
+        .filter(flag -> !flag.isEmpty())
+        .forEach(command::add);
+    command.addAll(
+        0,
+        List.of(
+            binary.toString(),
+            "--name=n" + node,
+            "--data-dir=" + directory.resolve("n" + node),
+            "--listen-client-urls=" + client,
+            "--advertise-client-urls=" + client,
+            "--listen-peer-urls=" + peer,
+            "--initial-advertise-peer-urls=" + peer,
+            "--initial-cluster=" + peers,
+            "--initial-cluster-token=bench",
+            "--initial-cluster-state=" + state));
+    var log = Redirect.appendTo(directory.resolve("n" + node + ".log").toFile());
+    var start = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log);
+    starts.add(start);
+    processes.add(start.start());
+  }
+
+  /// What the binary says of its version.
+  static String version(Path binary) {
+    try {
+      var process =
+          new ProcessBuilder(binary.toString(), "--version").redirectErrorStream(true).start();
+      var text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      process.waitFor(START_SECONDS, TimeUnit.SECONDS);
+      return text.strip();
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot run " + binary, e);
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  public ClientChannels connect(int clients) {
+    return new ClientChannels(asked, clients, access, token);
+  }
+
+  /// From now on, clients are users, if the settings ask for it.
+  public void enableUsers() {
+    if (access.user()) {
+      try (var channels = connect(1)) {
+        token = ClusterAccess.enableUsers(channels.get(0));
+      }
+    }
+  }
+
+  List<Long> processIds() {
+    return processes.stream().map(Process::pid).toList();
+  }
+
+  /// SIGKILL.
+  void kill(int node) {
+    try {
+      processes.get(node).destroyForcibly().waitFor();
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  void restart(int node) {
+    try {
+      processes.set(node, starts.get(node).start());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /// The clients talk to one node only: 0 leads, 1 and 2 follow, 3 is a learner, added now.
+  void only(int node) {
+    if (node == LEARNER) {
+      addLearner();
+    }
+    asked = List.of(clientPorts.get(node));
+  }
+
+  private void addLearner() {
+    // A member that has just started does not count as healthy yet.
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
+    while (!isAdded()) {
+      if (System.nanoTime() - deadline > 0) {
+        throw new IllegalStateException(name + " takes no learner");
+      }
+      pause(500);
+    }
+    try {
+      start(LEARNER, NODES + 1, "existing");
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot start " + binary, e);
+    }
+    asked = clientPorts;
+    awaitServing(LEARNER, NODES + 1);
+  }
+
+  private boolean isAdded() {
+    var learner =
+        MemberAddRequest.newBuilder()
+            .addPeerURLs(url(peerPorts.get(LEARNER)))
+            .setIsLearner(true)
+            .build();
+    try (var channels = connect(1)) {
+      var _ =
+          ClusterGrpc.newBlockingStub(channels.get(0))
+              .withDeadlineAfter(10, TimeUnit.SECONDS)
+              .memberAdd(learner);
+      return true;
+    } catch (StatusRuntimeException notYet) {
+      return false;
+    }
+  }
+
+  /// Returns when every node has answered a linearizable read.
+  void awaitHealthy() {
+    awaitServing(0, nodes);
+  }
+
+  /// SIGKILL for all nodes, then new processes with the same data.
+  void crash() {
+    processes.forEach(Process::destroyForcibly);
+    for (int node = 0; node < nodes; node++) {
+      kill(node);
+    }
+    for (int node = 0; node < nodes; node++) {
+      restart(node);
+    }
+  }
+
+  private void awaitServing(int from, int to) {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
+    // gRPC waits a second after a refused connection, so it connects only to an open port.
+    for (int node = from; node < to; node++) {
+      while (!accepts(clientPorts.get(node))) {
+        pauseUntil(deadline, node);
+      }
+    }
+    try (var channels = connect(1)) {
+      for (int node = from; node < to; node++) {
+        while (!serves(channels, node)) {
+          pauseUntil(deadline, node);
+        }
+      }
+    }
+  }
+
+  private void pauseUntil(long deadline, int node) {
+    if (System.nanoTime() - deadline > 0 || !processes.get(node).isAlive()) {
+      throw new IllegalStateException(
+          name + " does not serve; its nodes' output is in " + directory);
+    }
+    pause(PROBE_MILLIS);
+  }
+
+  private static boolean accepts(int port) {
+    try (var _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      return true;
+    } catch (IOException notYet) {
+      return false;
+    }
+  }
+
+  /// A lone client asks the first node: in both systems it has to meet the leader there, or a
+  /// follower, but not now this and now that.
+  private void firstLeads() {
+    lead(0);
+  }
+
+  /// Makes `wanted` the leader.
+  public void lead(int wanted) {
+    try (var channels = connect(1)) {
+      var states = new ArrayList<StatusResponse>();
+      for (int node = 0; node < NODES; node++) {
+        states.add(maintenance(channels, node).status(StatusRequest.getDefaultInstance()));
+      }
+      long target = states.get(wanted).getHeader().getMemberId();
+      for (int node = 0; node < NODES; node++) {
+        var state = states.get(node);
+        if (state.getLeader() == state.getHeader().getMemberId() && state.getLeader() != target) {
+          var order = MoveLeaderRequest.newBuilder().setTargetID(target).build();
+          var _ = maintenance(channels, node).moveLeader(order);
+        }
+      }
+    }
+  }
+
+  private static MaintenanceGrpc.MaintenanceBlockingStub maintenance(
+      ClientChannels channels, int node) {
+    return MaintenanceGrpc.newBlockingStub(channels.get(node))
+        .withDeadlineAfter(10, TimeUnit.SECONDS);
+  }
+
+  private static boolean serves(ClientChannels channels, int node) {
+    try {
+      KVGrpc.newBlockingStub(channels.get(node))
+          .withDeadlineAfter(2, TimeUnit.SECONDS)
+          .range(
+              RangeRequest.newBuilder()
+                  .setKey(ByteString.copyFromUtf8("up"))
+                  .setSerializable(node == LEARNER)
+                  .build());
+      return true;
+    } catch (StatusRuntimeException notYet) {
+      return false;
+    }
+  }
+
+  @Override
+  public void close() {
+    processes.forEach(Process::destroy);
+    for (var process : processes) {
+      try {
+        if (!process.waitFor(10, TimeUnit.SECONDS)) {
+          process.destroyForcibly().waitFor();
+        }
+      } catch (InterruptedException e) {
+        process.destroyForcibly();
+      }
+    }
+  }
+
+  public static void pause(long millis) {
+    try {
+      Thread.sleep(millis);
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  private String url(int port) {
+    return access.scheme() + "://127.0.0.1:" + port;
+  }
+
+  /// The ports from FIRST_PORT on, or any free ones if this variable is not set.
+  private static List<Integer> freePorts(int count) {
+    var first = System.getenv().getOrDefault("FIRST_PORT", "");
+    if (!first.isEmpty()) {
+      return IntStream.range(0, count).map(i -> Integer.parseInt(first) + i).boxed().toList();
+    }
+    return LoopbackPorts.free(count);
+  }
+
+  private static void deleteTree(Path directory) throws IOException {
+    if (Files.exists(directory)) {
+      try (var paths = Files.walk(directory)) {
+        for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
+          Files.delete(path);
+        }
+      }
+    }
+  }
+}

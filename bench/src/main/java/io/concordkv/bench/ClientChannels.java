@@ -1,0 +1,95 @@
+package io.concordkv.bench;
+
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import io.netty.channel.EventLoop;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
+
+/// The connections of the clients: about one per hundred clients, spread evenly over the nodes like
+/// those of a balanced client. One thread serves all connections and runs the load.
+public final class ClientChannels implements AutoCloseable {
+  private static final int CLIENTS_PER_CHANNEL = 100;
+  private static final int MAX_MESSAGE_BYTES = 64 << 20;
+
+  private final MultiThreadIoEventLoopGroup group;
+  private final List<ManagedChannel> channels = new ArrayList<>();
+
+  /// @param token identifies a user; empty: none
+  ClientChannels(List<Integer> ports, int clients, ClusterAccess access, String token) {
+    group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
+    int perNode = Math.max(1, Math.round((float) clients / CLIENTS_PER_CHANNEL / ports.size()));
+    for (int i = 0; i < perNode; i++) {
+      for (int port : ports) {
+        var builder =
+            NettyChannelBuilder.forAddress(
+                    new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
+                .eventLoopGroup(group)
+                .channelType(EpollSocketChannel.class)
+                .directExecutor()
+                .maxInboundMessageSize(MAX_MESSAGE_BYTES);
+        if (access.tls()) {
+          builder.sslContext(trustAll());
+        } else {
+          builder.usePlaintext();
+        }
+        if (!token.isEmpty()) {
+          var header = new Metadata();
+          header.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
+          builder.intercept(MetadataUtils.newAttachHeadersInterceptor(header));
+        }
+        channels.add(builder.build());
+      }
+    }
+  }
+
+  /// The nodes sign their certificates themselves.
+  private static SslContext trustAll() {
+    try {
+      return GrpcSslContexts.forClient().trustManager(InsecureTrustManagerFactory.INSTANCE).build();
+    } catch (SSLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  public int count() {
+    return channels.size();
+  }
+
+  public ManagedChannel get(int number) {
+    return channels.get(number % channels.size());
+  }
+
+  public EventLoop loop() {
+    return group.next();
+  }
+
+  /// Runs `question` on the thread of the connections and waits for its result.
+  public <T> T ask(Callable<T> question) {
+    try {
+      return loop().submit(question).get();
+    } catch (InterruptedException | ExecutionException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    channels.forEach(ManagedChannel::shutdownNow);
+    group.shutdownGracefully(0, 1, TimeUnit.SECONDS).syncUninterruptibly();
+  }
+}

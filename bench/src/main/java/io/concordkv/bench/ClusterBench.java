@@ -1,0 +1,154 @@
+package io.concordkv.bench;
+
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/// The load program: measures this build and, in the same run with the same clients, an etcd
+/// binary. Both clusters run all the time, one of them idle; in every round each is measured once,
+/// and who comes first changes from round to round.
+public final class ClusterBench {
+  private static final String OURS = "concordkv";
+  private static final String THEIRS = "etcd";
+  private static final int PREPARING_CLIENTS = 100;
+
+  private final BenchmarkSettings settings;
+  private final PrintStream json;
+  private final BenchReport report = new BenchReport();
+
+  private ClusterBench(BenchmarkSettings settings, PrintStream json) {
+    this.settings = settings;
+    this.json = json;
+  }
+
+  public static void main(String[] arguments) {
+    var root = Path.of(System.getProperty("concord.root", ".")).toAbsolutePath();
+    try {
+      var settings = BenchmarkSettings.from(System.getenv(), root);
+      refuseOurselves(settings, root);
+      if (settings.json() == null) {
+        new ClusterBench(settings, System.out).run();
+      } else {
+        try (var json = new PrintStream(settings.json().toFile(), StandardCharsets.UTF_8)) {
+          new ClusterBench(settings, json).run();
+        }
+      }
+    } catch (IllegalArgumentException mistake) {
+      System.err.println("bench: " + mistake.getMessage());
+      System.exit(2);
+    } catch (IOException | RuntimeException failure) {
+      System.err.println("bench: " + failure);
+      System.exit(1);
+    }
+  }
+
+  /// A comparison with ourselves would flatter.
+  static void refuseOurselves(BenchmarkSettings settings, Path root) throws IOException {
+    var etcd = settings.etcd();
+    if (etcd != null) {
+      refuseOurselves(etcd, root);
+    }
+  }
+
+  /// As [#refuseOurselves(BenchmarkSettings, Path)], for the program `etcd`.
+  public static void refuseOurselves(Path etcd, Path root) throws IOException {
+    if (!Files.isExecutable(etcd)) {
+      throw new IllegalArgumentException("ETCD=" + etcd + " is not a program");
+    }
+    var real = etcd.toRealPath();
+    boolean here = real.startsWith(root.toRealPath());
+    var version = BenchCluster.version(etcd);
+    if (here || version.toLowerCase(Locale.ROOT).contains("concord")) {
+      throw new IllegalArgumentException("ETCD=" + etcd + " is ConcordKV itself, not etcd");
+    }
+  }
+
+  private void run() {
+    System.out.println("concordkv: " + oneLine(BenchCluster.version(settings.ours())));
+    if (settings.etcd() != null) {
+      System.out.println("etcd: " + oneLine(BenchCluster.version(settings.etcd())));
+    }
+    if (!settings.steps().isEmpty()) {
+      measureFirstMinute();
+    }
+    if (!settings.workloads().isEmpty()) {
+      measureWarm();
+    }
+  }
+
+  private void measureFirstMinute() {
+    var targets = new ArrayList<FirstMinute.Target>();
+    targets.add(new FirstMinute.Target(OURS, settings.ours()));
+    if (settings.etcd() != null) {
+      targets.add(new FirstMinute.Target(THEIRS, settings.etcd()));
+    }
+    var first = new FirstMinute(targets, settings.directory());
+    first.run(settings.steps(), settings.rounds());
+    System.out.println();
+    System.out.println(first.table());
+  }
+
+  private void measureWarm() {
+    var clusters = new ArrayList<BenchCluster>();
+    try {
+      clusters.add(start(OURS, settings.ours()));
+      var etcd = settings.etcd();
+      if (etcd != null) {
+        clusters.add(start(THEIRS, etcd));
+      }
+      for (var cluster : clusters) {
+        try (var channels = cluster.connect(1)) {
+          ClientWorkload.prepare(channels);
+        }
+      }
+      clusters.forEach(cluster -> settings.at().ifPresent(cluster::only));
+      clusters.forEach(BenchCluster::enableUsers);
+      if (settings.prepareMillis() > 0) {
+        for (var workload : settings.workloads()) {
+          clusters.forEach(cluster ->
+              LoadMeasurement.prepare(
+                  cluster, workload, PREPARING_CLIENTS, settings.prepareMillis()));
+        }
+      }
+      for (var workload : settings.workloads()) {
+        for (int clients : settings.clients()) {
+          measure(clusters, workload, clients);
+        }
+      }
+    } finally {
+      clusters.forEach(BenchCluster::close);
+    }
+    System.out.println();
+    System.out.println(report.table(OURS, clusters.stream().map(cluster -> cluster.name).toList()));
+  }
+
+  private BenchCluster start(String name, Path binary) {
+    return BenchCluster.start(name, binary, settings.directory().resolve(name), settings.access());
+  }
+
+  private void measure(List<BenchCluster> clusters, ClientWorkload workload, int clients) {
+    for (int round = 0; round <= settings.rounds(); round++) {
+      var order = round % 2 == 0 ? clusters : clusters.reversed();
+      for (var cluster : order) {
+        var figures =
+            LoadMeasurement.take(
+                cluster, workload, clients, settings.warmupMillis(), settings.measureMillis());
+        if (round > 0) { // the first one only warms up
+          var cell = new BenchReport.Cell(cluster.name, workload, clients);
+          report.add(cell, figures);
+          json.println(BenchReport.json(cell, round, figures));
+          json.flush();
+        }
+      }
+    }
+  }
+
+  private static String oneLine(String version) {
+    return version.replaceAll("\\R", ", ");
+  }
+}

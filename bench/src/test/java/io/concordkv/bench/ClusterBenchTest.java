@@ -1,0 +1,96 @@
+package io.concordkv.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.HdrHistogram.Histogram;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class BenchTest {
+  @Test
+  void processor_time_is_read_behind_a_name_with_spaces_and_parentheses() {
+    var stat = "42 (a b) c) S 1 42 42 0 -1 4194560 100 0 0 0 250 50 7 9 20 0 3 0 100 200 300";
+    assertThat(ServerCpu.parse(stat)).isEqualTo(3_000_000);
+  }
+
+  @Test
+  void processor_time_is_given_for_each_operation() {
+    var nanos = new Histogram(3);
+    for (int i = 0; i < 1000; i++) {
+      nanos.recordValue(2_000_000);
+    }
+    var figures = LoadFigures.of(nanos, 500_000_000, 250_000, 0);
+    assertThat(figures.opsPerSecond()).isEqualTo(2000);
+    assertThat(figures.serverMicros()).isEqualTo(250);
+    assertThat(figures.p50Millis()).isBetween(1.99, 2.01);
+  }
+
+  @Test
+  void the_table_shows_medians_and_ratios() {
+    var report = new BenchReport();
+    for (double ops : List.of(100.0, 300.0, 1000.0)) {
+      report.add(
+          new BenchReport.Cell("ours", ClientWorkload.PUT, 10),
+          new LoadFigures(ops, 1, 2, 50, 9, 0));
+      report.add(
+          new BenchReport.Cell("etcd", ClientWorkload.PUT, 10),
+          new LoadFigures(200, 1, 2, 200, 9, 1));
+    }
+    assertThat(report.table("ours", List.of("ours", "etcd")).lines())
+        .contains("| put | 10 | ours | 300 | 1.00 | 2.00 | 50.0 |  |  | 0 |")
+        .contains("| put | 10 | etcd | 200 | 1.00 | 2.00 | 200.0 | 1.50 | 0.25 | 3 |");
+  }
+
+  @Test
+  void the_environment_sets_the_options() {
+    var settings =
+        BenchmarkSettings.from(
+            Map.of("ROUNDS", "2", "WORKLOADS", "put,watch", "CLIENTS", "7", "WITH", "auth,tls"),
+            Path.of("/checkout"));
+    assertThat(settings.access()).isEqualTo(new ClusterAccess(true, true));
+    assertThat(settings.rounds()).isEqualTo(2);
+    assertThat(settings.workloads()).containsExactly(ClientWorkload.PUT, ClientWorkload.WATCH);
+    assertThat(settings.clients()).containsExactly(7);
+    assertThat(settings.etcd()).isNull();
+    assertThatThrownBy(() -> BenchmarkSettings.from(Map.of("ROUNDS", "many"), Path.of("/checkout")))
+        .hasMessageContaining("ROUNDS");
+    assertThatThrownBy(
+            () -> BenchmarkSettings.from(Map.of("WORKLOADS", "poke"), Path.of("/checkout")))
+        .hasMessageContaining("no workload poke");
+    assertThatThrownBy(() -> BenchmarkSettings.from(Map.of("WITH", "magic"), Path.of("/checkout")))
+        .hasMessageContaining("WITH must be");
+  }
+
+  @Test
+  void a_binary_of_this_project_is_refused(@TempDir Path directory) throws IOException {
+    var root = directory.resolve("checkout");
+    Files.createDirectories(root.resolve("bin"));
+    program(root.resolve("bin/etcd"), "etcd Version: 3.7.1");
+    program(directory.resolve("copy"), "etcd Version: 3.7.1 (ConcordKV 0.1)");
+    program(directory.resolve("etcd"), "etcd Version: 3.5.0");
+    Files.createSymbolicLink(directory.resolve("link"), root.resolve("bin/etcd"));
+
+    ClusterBench.refuseOurselves(settings(root, directory.resolve("etcd")), root);
+    for (var own : List.of("copy", "link", "checkout/bin/etcd")) {
+      assertThatThrownBy(
+              () -> ClusterBench.refuseOurselves(settings(root, directory.resolve(own)), root))
+          .as(own)
+          .hasMessageContaining("is ConcordKV itself");
+    }
+  }
+
+  private static BenchmarkSettings settings(Path root, Path etcd) {
+    return BenchmarkSettings.from(Map.of("ETCD", etcd.toString()), root);
+  }
+
+  private static void program(Path path, String version) throws IOException {
+    Files.writeString(path, "#!/bin/sh\necho '" + version + "'\n");
+    assertThat(path.toFile().setExecutable(true)).isTrue();
+  }
+}

@@ -1,0 +1,127 @@
+package io.concordkv.cli.command;
+
+import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.outcome.ProgramVersion;
+import io.concordkv.client.ClientException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ExecutionException;
+import picocli.CommandLine;
+
+/// Runs the command line of a client command: finds the command, runs it, and turns a failure into
+/// one message and one exit code.
+public final class CommandRunner {
+  private CommandRunner() {}
+
+  /// @param others further commands, which other packages have
+  public static CommandLine line(RootCommand root, Object... others) {
+    var line = new CommandLine(root);
+    List.of(
+            new PutCommand(),
+            new GetCommand(),
+            new DelCommand(),
+            new TxnCommand(),
+            new WatchCommand(),
+            new LeaseCommand(),
+            new CompactCommand(),
+            new StatusCommand(),
+            new MemberCommand(),
+            new MoveLeaderCommand(),
+            new HelpTopics())
+        .forEach(line::addSubcommand);
+    List.of(others).forEach(line::addSubcommand);
+    line.getSubcommands().values().forEach(CommandRunner::withHelp);
+    literal(line);
+    var usage = new UsageErrors(root.session());
+    line.setExecutionStrategy(new CommandLine.RunLast());
+    line.setParameterExceptionHandler((e, _) -> usage.explain(e));
+    line.setExecutionExceptionHandler((e, command, _) -> failed(e, command, root.session()));
+    line.setUsageHelpAutoWidth(true);
+    line.setSubcommandsCaseInsensitive(true);
+    // As in etcdctl: "me li" is "member list".
+    line.setAbbreviatedSubcommandsAllowed(true);
+    line.setCaseInsensitiveEnumValuesAllowed(true);
+    return line;
+  }
+
+  /// Configures `line` and its subcommands to take arguments literally. By default, picocli
+  /// replaces `@file` with the words of that file. Of a repeated option, the last value counts.
+  public static CommandLine literal(CommandLine line) {
+    return line.setExpandAtFiles(false).setOverwrittenOptionsAllowed(true);
+  }
+
+  /// Adds the option `--help` to all subcommands.
+  private static void withHelp(CommandLine line) {
+    line.getCommandSpec().mixinStandardHelpOptions(true).versionProvider(new ProgramVersion());
+    line.getSubcommands().values().forEach(CommandRunner::withHelp);
+  }
+
+  private static int failed(Exception failure, CommandLine command, CommandSession session) {
+    var err = session.err();
+    if (failure instanceof ExecutionException && failure.getCause() instanceof Exception cause) {
+      return failed(cause, command, session);
+    }
+    if (failure instanceof CommandFailure known) {
+      var code = known.tell(err);
+      if (known.exit() == ExitCode.BAD_ARGUMENTS) {
+        UsageErrors.usage(command, err);
+      }
+      return code;
+    }
+    var exit =
+        switch (failure) {
+          case ClientException.Unreachable _ -> ExitCode.BAD_CONNECTION;
+          case ClientException.Rejected refused when refusesLogin(refused) ->
+              ExitCode.BAD_CONNECTION;
+          case UncheckedIOException _ -> ExitCode.IO;
+          case InterruptedException _ -> ExitCode.INTERRUPTED;
+          case CancellationException _ -> ExitCode.INTERRUPTED;
+          default -> ExitCode.ERROR;
+        };
+    if (failure instanceof ClientException.Rejected refused && refusesLogin(refused)) {
+      session.forgetPasswords();
+    }
+    if (exit == ExitCode.INTERRUPTED) {
+      err.println("interrupted");
+    } else {
+      err.println("Error: " + text(failure));
+    }
+    return exit.number();
+  }
+
+  private static boolean refusesLogin(ClientException.Rejected refused) {
+    return String.valueOf(refused.getMessage()).contains("authentication failed, ");
+  }
+
+  private static String text(Exception failure) {
+    var message = failure.getMessage() == null ? failure.toString() : failure.getMessage();
+    return switch (failure) {
+      case ClientException.Unreachable _ ->
+          message + ". Is the server running? try: concord status --endpoints=...";
+      case ClientException.OutcomeUnknown _ -> message + ": " + checkOf(message);
+      case ClientException.Overdue _ ->
+          message + ". Is there a leader? try: concord status --cluster";
+      case ClientException.Rejected _ when message.equals("etcdserver: no leader") ->
+          message + ". Has the cluster lost its quorum? try: concord status --cluster";
+      case ClientException.Rejected _ when message.equals("etcdserver: user name is empty") ->
+          message + ". The cluster needs a login; try: --user=name";
+      case ClientException.Rejected rejected when !message.startsWith("etcdserver:") ->
+          rejected.endpoint() + " answered: " + message;
+      default -> message;
+    };
+  }
+
+  /// Returns the command that shows whether a call took effect.
+  private static String checkOf(String message) {
+    var call = message.substring(0, message.indexOf(' '));
+    if (call.startsWith("Member") || call.equals("Replace")) {
+      return "concord member list";
+    }
+    if (call.startsWith("Lease")) {
+      return "concord lease list";
+    }
+    return call.equals("MoveLeader") ? "concord status --cluster" : "concord get";
+  }
+}

@@ -1,0 +1,161 @@
+package io.concordkv.cli.config;
+
+import static java.util.Map.entry;
+
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/// Handles flags of etcd that have no [ServerSetting].
+///
+/// An operator must learn immediately that a flag has no effect. So a flag is refused, with an
+/// alternative, unless its value leaves the feature disabled. Flags that only tune internals of
+/// etcd are accepted with a note.
+final class UnsupportedFlags {
+  private static final String EXPERIMENTAL = "experimental-";
+  private static final List<String> NOTHING = List.of();
+
+  private static final String MEMBERS =
+      "name all members with --initial-cluster, or use --discovery-token or --discovery-srv";
+
+  private static final String AUTHORITIES =
+      "etcd 3 has no such flag: use --trusted-ca-file and --peer-trusted-ca-file";
+
+  /// A flag that is refused unless its value is harmless.
+  ///
+  /// @param harmless harmless values besides `false` and the empty value
+  /// @param advice alternative for the operator
+  private record Refused(List<String> harmless, String advice) {
+    boolean accepts(String text) {
+      return ServerSettings.isOff(text) || harmless.contains(text.strip().toLowerCase(Locale.ROOT));
+    }
+  }
+
+  private static final Map<String, Refused> REFUSED =
+      Map.ofEntries(
+          entry("ca-file", new Refused(NOTHING, AUTHORITIES)),
+          entry("peer-ca-file", new Refused(NOTHING, AUTHORITIES)),
+          entry("discovery", new Refused(NOTHING, MEMBERS)),
+          entry(
+              "proxy",
+              new Refused(List.of("off"), "there is no v2 API: use clients of the v3 API")),
+          entry("enable-v2", new Refused(NOTHING, "there is no v2 API: use clients of the v3 API")),
+          entry(
+              "enable-v2v3", new Refused(NOTHING, "there is no v2 API: use clients of the v3 API")),
+          entry(
+              "enable-distributed-tracing",
+              new Refused(NOTHING, "no traces are sent: watch /metrics")));
+
+  /// Tuning flags without effect. The value explains the consequence if the name may suggest more.
+  private static final Map<String, String> IGNORED =
+      Map.ofEntries(
+          entry("backend-batch-interval", ""),
+          entry("backend-batch-limit", ""),
+          entry("backend-bbolt-freelist-type", ""),
+          entry("bootstrap-defrag-threshold-megabytes", ""),
+          entry("compaction-batch-limit", ""),
+          entry("compaction-sleep-interval", ""),
+          entry("discovery-keepalive-time", ""),
+          entry("discovery-keepalive-timeout", ""),
+          entry("discovery-proxy", ""),
+          entry("distributed-tracing-address", ""),
+          entry("distributed-tracing-instance-id", ""),
+          entry("distributed-tracing-sampling-rate", ""),
+          entry("distributed-tracing-service-name", ""),
+          entry("downgrade-check-time", ""),
+          entry("initial-election-tick-advance", ""),
+          entry("max-snapshots", ""),
+          entry("max-wals", ""),
+          entry("memory-mlock", ""),
+          entry("pre-vote", "members always ask before they campaign"),
+          entry("raft-read-timeout", ""),
+          entry("raft-write-timeout", ""),
+          entry("set-member-localaddr", ""),
+          entry("socket-reuse-address", "it is always on"),
+          entry("socket-reuse-port", "a port that is in use is refused"),
+          entry("stop-grpc-service-on-defrag", ""),
+          entry("txn-mode-write-with-shared-buffer", ""),
+          entry("unsafe-no-fsync", "every write is synced"),
+          entry("v2-deprecation", ""),
+          entry("wait-cluster-ready-timeout", ""),
+          entry("debug", "use --log-level=debug"),
+          entry("discovery-fallback", "a failed discovery ends the start"),
+          entry("log-package-levels", "--log-level applies to all packages"),
+          entry("proxy-dial-timeout", ""),
+          entry("proxy-failure-wait", ""),
+          entry("proxy-read-timeout", ""),
+          entry("proxy-refresh-interval", ""),
+          entry("proxy-write-timeout", ""));
+
+  /// Flags that are on without a value.
+  private static final List<String> SWITCHES =
+      List.of(
+          "strict-reconfig-check",
+          "debug",
+          "client-cert-auth",
+          "peer-client-cert-auth",
+          "auto-tls",
+          "peer-auto-tls",
+          "pre-vote",
+          "enable-pprof",
+          "force-new-cluster",
+          "initial-corrupt-check",
+          "compact-hash-check-enabled",
+          "discovery-insecure-skip-tls-verify",
+          "discovery-insecure-transport",
+          "initial-election-tick-advance",
+          "set-member-localaddr",
+          "socket-reuse-port",
+          "socket-reuse-address",
+          "unsafe-no-fsync",
+          "enable-grpc-gateway",
+          "enable-v2",
+          "enable-log-rotation",
+          "enable-lease-checkpoint",
+          "enable-lease-checkpoint-persist",
+          "enable-distributed-tracing",
+          "memory-mlock",
+          "txn-mode-write-with-shared-buffer",
+          "peer-skip-client-san-verification",
+          "stop-grpc-service-on-defrag");
+
+  private UnsupportedFlags() {}
+
+  static boolean known(String key) {
+    var plain = plain(key);
+    return REFUSED.containsKey(plain) || IGNORED.containsKey(plain);
+  }
+
+  /// Returns the note for an accepted flag, or an empty string if the flag works as documented.
+  ///
+  /// @throws ConfigException if the flag requests an unsupported feature
+  static String accept(String key, ServerSettings.Value value) {
+    var plain = plain(key);
+    var refused = REFUSED.get(plain);
+    if (refused != null) {
+      if (!refused.accepts(value.text())) {
+        throw new ConfigException(
+            "%s (%s) is not supported: %s".formatted(value.origin(), value.text(), refused.advice));
+      }
+      return "";
+    }
+    var why = IGNORED.getOrDefault(plain, "");
+    return value.origin()
+        + " is accepted and has no effect here"
+        + (why.isEmpty() ? "" : ": " + why);
+  }
+
+  /// Whether the flag takes no value, so that the next word is not part of it.
+  static boolean isSwitch(String key) {
+    return SWITCHES.contains(plain(key));
+  }
+
+  static Stream<String> all() {
+    return Stream.of(REFUSED.keySet(), IGNORED.keySet()).flatMap(names -> names.stream());
+  }
+
+  private static String plain(String key) {
+    return key.startsWith(EXPERIMENTAL) ? key.substring(EXPERIMENTAL.length()) : key;
+  }
+}

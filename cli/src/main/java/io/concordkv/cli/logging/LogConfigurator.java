@@ -1,0 +1,76 @@
+package io.concordkv.cli.logging;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
+import ch.qos.logback.classic.spi.Configurator;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.encoder.Encoder;
+import ch.qos.logback.core.spi.ContextAwareBase;
+import io.concordkv.cli.config.LogOptions;
+import org.slf4j.LoggerFactory;
+
+/// Logs one line per event, at first to standard error from level INFO. The configuration is in
+/// code, because the default of the logging library would log every frame of every connection.
+public final class LogConfigurator extends ContextAwareBase implements Configurator {
+  @Override
+  public ExecutionStatus configure(LoggerContext context) {
+    var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+    root.setLevel(Level.INFO);
+    root.addAppender(console(context, "System.err", text(context)));
+    context.getLogger("io.netty").setLevel(Level.WARN);
+    // gRPC sets a TCP option on each connection, and Unix sockets have none: a warning for each.
+    context.getLogger("io.netty.bootstrap.ServerBootstrap").setLevel(Level.ERROR);
+    context.getLogger("io.grpc").setLevel(Level.WARN);
+    return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+  }
+
+  /// Applies `options` to all further log lines.
+  public static void use(LogOptions options) {
+    if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
+      return;
+    }
+    var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+    root.setLevel(Level.valueOf(options.level().name()));
+    root.detachAndStopAllAppenders();
+    if (options.standardError()) {
+      root.addAppender(console(context, "System.err", encoder(context, options.json())));
+    }
+    if (options.standardOutput()) {
+      root.addAppender(console(context, "System.out", encoder(context, options.json())));
+    }
+    for (var file : options.files()) {
+      root.addAppender(
+          LogFile.open(context, file, options.rotation(), encoder(context, options.json())));
+    }
+  }
+
+  private static Encoder<ILoggingEvent> encoder(LoggerContext context, boolean json) {
+    return json ? started(context, new JsonLines()) : text(context);
+  }
+
+  private static Encoder<ILoggingEvent> text(LoggerContext context) {
+    var encoder = new PatternLayoutEncoder();
+    encoder.setPattern("%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} level=%level at=%logger{0} %msg%n");
+    return started(context, encoder);
+  }
+
+  private static Encoder<ILoggingEvent> started(
+      LoggerContext context, Encoder<ILoggingEvent> encoder) {
+    encoder.setContext(context);
+    encoder.start();
+    return encoder;
+  }
+
+  private static ConsoleAppender<ILoggingEvent> console(
+      LoggerContext context, String target, Encoder<ILoggingEvent> encoder) {
+    var appender = new ConsoleAppender<ILoggingEvent>();
+    appender.setContext(context);
+    appender.setTarget(target);
+    appender.setEncoder(encoder);
+    appender.start();
+    return appender;
+  }
+}

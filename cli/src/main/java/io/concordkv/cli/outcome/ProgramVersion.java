@@ -1,0 +1,20 @@
+package io.concordkv.cli.outcome;
+
+import picocli.CommandLine.IVersionProvider;
+
+/// The version of the supported API and the version of this program.
+public final class ProgramVersion implements IVersionProvider {
+  /// The etcd API version, which clients compare.
+  public static final String API = "3.7.1";
+
+  /// The version of this program, which the build writes.
+  public static String own() {
+    var version = ProgramVersion.class.getPackage().getImplementationVersion();
+    return version == null ? "development" : version;
+  }
+
+  @Override
+  public String[] getVersion() {
+    return new String[] {"concord " + own(), "API version: " + API};
+  }
+}

@@ -1,0 +1,362 @@
+package io.concordkv.client;
+
+import io.concordkv.client.failure.FailureText;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Deadline;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Routes one call to a member that can serve it.
+///
+/// 1. If the preferred member has just served a call, it gets the request. Otherwise a
+///    [MemberSearch] finds a member before anything is sent.
+/// 2. If a member refuses the call because of its role, or because it knows no leader, it has not
+///    executed it. The search continues.
+/// 3. If a read has no answer after a while, a new search finds a second member, which gets the
+///    read, too. The first answer counts.
+///
+/// Invariant: a write is handed to a live connection once. It is sent again only if the [CallTrace]
+/// shows that this did not happen, or if the member reported that it did not execute it.
+final class CallAttempt<Q, A> {
+  /// Time without an answer before the next member is checked.
+  static final long PATIENCE_MILLIS = 100;
+
+  /// The same for a member that already has this read: the read may just take long.
+  private static final long LONG_PATIENCE_MILLIS = 500;
+
+  private static final long PAUSE_MILLIS = 50;
+
+  /// The answer to a commit that waited for other transactions until its time ended.
+  static final String LOCKED =
+      "concordkv: other transactions held the keys for the whole time, and nothing was written: try"
+          + " again";
+
+  /// The answer of a member that had a replica according to an earlier shard map.
+  private static final String NO_REPLICA =
+      "concordkv: this member has no replica of the keyspace: ask another one";
+
+  private final CallRouter calls;
+  private final MethodDescriptor<Q, A> method;
+  private final Q request;
+  private final CallKind kind;
+  private final MemberOrder order;
+  private final List<MemberConnection> members;
+  private final String token;
+  private final Metadata headers;
+  private final Deadline deadline;
+  private final CompletableFuture<A> done = new CompletableFuture<>();
+
+  /// Members that currently have the request.
+  private final Map<MemberConnection, ClientCall<Q, A>> underWay = new HashMap<>(4);
+
+  /// Members that failed this call once. Before the next attempt there is a pause.
+  private final Set<MemberConnection> failed = new HashSet<>(4);
+
+  /// Members with a role that excludes this call.
+  private final Set<MemberConnection> wrong = new HashSet<>(4);
+
+  private @Nullable ClientException refusal;
+  private long sentNanos;
+  private boolean searching;
+
+  /// @param order the candidates
+  /// @param token identifies the user; empty: none
+  /// @param headers further headers of the call
+  CallAttempt(
+      CallRouter calls,
+      MethodDescriptor<Q, A> method,
+      Q request,
+      CallKind kind,
+      MemberOrder order,
+      String token,
+      Metadata headers,
+      Deadline deadline) {
+    this.calls = calls;
+    this.method = method;
+    this.request = request;
+    this.kind = kind;
+    this.order = order;
+    this.members = order.members();
+    this.token = token;
+    this.headers = headers;
+    this.deadline = deadline;
+  }
+
+  CompletableFuture<A> start() {
+    var preferred = members.getFirst();
+    if (preferred.fresh()) {
+      send(preferred);
+    } else {
+      search(PATIENCE_MILLIS);
+    }
+    if (kind.repeatable() && members.size() > 1 && !done.isDone()) {
+      calls.hurryUntilDone(this, done);
+    }
+    return done;
+  }
+
+  /// Searches for a second member if a read has been pending for long.
+  void hurry() {
+    synchronized (this) {
+      long waited = System.nanoTime() - sentNanos;
+      if (searching || waited < TimeUnit.MILLISECONDS.toNanos(LONG_PATIENCE_MILLIS)) {
+        return;
+      }
+    }
+    search(LONG_PATIENCE_MILLIS);
+  }
+
+  private void search(long patienceMillis) {
+    List<MemberConnection> candidates;
+    synchronized (this) {
+      searching = true;
+      // A member that already has the request may answer checks but never the request.
+      var last = new HashSet<>(failed);
+      last.addAll(underWay.keySet());
+      candidates = new ArrayList<>(members);
+      candidates.removeAll(last);
+      candidates.addAll(members.stream().filter(last::contains).toList());
+      candidates.removeAll(wrong);
+    }
+    if (candidates.isEmpty()) {
+      // Every member has refused with a reason.
+      fail(Objects.requireNonNull(refusal));
+      return;
+    }
+    var _ =
+        new MemberSearch(calls, candidates, kind.needsLeader(), patienceMillis, deadline)
+            .start()
+            .thenAccept(this::searched)
+            .whenComplete((_, broken) -> {
+              if (broken != null) {
+                // Without this, an error in the client itself would let the caller wait forever.
+                done.completeExceptionally(broken);
+              }
+            });
+  }
+
+  private void searched(MemberSearch.Result result) {
+    switch (result) {
+      case MemberSearch.Result.Found(var member) -> {
+        if (members.size() > 1) {
+          order.prefer(member);
+        }
+        send(member);
+      }
+      case MemberSearch.Result.Nobody(var failures) -> {
+        synchronized (this) {
+          searching = false;
+          if (!underWay.isEmpty()) {
+            return;
+          }
+        }
+        fail(nobodyServes(failures));
+      }
+    }
+  }
+
+  private void send(MemberConnection member) {
+    var trace = new CallTrace();
+    var call =
+        member.call(
+            method,
+            trace.follow(CallOptions.DEFAULT.withDeadline(deadline)),
+            kind.needsLeader(),
+            token,
+            headers);
+    synchronized (this) {
+      searching = false;
+      sentNanos = System.nanoTime();
+      if (done.isDone() || underWay.putIfAbsent(member, call) != null) {
+        return;
+      }
+    }
+    ClientCalls.asyncUnaryCall(call, request, new Answer(member, trace));
+  }
+
+  private final class Answer implements StreamObserver<A> {
+    private final MemberConnection member;
+    private final CallTrace trace;
+    private @Nullable A value;
+
+    Answer(MemberConnection member, CallTrace trace) {
+      this.member = member;
+      this.trace = trace;
+    }
+
+    @Override
+    public void onNext(A answer) {
+      value = answer;
+    }
+
+    @Override
+    public void onCompleted() {
+      if (value == null) {
+        onError(Status.INTERNAL.withDescription("the answer is missing").asRuntimeException());
+        return;
+      }
+      member.served();
+      done.complete(value);
+      release(member);
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      release(member);
+      if (!done.isDone()) {
+        failed(member, Status.fromThrowable(failure), trace, failure);
+      }
+    }
+  }
+
+  /// Removes the finished copy of the request at `member`. If the call is complete, cancels the
+  /// other copies.
+  private void release(MemberConnection member) {
+    List<ClientCall<Q, A>> others = List.of();
+    synchronized (this) {
+      underWay.remove(member);
+      if (done.isDone() && !underWay.isEmpty()) {
+        others = List.copyOf(underWay.values());
+        underWay.clear();
+      }
+    }
+    others.forEach(call -> call.cancel("another member has answered", null));
+  }
+
+  private void failed(MemberConnection member, Status status, CallTrace trace, Throwable cause) {
+    var answer =
+        new ClientException.Rejected(
+            status.getCode(), FailureText.of(status), member.endpoint(), cause);
+    boolean wrongMember = saysWrongMember(status);
+    boolean notExecuted =
+        !trace.sent()
+            || wrongMember
+            || (trace.answered()
+                && (MemberConnection.saysNoLeader(status)
+                    || NO_REPLICA.equals(status.getDescription())));
+    if (deadline.isExpired() || status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+      fail(notExecuted ? answer : late(member, status, cause));
+    } else if (notExecuted || (kind.repeatable() && unavailable(status, trace))) {
+      searchAfter(member, wrongMember, answer);
+    } else if (kind.repeatable() || saysNotExecuted(status)) {
+      member.served();
+      fail(answer);
+    } else {
+      fail(outcomeUnknown(member, status, cause));
+    }
+  }
+
+  /// Continues with the next member, after a pause if this one has failed the call before.
+  private void searchAfter(
+      MemberConnection member, boolean wrongMember, ClientException.Rejected answer) {
+    boolean again;
+    synchronized (this) {
+      refusal = answer;
+      again = !failed.add(member);
+      if (wrongMember) {
+        wrong.add(member);
+      }
+    }
+    if (members.size() > 1) {
+      order.moveOnFrom(member);
+    }
+    if (again) {
+      calls.later(PAUSE_MILLIS, () -> search(PATIENCE_MILLIS));
+    } else {
+      search(PATIENCE_MILLIS);
+    }
+  }
+
+  private void fail(ClientException why) {
+    done.completeExceptionally(why);
+  }
+
+  private ClientException nobodyServes(Map<MemberConnection, Status> failures) {
+    if (calls.closed()) {
+      return CallRouter.closedClient(members.getFirst().endpoint());
+    }
+    for (var each : failures.entrySet()) {
+      if (MemberConnection.saysNoLeader(each.getValue())) {
+        return new ClientException.Rejected(
+            each.getValue().getCode(),
+            FailureText.of(each.getValue()),
+            each.getKey().endpoint(),
+            each.getValue().asRuntimeException());
+      }
+    }
+    if (refusal != null) {
+      return refusal;
+    }
+    return ClientException.Unreachable.of(failures);
+  }
+
+  private ClientException late(MemberConnection member, Status status, Throwable cause) {
+    return kind.repeatable()
+        ? new ClientException.Overdue(
+            name(), member.endpoint(), calls.options().callTimeout(), FailureText.of(status), cause)
+        : outcomeUnknown(member, status, cause);
+  }
+
+  private ClientException outcomeUnknown(MemberConnection member, Status status, Throwable cause) {
+    return new ClientException.OutcomeUnknown(
+        name(), member.endpoint(), FailureText.of(status), cause);
+  }
+
+  private String name() {
+    var name = method.getBareMethodName();
+    return name == null ? method.getFullMethodName() : name;
+  }
+
+  /// Whether another member may serve a call that this one failed.
+  private static boolean unavailable(Status status, CallTrace trace) {
+    return switch (status.getCode()) {
+      case UNAVAILABLE -> true;
+      // A lost connection. gRPC reports it as unknown if it occurs during a write.
+      case UNKNOWN, INTERNAL, CANCELLED -> !trace.answered();
+      default -> false;
+    };
+  }
+
+  /// Whether the role of the member excludes this kind of call. It has not executed the call.
+  static boolean saysWrongMember(Status status) {
+    var text = status.getDescription();
+    return switch (status.getCode()) {
+      case UNIMPLEMENTED -> true;
+      case FAILED_PRECONDITION ->
+          text != null
+              && (text.equals("etcdserver: rpc not supported for learner")
+                  || text.startsWith("concordkv: this member is a witness"));
+      default -> false;
+    };
+  }
+
+  /// Whether a member that received a write has not executed it and never will.
+  private static boolean saysNotExecuted(Status status) {
+    return switch (status.getCode()) {
+      case UNAVAILABLE, CANCELLED, UNKNOWN, INTERNAL, DEADLINE_EXCEEDED ->
+          switch (status.getDescription()) {
+            case "etcdserver: too many requests",
+                "etcdserver: unhealthy cluster",
+                "etcdserver: re-configuration failed due to not enough started members",
+                "concordkv: another change of the members is not complete yet" ->
+                true;
+            case null, default -> false;
+          };
+      default -> true;
+    };
+  }
+}

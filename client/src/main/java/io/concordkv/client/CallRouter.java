@@ -1,0 +1,356 @@
+package io.concordkv.client;
+
+import io.concordkv.proto.etcdserverpb.AuthGrpc;
+import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
+import io.concordkv.proto.etcdserverpb.AuthenticateResponse;
+import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.TlsSettings;
+import io.grpc.Deadline;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+
+/// The connections of a client, and the routing of its calls.
+///
+/// All calls start at the same preferred member. When it fails, they move to the next one together,
+/// so a dead member costs one search instead of one per call.
+final class CallRouter implements MemberOrder, AutoCloseable {
+  /// Interval of the checks for slow reads.
+  private static final long HURRY_MILLIS = 250;
+
+  /// Time limit for closing a connection.
+  private static final long END_SECONDS = 5;
+
+  private static final int MAX_CONNECT_MILLIS = Integer.MAX_VALUE;
+
+  /// Limit of the response headers, also those of proxies, as in etcd's client. The default of gRPC
+  /// is 8 KiB.
+  private static final int MAX_HEADER_BYTES = 16 << 20;
+
+  private final ClientOptions options;
+  private final EventLoopGroup network;
+  private final Executor callbacks = task -> Thread.ofVirtual().start(task);
+  private final List<MemberConnection> members;
+  private final LoginToken login;
+  private final KeyspaceLogins logins;
+  private final ShardDiscovery shards;
+
+  /// For each member, the list of all members that starts with it.
+  private final List<List<MemberConnection>> orders;
+
+  private final AtomicInteger preferred;
+  private final Set<CallAttempt<?, ?>> waitingReads;
+  private final AtomicBoolean hurrying;
+  private final AtomicBoolean closed;
+
+  CallRouter(ClientOptions options) {
+    this.options = options;
+    this.shards = new ShardDiscovery(this);
+    this.network =
+        new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory("concord-client", true), NioIoHandler.newFactory());
+    this.members =
+        options.endpoints().stream()
+            .map(each -> new MemberConnection(each, channel(each), secure(each), dialTimeout()))
+            .toList();
+    this.login =
+        new LoginToken(
+            options.credentials(), request -> authenticate(MemberConnection.NO_HEADERS, request));
+    this.logins =
+        new KeyspaceLogins(
+            options.keyspaceCredentials(),
+            (keyspace, request) -> authenticate(KeyspaceClient.header(keyspace), request));
+    this.orders = IntStream.range(0, members.size()).mapToObj(this::from).toList();
+    this.preferred = new AtomicInteger();
+    this.waitingReads = ConcurrentHashMap.newKeySet();
+    this.hurrying = new AtomicBoolean();
+    this.closed = new AtomicBoolean();
+  }
+
+  private CallRouter(CallRouter other, ClientOptions options) {
+    this.options = options;
+    this.network = other.network;
+    this.members = other.members;
+    this.login = other.login;
+    this.logins = other.logins;
+    this.shards = other.shards;
+    this.orders = other.orders;
+    this.preferred = other.preferred;
+    this.waitingReads = other.waitingReads;
+    this.hurrying = other.hurrying;
+    this.closed = other.closed;
+  }
+
+  /// Returns the same connections with another time limit for each call.
+  CallRouter withCallTimeout(Duration timeout) {
+    return new CallRouter(this, options.withCallTimeout(timeout));
+  }
+
+  private List<MemberConnection> from(int first) {
+    var order = new ArrayList<>(members.subList(first, members.size()));
+    order.addAll(members.subList(0, first));
+    return List.copyOf(order);
+  }
+
+  /// Returns the dial timeout. Zero means no separate limit, as in etcd.
+  private Duration dialTimeout() {
+    return options.dialTimeout().isZero() ? options.callTimeout() : options.dialTimeout();
+  }
+
+  private boolean secure(Endpoint endpoint) {
+    return endpoint.secure(options.tls() != null);
+  }
+
+  private ManagedChannel channel(Endpoint endpoint) {
+    var connectMillis = Math.min(MAX_CONNECT_MILLIS, dialTimeout().toMillis());
+    var builder = HostResolver.channel(endpoint);
+    if (secure(endpoint)) {
+      builder.sslContext(tls(endpoint));
+    } else {
+      builder.usePlaintext();
+    }
+    if (!options.keyspace().isEmpty()) {
+      builder.intercept(KeyspaceClient.selecting(options.keyspace()), shards.observing(endpoint));
+    }
+    return builder
+        .eventLoopGroup(network)
+        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) connectMillis)
+        .executor(callbacks)
+        .disableRetry()
+        .disableServiceConfigLookUp()
+        .maxInboundMessageSize(Integer.MAX_VALUE)
+        .maxInboundMetadataSize(MAX_HEADER_BYTES)
+        .keepAliveTime(10, TimeUnit.SECONDS)
+        .keepAliveTimeout(5, TimeUnit.SECONDS)
+        .build();
+  }
+
+  /// Returns the context of connections to an endpoint. If changed files are unusable, it continues
+  /// with the former ones. The certificate for a Unix socket must be for localhost.
+  private TlsContext tls(Endpoint endpoint) {
+    var settings = options.tls() == null ? TlsSettings.DEFAULT : options.tls();
+    var host = endpoint.unix() ? "localhost" : endpoint.host();
+    return TlsContext.client(settings, host, true, _ -> {});
+  }
+
+  ClientOptions options() {
+    return options;
+  }
+
+  Endpoint endpoint(int index) {
+    return options.endpoints().get(index);
+  }
+
+  int preferred() {
+    return preferred.get();
+  }
+
+  /// The ways to the shards of the keyspace.
+  ShardDiscovery shards() {
+    return shards;
+  }
+
+  @Override
+  public List<MemberConnection> members() {
+    return orders.get(preferred.get());
+  }
+
+  @Override
+  public void prefer(MemberConnection member) {
+    int index = members.indexOf(member);
+    if (preferred.get() != index) {
+      preferred.set(index);
+    }
+  }
+
+  @Override
+  public void moveOnFrom(MemberConnection member) {
+    int index = members.indexOf(member);
+    preferred.compareAndSet(index, (index + 1) % members.size());
+  }
+
+  /// Runs `task` on a new thread after `millis`.
+  void later(long millis, Runnable task) {
+    CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, callbacks).execute(task);
+  }
+
+  /// Lets `read` search for a second member periodically until `done` completes.
+  void hurryUntilDone(CallAttempt<?, ?> read, CompletableFuture<?> done) {
+    waitingReads.add(read);
+    var _ = done.whenComplete((_, _) -> waitingReads.remove(read));
+    if (hurrying.compareAndSet(false, true)) {
+      later(HURRY_MILLIS, this::hurry);
+    }
+  }
+
+  private void hurry() {
+    waitingReads.forEach(CallAttempt::hurry);
+    hurrying.set(false);
+    if (!waitingReads.isEmpty() && hurrying.compareAndSet(false, true)) {
+      later(HURRY_MILLIS, this::hurry);
+    }
+  }
+
+  private <Q, A> CompletableFuture<A> call(
+      MethodDescriptor<Q, A> method, Q request, CallKind kind, MemberOrder candidates) {
+    return call(method, request, kind, candidates, MemberConnection.NO_HEADERS);
+  }
+
+  /// Sends a call with the token of the user.
+  ///
+  /// @param headers further headers
+  <Q, A> CompletableFuture<A> call(
+      MethodDescriptor<Q, A> method,
+      Q request,
+      CallKind kind,
+      MemberOrder candidates,
+      Metadata headers) {
+    var deadline = deadline();
+    return login.needed()
+        ? login.with(token ->
+            new CallAttempt<>(this, method, request, kind, candidates, token, headers, deadline)
+                .start())
+        : new CallAttempt<>(this, method, request, kind, candidates, "", headers, deadline).start();
+  }
+
+  private Deadline deadline() {
+    return Deadline.after(options.callTimeout().toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  private CompletableFuture<AuthenticateResponse> authenticate(
+      Metadata headers, AuthenticateRequest request) {
+    var method = AuthGrpc.getAuthenticateMethod();
+    return new CallAttempt<>(this, method, request, CallKind.READ, this, "", headers, deadline())
+        .start();
+  }
+
+  /// The token that identifies the user of this client.
+  LoginToken login() {
+    return login;
+  }
+
+  /// Sends a read. Several members may get it, until one answers or the timeout passes.
+  <Q, A> CompletableFuture<A> read(MethodDescriptor<Q, A> method, Q request) {
+    return call(method, request, CallKind.READ, this);
+  }
+
+  /// As [#read], for data that a member can return without a leader.
+  <Q, A> CompletableFuture<A> localRead(MethodDescriptor<Q, A> method, Q request) {
+    return call(method, request, CallKind.LOCAL_READ, this);
+  }
+
+  /// Sends a write, which is executed at most once.
+  <Q, A> CompletableFuture<A> write(MethodDescriptor<Q, A> method, Q request) {
+    return call(method, request, CallKind.WRITE, this);
+  }
+
+  /// As [#read], for several keyspaces. The call has the tokens for all of them.
+  <Q, A> CompletableFuture<A> readKeyspaces(MethodDescriptor<Q, A> method, Q request) {
+    return logins.with(headers -> call(method, request, CallKind.READ, this, headers));
+  }
+
+  /// As [#write], for several keyspaces. The call has the tokens for all of them.
+  <Q, A> CompletableFuture<A> writeKeyspaces(MethodDescriptor<Q, A> method, Q request) {
+    return logins.with(headers -> call(method, request, CallKind.WRITE, this, headers));
+  }
+
+  /// Sends a read to one member only.
+  <Q, A> CompletableFuture<A> readAt(Endpoint endpoint, MethodDescriptor<Q, A> method, Q request) {
+    return call(method, request, CallKind.LOCAL_READ, MemberOrder.only(member(endpoint)));
+  }
+
+  /// Sends a write to one member only, which executes it at most once.
+  <Q, A> CompletableFuture<A> writeAt(Endpoint endpoint, MethodDescriptor<Q, A> method, Q request) {
+    return call(method, request, CallKind.LOCAL_WRITE, MemberOrder.only(member(endpoint)));
+  }
+
+  MemberConnection member(Endpoint endpoint) {
+    var index = options.endpoints().indexOf(endpoint);
+    if (index < 0) {
+      throw new IllegalArgumentException(endpoint + " is not an endpoint of this client");
+    }
+    return members.get(index);
+  }
+
+  boolean closed() {
+    return closed.get();
+  }
+
+  /// Returns the exception for calls of a closed client.
+  static ClientException closedClient(Endpoint endpoint) {
+    var status = Status.CANCELLED.withDescription("the client is closed");
+    return new ClientException.Rejected(
+        status.getCode(), "the client is closed", endpoint, status.asRuntimeException());
+  }
+
+  /// Returns the exception for a transaction that always met a conflict.
+  ClientException aborted(String reason) {
+    var status = Status.ABORTED.withDescription(reason);
+    return new ClientException.Rejected(
+        status.getCode(), reason, endpoint(preferred()), status.asRuntimeException());
+  }
+
+  /// Waits for an answer, and throws the failure of the call. An interrupt ends the wait; then it
+  /// is unknown whether the call is executed.
+  static <A> A await(CompletableFuture<A> future) {
+    try {
+      return future.get();
+    } catch (ExecutionException e) {
+      if (e.getCause() instanceof RuntimeException cause) {
+        throw cause;
+      }
+      throw new IllegalStateException(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CancellationException("interrupted while waiting for an answer");
+    }
+  }
+
+  /// Waits between two attempts of a call.
+  static void pause(long millis) {
+    try {
+      Thread.sleep(millis);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CancellationException("interrupted while waiting for the next attempt of a call");
+    }
+  }
+
+  @Override
+  public void close() {
+    closed.set(true);
+    members.forEach(MemberConnection::close);
+    callbacks.execute(this::endNetwork);
+  }
+
+  /// Ends the network thread after all connections have ended.
+  private void endNetwork() {
+    try {
+      for (var member : members) {
+        member.awaitEnd(END_SECONDS);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    var _ = network.shutdownGracefully(0, 100, TimeUnit.MILLISECONDS);
+  }
+}

@@ -1,0 +1,205 @@
+package io.concordkv.client.coordination;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.client.ClientException;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.client.Lease;
+import io.concordkv.client.Watcher;
+import io.concordkv.proto.etcdserverpb.Compare;
+import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.etcdserverpb.RequestOp;
+import io.concordkv.proto.etcdserverpb.TxnRequest;
+import io.concordkv.proto.mvccpb.Event;
+import java.time.Duration;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+
+/// A key in the queue for a lock or a leadership.
+///
+/// Each candidate writes the key `NAME/LEASE`, with its lease in hex digits and attached to that
+/// lease. The candidate with the lowest creation revision is the owner. Each of the others waits
+/// until the key before its own is deleted, so that a release wakes one of them.
+final class QueuedCandidacy {
+  private static final Duration RETRY = Duration.ofMillis(200);
+
+  private final ConcordClient client;
+  private final Lease lease;
+  private final ByteString prefix;
+  private final ByteString key;
+  private final long deadlineNanos;
+  private long createRevision;
+
+  /// Revision of the answer that made this candidate the owner.
+  private long ownedRevision;
+
+  private QueuedCandidacy(ConcordClient client, Lease lease, String name, Duration patience) {
+    this.client = client;
+    this.lease = lease;
+    this.prefix = prefix(name);
+    this.key = prefix.concat(ByteString.copyFromUtf8(Long.toHexString(lease.id())));
+    this.deadlineNanos = System.nanoTime() + Math.min(patience.toNanos(), Long.MAX_VALUE / 2);
+  }
+
+  static ByteString prefix(String name) {
+    return ByteString.copyFromUtf8(name + "/");
+  }
+
+  /// Enters the queue and waits until this candidate is the owner.
+  ///
+  /// @throws TimeoutException if it is not the owner after `patience`
+  /// @throws ClientException if the lease is lost
+  static QueuedCandidacy win(
+      ConcordClient client, Lease lease, String name, ByteString value, Duration patience)
+      throws InterruptedException, TimeoutException {
+    var candidacy = new QueuedCandidacy(client, lease, name, patience);
+    candidacy.enter(value);
+    candidacy.awaitOwnership();
+    return candidacy;
+  }
+
+  ByteString key() {
+    return key;
+  }
+
+  long createRevision() {
+    return createRevision;
+  }
+
+  long ownedRevision() {
+    return ownedRevision;
+  }
+
+  /// Compares the key with the one that this candidate wrote.
+  Compare isMine() {
+    return Compare.newBuilder()
+        .setKey(key)
+        .setCreateRevision(createRevision)
+        .setTarget(Compare.CompareTarget.CREATE)
+        .build();
+  }
+
+  private void enter(ByteString value) throws InterruptedException, TimeoutException {
+    var put = PutRequest.newBuilder().setKey(key).setValue(value).setLease(lease.id());
+    var first = range(RangeRequest.SortOrder.ASCEND).build();
+    var own = RangeRequest.newBuilder().setKey(key);
+    var request =
+        TxnRequest.newBuilder()
+            .addCompare(Compare.newBuilder().setKey(key).setTarget(Compare.CompareTarget.CREATE))
+            .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+            .addSuccess(RequestOp.newBuilder().setRequestRange(first))
+            .addFailure(RequestOp.newBuilder().setRequestRange(own))
+            .addFailure(RequestOp.newBuilder().setRequestRange(first))
+            .build();
+    // The transaction writes the key only if it is missing, so a second execution has no effect.
+    var answer = untilAnswered(() -> client.kv().txn(request));
+    createRevision =
+        answer.getSucceeded()
+            ? answer.getHeader().getRevision()
+            : answer.getResponses(0).getResponseRange().getKvs(0).getCreateRevision();
+    if (answer.getResponses(1).getResponseRange().getKvs(0).getKey().equals(key)) {
+      ownedRevision = answer.getHeader().getRevision();
+    }
+  }
+
+  /// Sends a request until an answer arrives or the lease is lost. The queue outlives elections and
+  /// restarts, and so does a waiting candidate.
+  private <A> A untilAnswered(Supplier<A> request) throws InterruptedException, TimeoutException {
+    while (true) {
+      try {
+        return request.get();
+      } catch (ClientException e) {
+        if (!lease.alive() || !isTemporary(e)) {
+          throw e;
+        }
+        if (System.nanoTime() - deadlineNanos >= 0) {
+          throw timeout();
+        }
+        Thread.sleep(RETRY);
+      }
+    }
+  }
+
+  private static boolean isTemporary(ClientException failure) {
+    return switch (failure) {
+      case ClientException.OutcomeUnknown _,
+          ClientException.Unreachable _,
+          ClientException.Overdue _ ->
+          true;
+      case ClientException.Rejected rejected -> rejected.isTemporary();
+      case ClientException.Compacted _ -> false;
+    };
+  }
+
+  private RangeRequest.Builder range(RangeRequest.SortOrder order) {
+    return RangeRequest.newBuilder()
+        .setKey(prefix)
+        .setRangeEnd(end(prefix))
+        .setSortTarget(RangeRequest.SortTarget.CREATE)
+        .setSortOrder(order)
+        .setLimit(1);
+  }
+
+  /// Returns the end of the range of all keys that begin with `prefix`, which ends with a slash.
+  static ByteString end(ByteString prefix) {
+    return prefix
+        .substring(0, prefix.size() - 1)
+        .concat(ByteString.copyFrom(new byte[] {(byte) (prefix.byteAt(prefix.size() - 1) + 1)}));
+  }
+
+  private void awaitOwnership() throws InterruptedException, TimeoutException {
+    var before = range(RangeRequest.SortOrder.DESCEND).setMaxCreateRevision(createRevision - 1);
+    while (ownedRevision == 0) {
+      var answer = untilAnswered(() -> client.kv().range(before.build()));
+      if (answer.getKvsCount() > 0) {
+        awaitDeletion(answer.getKvs(0).getKey(), answer.getHeader().getRevision() + 1);
+      } else {
+        var self = RangeRequest.newBuilder().setKey(key).build();
+        var own = untilAnswered(() -> client.kv().range(self));
+        if (own.getKvsCount() == 0 || own.getKvs(0).getCreateRevision() != createRevision) {
+          throw new IllegalStateException(
+              "the key " + key.toStringUtf8() + " was deleted while it waited");
+        }
+        ownedRevision = own.getHeader().getRevision();
+      }
+    }
+  }
+
+  private void awaitDeletion(ByteString other, long revision)
+      throws InterruptedException, TimeoutException {
+    try (var watcher = client.watch().key(other, revision)) {
+      // A candidate without a lease has no key either.
+      var _ = lease.lost().thenAccept(_ -> watcher.close());
+      while (true) {
+        var message = poll(watcher);
+        if (message.getEventsList().stream()
+            .anyMatch(event -> event.getType() == Event.EventType.DELETE)) {
+          return;
+        }
+      }
+    } catch (ClientException.Compacted e) {
+      // The caller reads the queue again.
+    } catch (ClientException.Rejected e) {
+      throw lease.alive() ? e : lost();
+    }
+  }
+
+  private io.concordkv.proto.etcdserverpb.WatchResponse poll(Watcher watcher)
+      throws InterruptedException, TimeoutException {
+    var message = watcher.poll(Duration.ofNanos(Math.max(0, deadlineNanos - System.nanoTime())));
+    if (message == null) {
+      throw timeout();
+    }
+    return message;
+  }
+
+  private TimeoutException timeout() {
+    return new TimeoutException("another client still has " + prefix.toStringUtf8());
+  }
+
+  private RuntimeException lost() {
+    return lease.lost().getNow(null) instanceof RuntimeException reason
+        ? reason
+        : new IllegalStateException("the lease was closed");
+  }
+}

@@ -1,4 +1,0 @@
-package io.concordkv.mvcc.lease;
-
-/// A lease as it is replicated. Only the leader's [Lessor] tracks the remaining time.
-public record Lease(long id, long ttlSeconds) {}

@@ -1,0 +1,319 @@
+package io.concordkv.mvcc.store;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.base.Check;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.DeletedEvents;
+import io.concordkv.mvcc.Event;
+import io.concordkv.mvcc.EventParts;
+import io.concordkv.mvcc.KeyValue;
+import io.concordkv.mvcc.Mutation;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.Outcome;
+import io.concordkv.mvcc.Result;
+import io.concordkv.mvcc.Revision;
+import io.concordkv.mvcc.SortedKeys;
+import io.concordkv.mvcc.index.LiveEntry;
+import io.concordkv.mvcc.index.LiveView;
+import io.concordkv.mvcc.lease.StoredLease;
+import io.concordkv.mvcc.store.KeyspaceFormat.Version;
+import io.concordkv.storage.engine.WriteBatch;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Applies a batch of mutations. Each mutation is fully checked before its first change, so a
+/// rejected one changes nothing.
+final class BatchEvaluation {
+  private static final long MAX_TTL_SECONDS = 9_000_000_000L;
+
+  private final ResidentKeyspace keyspace;
+  private final KeyspaceFormat format;
+  private final BatchReads reads;
+  private final WriteBatch batch;
+  private final List<Revision> revisions = new ArrayList<>();
+
+  /// Keys and values of the history rows, which follow the data rows in the batch: memtables insert
+  /// ascending keys of one table without a search.
+  private final List<Bytes> history = new ArrayList<>(2);
+
+  // State of the current mutation: its revision, 0 until its first change, and its changes.
+  private long main;
+  private List<Event> events = new ArrayList<>(1);
+
+  /// The number of keys from which a deletion writes [DeletionRows].
+  private final int computedFrom;
+
+  BatchEvaluation(
+      ResidentKeyspace keyspace,
+      KeyspaceFormat format,
+      BatchReads reads,
+      WriteBatch batch,
+      int longDeletion) {
+    computedFrom = reads.tracksVersions() ? Integer.MAX_VALUE : longDeletion;
+    this.keyspace = keyspace;
+    this.format = format;
+    this.reads = reads;
+    this.batch = batch;
+  }
+
+  List<Revision> revisions() {
+    return revisions;
+  }
+
+  /// Completes the batch after the last mutation.
+  void end() {
+    for (int i = 0; i < history.size(); i += 2) {
+      batch.put(history.get(i), history.get(i + 1));
+    }
+  }
+
+  Outcome apply(Mutation mutation) {
+    main = 0;
+    var outcome =
+        switch (mutation) {
+          case Operation.Put put -> put(put);
+          case Operation.DeleteRange delete -> new Outcome.Done(delete(delete));
+          case Operation.GuardedCommit commit -> commit(commit);
+          case Mutation.Compact compact -> compact(compact);
+          case Mutation.GrantLease grant -> grant(grant);
+          case Mutation.RevokeLease revoke -> revoke(revoke);
+        };
+    if (main != 0) {
+      revisions.add(new Revision(main, events));
+      events = new ArrayList<>(1);
+    }
+    return outcome;
+  }
+
+  private Outcome put(Operation.Put put) {
+    // A single put checks the lease first; inside a guarded commit the key is checked first.
+    if (put.lease() != 0 && keyspace.leases.get(put.lease()) == null) {
+      return new Outcome.Rejected(ErrorCode.LEASE_NOT_FOUND);
+    }
+    var before = keyspace.live.find(put.key());
+    if (before == null && (put.ignoreValue() || put.ignoreLease())) {
+      return new Outcome.Rejected(ErrorCode.KEY_NOT_FOUND);
+    }
+    return new Outcome.Done(put(put, before));
+  }
+
+  private Result.PutDone put(Operation.Put put, @Nullable LiveEntry before) {
+    var previous = put.previous() && before != null ? reads.pair(before) : null;
+    var value = put.value();
+    if (put.ignoreValue() && before != null) {
+      value = previous == null ? reads.value(before) : previous.value();
+    }
+    long lease = put.ignoreLease() && before != null ? before.lease() : put.lease();
+    long revision = draw();
+    long created = before == null ? revision : before.createRevision();
+    long version = before == null ? 1 : before.version() + 1;
+    var entry =
+        new LiveEntry(put.key(), created, revision, events.size(), version, lease, value.length());
+    var stored = write(put.key(), new Version(false, created, version, lease, value));
+    // The value as a slice of the stored row, so that the request buffer can be released.
+    var pair = entry.pair(stored.slice(stored.length() - value.length()));
+    keyspace.recent.add(pair);
+    events.add(new Event(Event.Kind.PUT, pair, previous));
+    keyspace.leases.move(put.key(), before == null ? 0 : before.lease(), lease);
+    if (before != null) {
+      keyspace.supersede(before, revision, false);
+    }
+    keyspace.live.put(entry);
+    return new Result.PutDone(revision, previous);
+  }
+
+  private Result.Deleted delete(Operation.DeleteRange delete) {
+    if (keyspace.live.now().count(delete.span()) >= computedFrom) {
+      return deleteMany(delete);
+    }
+    var entries = keyspace.live.now().entries(delete.span(), RangeArrangement.ALL);
+    var previous = new ArrayList<KeyValue>();
+    events = main == 0 ? new ArrayList<>(entries.size()) : events;
+    for (var entry : entries) {
+      var pair = delete.previous() ? reads.pair(entry) : null;
+      if (pair != null) {
+        previous.add(pair);
+      }
+      delete(entry, pair);
+    }
+    keyspace.live.removeAll(delete.span());
+    return new Result.Deleted(keyspace.revision(), entries.size(), previous);
+  }
+
+  /// As [#delete(Operation.DeleteRange)], in a time that does not grow with the number of keys,
+  /// unless the answer has their pairs.
+  private Result.Deleted deleteMany(Operation.DeleteRange delete) {
+    var before = keyspace.live.freeze();
+    var previous = new ArrayList<KeyValue>();
+    if (delete.previous()) {
+      before
+          .entries(delete.span(), RangeArrangement.ALL)
+          .forEach(entry -> previous.add(reads.pair(entry)));
+    }
+    var keys = before.keys(delete.span());
+    keyspace.live.removeAll(delete.span());
+    keyspace.leases.detachAll(delete.span());
+    write(keys, before, delete.previous() ? previous : null);
+    return new Result.Deleted(keyspace.revision(), keys.size(), previous);
+  }
+
+  /// Writes the deletion of `keys`, which are no longer in the live index.
+  private void write(SortedKeys keys, LiveView before, @Nullable List<KeyValue> previous) {
+    long revision = draw();
+    var gone = before.extent().minus(keyspace.live.now().extent());
+    Check.that(gone.keys() == keys.size(), "all keys of a deletion are live");
+    batch.putAll(new DeletionRows(format, keys, revision, events.size(), gone.keyBytes()));
+    var parts = EventParts.of(events);
+    parts.append(new DeletedEvents(keys, revision, previous));
+    events = parts;
+    keyspace.supersede(gone, revision);
+  }
+
+  /// Writes the deletion of an entry. The caller removes it from the live index.
+  private void delete(LiveEntry entry, @Nullable KeyValue previous) {
+    long revision = draw();
+    var _ = write(entry.key(), Version.TOMBSTONE);
+    var gone = new KeyValue(entry.key(), 0, revision, 0, 0, Bytes.EMPTY);
+    events.add(new Event(Event.Kind.DELETE, gone, previous));
+    keyspace.leases.move(entry.key(), entry.lease(), 0);
+    keyspace.supersede(entry, revision, true);
+  }
+
+  private Outcome commit(Operation.GuardedCommit commit) {
+    var choice = BranchSelector.choose(commit, keyspace.live.now(), reads::value);
+    var wrong = check(choice);
+    return wrong == null ? new Outcome.Done(run(choice)) : new Outcome.Rejected(wrong);
+  }
+
+  /// As [MvccStore#obstacle].
+  @Nullable CommitObstacle obstacle(Operation.GuardedCommit commit) {
+    for (int i = 0; i < commit.compares().size(); i++) {
+      if (!BranchSelector.holds(commit.compares().get(i), keyspace.live.now(), reads::value)) {
+        return new CommitObstacle.FalseCondition(i);
+      }
+    }
+    var wrong = check(new BranchSelector.Choice(true, commit.success(), List.of()));
+    return wrong == null ? null : new CommitObstacle.Failure(wrong);
+  }
+
+  private @Nullable ErrorCode check(BranchSelector.Choice choice) {
+    int inner = 0;
+    for (var operation : choice.operations()) {
+      var wrong =
+          switch (operation) {
+            case Operation.Range range ->
+                RangeArrangement.wrong(
+                    range.query(), keyspace.revision(), keyspace.compactRevision);
+            case Operation.Put put -> check(put);
+            case Operation.DeleteRange _ -> null;
+            case Operation.GuardedCommit _ -> check(choice.nested().get(inner++));
+          };
+      if (wrong != null) {
+        return wrong;
+      }
+    }
+    return null;
+  }
+
+  private @Nullable ErrorCode check(Operation.Put put) {
+    if (put.lease() != 0 && keyspace.leases.get(put.lease()) == null) {
+      return ErrorCode.LEASE_NOT_FOUND;
+    }
+    return (put.ignoreValue() || put.ignoreLease()) && keyspace.live.find(put.key()) == null
+        ? ErrorCode.KEY_NOT_FOUND
+        : null;
+  }
+
+  private Result.Committed run(BranchSelector.Choice choice) {
+    var results = new ArrayList<Result>(choice.operations().size());
+    int inner = 0;
+    for (var operation : choice.operations()) {
+      results.add(
+          switch (operation) {
+            case Operation.Range range -> reads.range(range.query());
+            case Operation.Put put -> put(put, keyspace.live.find(put.key()));
+            case Operation.DeleteRange delete -> delete(delete);
+            case Operation.GuardedCommit _ -> run(choice.nested().get(inner++));
+          });
+    }
+    return new Result.Committed(keyspace.revision(), choice.succeeded(), results);
+  }
+
+  private Outcome compact(Mutation.Compact compact) {
+    if (compact.revision() <= keyspace.compactRevision) {
+      return new Outcome.Rejected(ErrorCode.COMPACTED);
+    }
+    if (compact.revision() > keyspace.revision()) {
+      return new Outcome.Rejected(ErrorCode.FUTURE_REVISION);
+    }
+    keyspace.previousCompactRevision = keyspace.compactRevision;
+    keyspace.compactRevision = compact.revision();
+    if (keyspace.superseded != null) {
+      keyspace.superseded.compact(compact.revision());
+    }
+    return new Outcome.Done(new Result.Compacted(keyspace.revision()));
+  }
+
+  private Outcome grant(Mutation.GrantLease grant) {
+    if (grant.id() == 0) {
+      return new Outcome.Rejected(ErrorCode.LEASE_NOT_FOUND);
+    }
+    if (grant.ttlSeconds() > MAX_TTL_SECONDS) {
+      return new Outcome.Rejected(ErrorCode.LEASE_TTL_TOO_LARGE);
+    }
+    if (keyspace.leases.get(grant.id()) != null) {
+      return new Outcome.Rejected(ErrorCode.LEASE_EXISTS);
+    }
+    keyspace.leases.grant(new StoredLease(grant.id(), grant.ttlSeconds()));
+    batch.put(format.leaseKey(grant.id()), format.lease(grant.ttlSeconds()));
+    return new Outcome.Done(
+        new Result.Granted(keyspace.revision(), grant.id(), grant.ttlSeconds()));
+  }
+
+  private Outcome revoke(Mutation.RevokeLease revoke) {
+    if (keyspace.leases.get(revoke.id()) == null) {
+      return new Outcome.Rejected(ErrorCode.LEASE_NOT_FOUND);
+    }
+    var keys = keyspace.leases.keys(revoke.id());
+    if (keys.size() >= computedFrom) {
+      var before = keyspace.live.freeze();
+      var sorted = SortedKeys.of(keys);
+      keyspace.live.removeAll(sorted);
+      write(sorted, before, null);
+    } else {
+      for (var key : keys) {
+        var entry = keyspace.live.find(key);
+        if (entry != null) {
+          delete(entry, null);
+          keyspace.live.remove(key);
+        }
+      }
+    }
+    keyspace.leases.revoke(revoke.id());
+    batch.delete(format.leaseKey(revoke.id()));
+    return new Outcome.Done(new Result.Revoked(keyspace.revision()));
+  }
+
+  /// The revision of the current mutation, allocated by its first change.
+  private long draw() {
+    if (main == 0) {
+      main = keyspace.revisions.next();
+    }
+    return main;
+  }
+
+  /// Writes the next change of the current mutation. `events` holds one event for each earlier
+  /// change.
+  ///
+  /// @return the version as stored in the engine
+  private Bytes write(Bytes key, Version version) {
+    int sub = events.size();
+    var stored = format.version(version);
+    batch.put(format.dataKey(key, main, sub), stored);
+    history.add(format.historyKey(main, sub));
+    history.add(key);
+    reads.wrote(key, main, version);
+    return stored;
+  }
+}

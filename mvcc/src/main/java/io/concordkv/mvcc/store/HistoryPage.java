@@ -1,0 +1,102 @@
+package io.concordkv.mvcc.store;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.base.CorruptionError;
+import io.concordkv.mvcc.Event;
+import io.concordkv.mvcc.KeyValue;
+import io.concordkv.mvcc.Revision;
+import io.concordkv.storage.engine.Order;
+import io.concordkv.storage.engine.View;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// A part of the change history, oldest revision first.
+///
+/// @param revisions the revisions with at least one requested event
+/// @param through the last revision that was scanned; no event up to it is missing
+public record HistoryPage(List<Revision> revisions, long through) {
+  public HistoryPage {
+    revisions = List.copyOf(revisions);
+  }
+
+  /// Overhead of an event in addition to its keys and values.
+  private static final long PAIR_BYTES = 100;
+
+  /// @param from the first revision to scan
+  /// @param limit the maximum number of revisions to scan
+  /// @param maxBytes limit of keys and values; the revision that reaches it is the last one
+  /// @param wanted selects the keys
+  /// @param previous whether events include the pair before the change
+  record Request(long from, int limit, long maxBytes, Predicate<Bytes> wanted, boolean previous) {}
+
+  static HistoryPage read(
+      View view, KeyspaceFormat format, Request request, long revision, long compactRevision) {
+    var versions = new VersionReader(view, format);
+    var revisions = new ArrayList<Revision>();
+    var events = new ArrayList<Event>();
+    long current = 0;
+    long bytes = 0;
+    int looked = 0;
+    try (var cursor = view.scan(format.historyFrom(request.from), Order.ASCENDING)) {
+      while (cursor.next()) {
+        var at = format.readHistoryKey(cursor.key());
+        if (at.main() > revision) {
+          break;
+        }
+        if (at.main() != current) {
+          if (!events.isEmpty()) {
+            revisions.add(new Revision(current, events));
+            events.clear();
+          }
+          if (looked == request.limit || bytes >= request.maxBytes) {
+            return new HistoryPage(revisions, at.main() - 1);
+          }
+          looked++;
+          current = at.main();
+        }
+        var key = cursor.value();
+        if (request.wanted.test(key)) {
+          boolean previous = request.previous && at.main() - 1 >= compactRevision;
+          var event = event(view, format, key, at, previous ? versions : null);
+          bytes += bytes(event.pair()) + (event.previous() == null ? 0 : bytes(event.previous()));
+          events.add(event);
+        }
+      }
+    }
+    if (!events.isEmpty()) {
+      revisions.add(new Revision(current, events));
+    }
+    return new HistoryPage(revisions, revision);
+  }
+
+  private static long bytes(KeyValue pair) {
+    return PAIR_BYTES + pair.key().length() + pair.value().length();
+  }
+
+  private static Event event(
+      View view,
+      KeyspaceFormat format,
+      Bytes key,
+      KeyspaceFormat.HistoryKey at,
+      @Nullable VersionReader previous) {
+    var stored = view.get(format.dataKey(key, at.main(), at.sub()));
+    if (stored == null) {
+      throw new CorruptionError(
+          "the history has key "
+              + key
+              + " at revision "
+              + at.main()
+              + ", but the data table does not");
+    }
+    var version = format.readVersion(stored);
+    // A put that creates the key has no previous pair, even if the same commit deleted the key
+    // before.
+    boolean made = !version.tombstone() && version.createRevision() == at.main();
+    return new Event(
+        version.tombstone() ? Event.Kind.DELETE : Event.Kind.PUT,
+        version.pair(key, at.main()),
+        previous == null || made ? null : previous.at(key, at.main() - 1));
+  }
+}

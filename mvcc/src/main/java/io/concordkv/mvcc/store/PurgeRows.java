@@ -1,0 +1,115 @@
+package io.concordkv.mvcc.store;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.base.Check;
+import io.concordkv.mvcc.PurgeStep;
+import io.concordkv.mvcc.store.KeyspaceFormat.HistoryKey;
+import io.concordkv.storage.engine.Cursor;
+import io.concordkv.storage.engine.KeyRange;
+import io.concordkv.storage.engine.Order;
+import io.concordkv.storage.engine.View;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The rows that one purge step deletes.
+///
+/// A purge to the compact revision `target` scans the history up to it, oldest first. Afterwards
+/// these rows remain:
+/// - the newest version of each key at or below `target`, unless it is a tombstone below `target`,
+/// - the history from `target` on. A watch may start at `target`, so even a tombstone at `target`
+///   stays.
+///
+/// A history row may supersede a version without a history row of its own, which an earlier purge
+/// kept as the newest one. That is the next older version of the same key.
+///
+/// No later write changes rows up to the compact revision. So the result is the same whether the
+/// rows are searched for before or after the writes that precede the step in the log.
+public final class PurgeRows {
+  final long target;
+  final List<Bytes> deletions = new ArrayList<>();
+
+  /// The last history row that was scanned; null if there was none.
+  @Nullable HistoryKey last;
+
+  /// Whether the scan reached its end.
+  boolean complete;
+
+  private PurgeRows(long target) {
+    this.target = target;
+  }
+
+  /// A scanned history row.
+  private record Row(Bytes key, HistoryKey at, Bytes historyKey) {
+    /// The order of the versions in the data table.
+    static final Comparator<Row> ORDER =
+        Comparator.comparing(Row::key)
+            .thenComparing(row -> row.at.main(), Comparator.reverseOrder())
+            .thenComparing(row -> row.at.sub(), Comparator.reverseOrder());
+  }
+
+  /// @param kept no version behind this revision lost its history row to an earlier purge
+  static PurgeRows find(View view, KeyspaceFormat format, PurgeStep step, long kept) {
+    var found = new PurgeRows(step.target());
+    // There are no rows at revision 0.
+    var from = format.historyKey(step.main(), step.sub()).successor();
+    var range = new KeyRange(from, format.historyKey(step.target() + 1, 0));
+    var rows = new ArrayList<Row>();
+    try (var cursor = view.scan(range, Order.ASCENDING)) {
+      while (rows.size() < step.rows() && cursor.next()) {
+        var at = format.readHistoryKey(cursor.key());
+        found.last = at;
+        rows.add(new Row(cursor.value(), at, cursor.key()));
+      }
+    }
+    found.complete = rows.size() < step.rows();
+    rows.sort(Row.ORDER);
+    for (int i = 0; i < rows.size(); ) {
+      int end = i + 1;
+      while (end < rows.size() && rows.get(end).key.equals(rows.get(i).key)) {
+        end++;
+      }
+      found.look(view, format, rows.subList(i, end), kept);
+      i = end;
+    }
+    return found;
+  }
+
+  /// Compares the rows of one key, newest first, with its stored versions.
+  private void look(View view, KeyspaceFormat format, List<Row> rows, long kept) {
+    var key = rows.getFirst().key;
+    var range = new KeyRange(format.dataSeek(key, target), format.dataPast(key));
+    try (var versions = view.scan(range, Order.ASCENDING)) {
+      Check.that(versions.next(), "the version of a history row is stored");
+      var newest = versions.key();
+      boolean tombstone = format.readVersion(versions.value()).tombstone();
+      boolean more = true;
+      for (int i = 0; i < rows.size(); i++) {
+        var row = rows.get(i);
+        var mine = format.dataKey(key, row.at.main(), row.at.sub());
+        more = more && reach(versions, mine);
+        if (more && versions.key().equals(mine)) {
+          // Earlier steps deleted the versions between the last row and the kept version. A hot key
+          // has millions of them.
+          boolean last = i == rows.size() - 1 && row.at.main() > kept;
+          more = last ? versions.seek(format.dataSeek(key, kept)) : versions.next();
+        }
+        if (more && format.readDataKey(versions.key()).main() < target) {
+          deletions.add(versions.key());
+        }
+        if (row.at.main() < target) {
+          deletions.add(row.historyKey);
+          if (!mine.equals(newest) || tombstone) {
+            deletions.add(mine);
+          }
+        }
+      }
+    }
+  }
+
+  /// Moves the cursor to the first version from `wanted` on, unless it is there or behind it.
+  private static boolean reach(Cursor cursor, Bytes wanted) {
+    return cursor.key().compareTo(wanted) >= 0 || cursor.seek(wanted);
+  }
+}

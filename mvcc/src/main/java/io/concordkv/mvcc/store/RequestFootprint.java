@@ -1,0 +1,166 @@
+package io.concordkv.mvcc.store;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.mvcc.Compare;
+import io.concordkv.mvcc.Mutation;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.RangeQuery;
+import io.concordkv.mvcc.Span;
+import io.concordkv.mvcc.index.LiveView;
+import io.concordkv.mvcc.index.PairsSize;
+import java.util.List;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// The estimated cost of a request in the current state of the store. It is computed from the live
+/// index alone, in time that grows with the number of operations, not with the number of keys.
+///
+/// For a guarded commit both branches are estimated and the larger one counts.
+///
+/// @param answerBytes memory for the answer, on the member that answers
+/// @param changeBytes memory on every member for the values to read and the keys to delete when the
+///   change is applied
+/// @param keys the number of keys to visit one by one: to compare them or read them at an old
+///   revision
+public record RequestFootprint(long answerBytes, long changeBytes, long keys) {
+  /// The cost of a request that reads nothing and changes at most one key.
+  public static final RequestFootprint NONE = new RequestFootprint(0, 0, 0);
+
+  /// Overhead of a pair in an answer, in addition to its key and value.
+  static final int PAIR_BYTES = 256;
+
+  /// Memory of a deleted key until it is written: its event and two rows.
+  private static final int DELETION_BYTES = 512;
+
+  /// The upper limit of every sum, to avoid overflow.
+  private static final long MOST = 1L << 60;
+
+  private RequestFootprint plus(RequestFootprint other) {
+    return new RequestFootprint(
+        Math.min(MOST, answerBytes + other.answerBytes),
+        Math.min(MOST, changeBytes + other.changeBytes),
+        Math.min(MOST, keys + other.keys));
+  }
+
+  private RequestFootprint or(RequestFootprint other) {
+    return new RequestFootprint(
+        Math.max(answerBytes, other.answerBytes),
+        Math.max(changeBytes, other.changeBytes),
+        Math.max(keys, other.keys));
+  }
+
+  static RequestFootprint of(RangeQuery query, LiveView live) {
+    return new Weigher(live).range(query);
+  }
+
+  static RequestFootprint of(Mutation mutation, LiveView live) {
+    return switch (mutation) {
+      case Operation.Put put -> new Weigher(live).put(put);
+      case Operation.DeleteRange delete -> new Weigher(live).delete(delete);
+      case Operation.GuardedCommit commit -> new Weigher(live).commit(commit);
+      // A lease must be able to end, whatever the number of its keys.
+      case Mutation.RevokeLease _, Mutation.GrantLease _, Mutation.Compact _ -> NONE;
+    };
+  }
+
+  private static final class Weigher {
+    /// Limit of steps in the search for values that the mutation itself puts.
+    private static final int MOST_STEPS = 1_000_000;
+
+    private final LiveView live;
+
+    /// The lengths of the values that the mutation has put so far.
+    private @Nullable TreeMap<Bytes, Integer> written;
+
+    private int steps;
+
+    Weigher(LiveView live) {
+      this.live = live;
+    }
+
+    RequestFootprint range(RangeQuery query) {
+      // A read at an old revision visits every key.
+      long keys = query.revision() > 0 ? live.count(query.span()) : 0;
+      if (query.countOnly()) {
+        return new RequestFootprint(0, 0, keys);
+      }
+      var found = live.extent(query.span(), RangeArrangement.fetches(query));
+      boolean values = RangeArrangement.needsValues(query);
+      return new RequestFootprint(bytes(found, values) + written(query.span(), values), 0, keys);
+    }
+
+    RequestFootprint put(Operation.Put put) {
+      if (!put.previous() && !put.ignoreValue()) {
+        return NONE;
+      }
+      var before = live.extent(Span.of(put.key()), 1);
+      return new RequestFootprint(
+          put.previous() ? bytes(before, true) : 0, put.ignoreValue() ? before.valueBytes() : 0, 0);
+    }
+
+    RequestFootprint delete(Operation.DeleteRange delete) {
+      if (delete.span().single() && !delete.previous()) {
+        return NONE;
+      }
+      var found = live.extent(delete.span(), RangeArrangement.ALL);
+      long answer = delete.previous() ? bytes(found, true) + written(delete.span(), true) : 0;
+      return new RequestFootprint(answer, found.keys() * DELETION_BYTES + found.keyBytes() * 4, 0);
+    }
+
+    RequestFootprint commit(Operation.GuardedCommit commit) {
+      var compares = NONE;
+      for (var compare : commit.compares()) {
+        boolean many = !compare.span().single() && compare.target() != Compare.Target.COUNT;
+        if (many || compare.target() == Compare.Target.VALUE) {
+          compares = compares.plus(compare(compare));
+        }
+      }
+      return compares.plus(operations(commit.success()).or(operations(commit.failure())));
+    }
+
+    private RequestFootprint compare(Compare compare) {
+      boolean values = compare.target() == Compare.Target.VALUE;
+      var found = live.extent(compare.span(), RangeArrangement.ALL);
+      return new RequestFootprint(
+          0, values ? found.keys() * PAIR_BYTES + found.valueBytes() : 0, found.keys());
+    }
+
+    private RequestFootprint operations(List<Operation> operations) {
+      var sum = NONE;
+      for (var operation : operations) {
+        switch (operation) {
+          case Operation.Range range -> sum = sum.plus(range(range.query()));
+          case Operation.Put put -> {
+            written = written == null ? new TreeMap<>() : written;
+            written.put(put.key(), put.value().length());
+            sum = put.previous() || put.ignoreValue() ? sum.plus(put(put)) : sum;
+          }
+          case Operation.DeleteRange delete -> sum = sum.plus(delete(delete));
+          case Operation.GuardedCommit commit -> sum = sum.plus(commit(commit));
+        }
+      }
+      return sum;
+    }
+
+    /// The size that the mutation's own puts can add to a range.
+    private long written(Span span, boolean values) {
+      if (written == null || span.isEmpty()) {
+        return 0;
+      }
+      var upper = span.upper();
+      var inside = upper == null ? written.tailMap(span.key()) : written.subMap(span.key(), upper);
+      long bytes = 0;
+      for (var put : inside.entrySet()) {
+        if (++steps > MOST_STEPS) {
+          return MOST;
+        }
+        bytes += PAIR_BYTES + put.getKey().length() + (values ? put.getValue() : 0);
+      }
+      return bytes;
+    }
+
+    private static long bytes(PairsSize found, boolean values) {
+      return found.keys() * PAIR_BYTES + found.keyBytes() + (values ? found.valueBytes() : 0);
+    }
+  }
+}

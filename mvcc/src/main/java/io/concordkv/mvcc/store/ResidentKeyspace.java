@@ -1,0 +1,123 @@
+package io.concordkv.mvcc.store;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.base.Check;
+import io.concordkv.base.CorruptionError;
+import io.concordkv.mvcc.MvccOptions;
+import io.concordkv.mvcc.RevisionAuthority;
+import io.concordkv.mvcc.Span;
+import io.concordkv.mvcc.index.LiveEntry;
+import io.concordkv.mvcc.index.LiveIndex;
+import io.concordkv.mvcc.index.PairsSize;
+import io.concordkv.mvcc.lease.StoredLease;
+import io.concordkv.mvcc.store.KeyspaceFormat.Meta;
+import io.concordkv.storage.engine.Order;
+import io.concordkv.storage.engine.View;
+import org.jspecify.annotations.Nullable;
+
+/// The part of a keyspace that is kept in memory. All of it can be rebuilt from the engine.
+final class ResidentKeyspace {
+  final LiveIndex live;
+  final RecentPairs recent;
+  final LeaseTable leases = new LeaseTable();
+  final RevisionAuthority revisions;
+  long compactRevision;
+  long previousCompactRevision;
+  long purgedRevision;
+
+  /// Null while the size of the keyspace is not measured.
+  @Nullable SupersededBytes superseded;
+
+  private ResidentKeyspace(Meta meta, MvccOptions options) {
+    live = new LiveIndex(options.pageKeys());
+    recent = new RecentPairs(options.recentPairs());
+    revisions = new RevisionAuthority(meta.revision());
+    compactRevision = meta.compactRevision();
+    previousCompactRevision = meta.previousCompactRevision();
+    purgedRevision = meta.purgedRevision();
+  }
+
+  /// Reports that a change of revision `by` replaced or deleted `entry`.
+  void supersede(LiveEntry entry, long by, boolean deleted) {
+    if (superseded != null) {
+      int keyBytes = entry.key().length();
+      long tombstone = deleted ? SupersededScan.size(keyBytes, 0) : 0;
+      superseded.add(by, SupersededScan.size(keyBytes, entry.valueBytes()) + tombstone);
+    }
+  }
+
+  /// As [#supersede(LiveEntry, long, boolean)], for deleted pairs of the total size `gone`.
+  void supersede(PairsSize gone, long by) {
+    if (superseded != null) {
+      long versions = 2 * gone.keys() * SupersededBytes.VERSION_BYTES;
+      superseded.add(by, versions + 2 * gone.keyBytes() + gone.valueBytes());
+    }
+  }
+
+  /// The size of all readable versions and leases in bytes.
+  long bytes() {
+    var live = this.live.now().extent(Span.prefix(Bytes.EMPTY), RangeArrangement.ALL);
+    long versions =
+        live.keys() * SupersededBytes.VERSION_BYTES + live.keyBytes() + live.valueBytes();
+    return versions
+        + (long) leases.size() * SupersededBytes.VERSION_BYTES
+        + (superseded == null ? 0 : superseded.total());
+  }
+
+  long revision() {
+    return revisions.last();
+  }
+
+  Meta meta() {
+    return new Meta(revision(), compactRevision, previousCompactRevision, purgedRevision);
+  }
+
+  /// Scans the data table once and reads the newest version of every key.
+  static ResidentKeyspace read(View view, KeyspaceFormat format, MvccOptions options) {
+    var stored = view.get(format.metaKey());
+    var meta = stored == null ? Meta.EMPTY : format.readMeta(stored);
+    var keyspace = new ResidentKeyspace(meta, options);
+    keyspace.readLeases(view, format);
+    keyspace.readKeys(view, format);
+    return keyspace;
+  }
+
+  private void readLeases(View view, KeyspaceFormat format) {
+    try (var cursor = view.scan(format.leaseRange(), Order.ASCENDING)) {
+      while (cursor.next()) {
+        leases.grant(
+            new StoredLease(format.readLeaseKey(cursor.key()), format.readLease(cursor.value())));
+      }
+    }
+  }
+
+  private void readKeys(View view, KeyspaceFormat format) {
+    try (var cursor = view.scanOnce(format.dataRange(), Order.ASCENDING)) {
+      boolean more = cursor.next();
+      while (more) {
+        var at = format.readDataKey(cursor.key());
+        if (at.main() > revision()) {
+          throw new CorruptionError(
+              "key " + at.key() + " has revision " + at.main() + ", the keyspace " + revision());
+        }
+        var version = format.readVersion(cursor.value());
+        if (!version.tombstone()) {
+          live.put(
+              new LiveEntry(
+                  at.key(),
+                  version.createRevision(),
+                  at.main(),
+                  at.sub(),
+                  version.version(),
+                  version.lease(),
+                  version.value().length()));
+          if (version.lease() != 0) {
+            Check.that(leases.get(version.lease()) != null, "a stored key's lease is stored too");
+            leases.move(at.key(), 0, version.lease());
+          }
+        }
+        more = format.nextKey(cursor, at.key());
+      }
+    }
+  }
+}

@@ -1,0 +1,53 @@
+package io.concordkv.mvcc.watch;
+
+import io.concordkv.mvcc.Revision;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The revisions published while a worker reads a part of the history. With them, a watch that has
+/// read up to the start of that read is synced, however fast the keyspace changes. The buffer is
+/// bounded. If it overflows, the watches need another read.
+final class RecentRevisions {
+  private static final int EVENT_BYTES = 100;
+
+  private final List<Revision> revisions = new ArrayList<>();
+  private final long maxBytes;
+  private long bytes;
+
+  RecentRevisions(long maxBytes) {
+    this.maxBytes = maxBytes;
+  }
+
+  void clear() {
+    revisions.clear();
+    bytes = 0;
+  }
+
+  void add(Revision revision) {
+    if (!complete()) {
+      return;
+    }
+    bytes += (long) EVENT_BYTES * revision.events().size();
+    if (!complete()) {
+      revisions.clear();
+      return;
+    }
+    for (var event : revision.events()) {
+      bytes += event.pair().key().length() + event.pair().value().length();
+    }
+    if (complete()) {
+      revisions.add(revision);
+    } else {
+      revisions.clear();
+    }
+  }
+
+  /// Whether the buffer has all revisions since it was cleared.
+  boolean complete() {
+    return bytes <= maxBytes;
+  }
+
+  List<Revision> revisions() {
+    return revisions;
+  }
+}

@@ -1,0 +1,78 @@
+package io.concordkv.mvcc.watch;
+
+import io.concordkv.mvcc.Event;
+import io.concordkv.mvcc.Span;
+import java.util.ArrayList;
+import java.util.List;
+
+/// One watch of a stream.
+final class RegisteredWatch {
+  enum State {
+    /// All published events of the watch were sent, or precede its start.
+    SYNCED,
+    /// The watch needs events from the history, from `next` on.
+    LAGGING,
+    /// Cancelled by a compaction; its id stays reserved.
+    COMPACTED,
+    CLOSED
+  }
+
+  final WatchStream stream;
+  final long id;
+  final Span span;
+  final boolean previous;
+  final boolean progressNotify;
+  final boolean fragment;
+  private final boolean noPut;
+  private final boolean noDelete;
+
+  State state = State.CLOSED;
+
+  /// The next revision to send. Earlier ones are never sent.
+  long next;
+
+  /// The position in the queue of lagging watches.
+  long turn;
+
+  /// Whether events were sent since the last progress interval.
+  boolean fed;
+
+  /// Whether the revision that is being published has too many events of the watch to send them
+  /// live.
+  boolean overrun;
+
+  /// The watch's events in the revision that is being published.
+  final List<Event> pending = new ArrayList<>(1);
+
+  RegisteredWatch(WatchStream stream, long id, Span span, WatchRequest request) {
+    this.stream = stream;
+    this.id = id;
+    this.span = span;
+    previous = request.previous();
+    progressNotify = request.progressNotify();
+    fragment = request.fragment();
+    noPut = request.noPut();
+    noDelete = request.noDelete();
+  }
+
+  boolean passes(Event event) {
+    return switch (event.kind()) {
+      case PUT -> !noPut;
+      case DELETE -> !noDelete;
+    };
+  }
+
+  /// The event as requested: without the previous pair unless the watch asked for it.
+  Event seen(Event event) {
+    return previous || event.previous() == null
+        ? event
+        : new Event(event.kind(), event.pair(), null);
+  }
+
+  /// Whether the previous pair has to be read before the event can be sent.
+  boolean lacksPrevious(Event event) {
+    return previous
+        && event.previous() == null
+        && event.pair().createRevision() != event.pair().modRevision();
+  }
+}

@@ -1,0 +1,18 @@
+package io.concordkv.node.api;
+
+/// What a client sent to prove its identity.
+public sealed interface CallerCredentials {
+  record None() implements CallerCredentials {}
+
+  /// The token of a login.
+  record Token(String text) implements CallerCredentials {
+    /// A token is a secret.
+    @Override
+    public String toString() {
+      return "Token";
+    }
+  }
+
+  /// The subject of a client certificate that the server has verified.
+  record Certificate(String user) implements CallerCredentials {}
+}

@@ -1,0 +1,45 @@
+package io.concordkv.node.command;
+
+import io.concordkv.node.auth.Principal;
+
+/// A command with every value that is decided before the proposal.
+///
+/// @param group the group of the shard
+/// @param shardEpoch version of the shard map at the proposer; 0 until keyspaces are sharded
+/// @param principal the authenticated user; empty: none, or the cluster itself if `authRevision` is
+///   1
+/// @param authRevision revision of the users and roles at which the identity was proved; 0: no user
+/// @param proposedAtMillis wall clock of the proposer; for diagnosis, never for a decision
+/// @param mainRevision the revision to use; 0: the next one at the time of application
+/// @param authorityTerm term of the authority that assigned `mainRevision`; 0 until keyspaces are
+///   sharded
+/// @param resolvedRevision revision below which no transaction is open; 0 until keyspaces are
+///   sharded
+public record CommandEnvelope(
+    long group,
+    long shardEpoch,
+    RequestId request,
+    String principal,
+    long authRevision,
+    long proposedAtMillis,
+    long mainRevision,
+    long authorityTerm,
+    long resolvedRevision,
+    Command command) {
+  /// The envelope for one shard without a user: the revision is assigned at application.
+  public static CommandEnvelope of(
+      long group, RequestId request, long proposedAtMillis, Command command) {
+    return of(group, request, Principal.NOBODY, proposedAtMillis, command);
+  }
+
+  /// As [#of(long, RequestId, long, Command)], on behalf of `by`.
+  public static CommandEnvelope of(
+      long group, RequestId request, Principal by, long proposedAtMillis, Command command) {
+    return new CommandEnvelope(
+        group, 0, request, by.name(), by.revision(), proposedAtMillis, 0, 0, 0, command);
+  }
+
+  public Principal by() {
+    return new Principal(principal, authRevision);
+  }
+}

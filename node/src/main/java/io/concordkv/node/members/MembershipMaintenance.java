@@ -1,0 +1,75 @@
+package io.concordkv.node.members;
+
+import io.concordkv.base.env.Env;
+import io.concordkv.node.api.Bootstrap;
+import io.concordkv.node.api.KnownLeader;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.requests.NodeFrames;
+import io.concordkv.node.requests.PendingWrites;
+import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.replica.Replica;
+import io.concordkv.transport.Frame;
+import io.concordkv.transport.Transport;
+import java.util.List;
+
+/// The periodic work for the members of a shard.
+///
+/// - Removed members are released.
+/// - In the default shard, whose members are the nodes of the cluster, each node publishes itself.
+/// - In any other shard, the members follow the placement of the shard.
+public final class MembershipMaintenance {
+  private final boolean isDefault;
+  private final MemberPublication publication;
+  private final RemovedMemberRelease release;
+  private final ReplicaReconciler reconciler;
+
+  public MembershipMaintenance(
+      Env env,
+      long group,
+      ShardStateMachine shard,
+      Replica replica,
+      PendingWrites writes,
+      Transport transport,
+      MemberIdentity identity,
+      Bootstrap bootstrap) {
+    isDefault = group == ShardMap.DEFAULT_SHARD;
+    publication = new MemberPublication(env.clock(), shard, writes, identity, bootstrap);
+    release = new RemovedMemberRelease(shard, writes);
+    reconciler = new ReplicaReconciler(env, group, shard, replica, writes, transport);
+  }
+
+  /// Whether this node has no more to publish.
+  public boolean isPublished() {
+    return !isDefault || publication.done();
+  }
+
+  /// Whether the members are those of the placement, as far as this node has to care for it.
+  public boolean isSettled() {
+    return reconciler.isSettled();
+  }
+
+  /// Sets the nodes that should have a replica.
+  public void place(List<Long> nodes) {
+    reconciler.place(nodes);
+  }
+
+  public void lead(KnownLeader now) {
+    reconciler.lead(now);
+  }
+
+  /// Handles a frame from another node if it is about a removed replica.
+  public void receive(long from, Frame frame) {
+    if (frame.kind() == NodeFrames.REPLICA_REMOVED) {
+      reconciler.removed(from, NodeFrames.readReplicaRemoved(frame.payload()));
+    }
+  }
+
+  public void sweep() {
+    release.sweep();
+    if (isDefault) {
+      publication.sweep();
+    } else {
+      reconciler.sweep();
+    }
+  }
+}

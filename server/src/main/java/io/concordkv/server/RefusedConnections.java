@@ -1,0 +1,21 @@
+package io.concordkv.server;
+
+import io.concordkv.tls.RefusalLog;
+import io.netty.channel.Channel;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Logs connections of clients that were refused before their first request.
+final class RefusedConnections {
+  private static final Logger LOG = LoggerFactory.getLogger(RefusedConnections.class);
+  private static final RefusalLog LIMITED = new RefusalLog(LOG::warn);
+
+  private RefusedConnections() {}
+
+  static void report(Channel channel, String reason) {
+    var client = String.valueOf(channel.remoteAddress());
+    // Clients of a Unix socket have no address.
+    var address = client.isEmpty() ? String.valueOf(channel.localAddress()) : client;
+    LIMITED.report("rejected client=%s reason=\"%s\"".formatted(address, reason));
+  }
+}

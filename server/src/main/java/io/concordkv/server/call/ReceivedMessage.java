@@ -1,0 +1,11 @@
+package io.concordkv.server.call;
+
+import io.grpc.Status;
+
+/// A received message, or the reason to end the call immediately.
+public sealed interface ReceivedMessage<Q> {
+  /// @param bytes size on the wire
+  record Message<Q>(Q value, int bytes) implements ReceivedMessage<Q> {}
+
+  record Refused<Q>(Status why) implements ReceivedMessage<Q> {}
+}

@@ -1,0 +1,92 @@
+package io.concordkv.server.call;
+
+import com.google.protobuf.ExtensionRegistryLite;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
+import io.concordkv.server.wire.NetworkLimits;
+import io.grpc.KnownLength;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+
+/// Parses requests. Requests that are too large or malformed are refused with the status of a
+/// server written in Go, which the checks of grpc-java do not send.
+///
+/// Strings in the message share the received array: they are not copied.
+public final class RequestParser<Q> implements MethodDescriptor.Marshaller<ReceivedMessage<Q>> {
+  /// grpc-java aborts a message that exceeds the limit by this factor or by [#MAX_EXCESS_BYTES]
+  /// before it is complete, with an error text of its own. This bounds the memory that an oversized
+  /// request can occupy.
+  static final int HARD_LIMIT_FACTOR = 8;
+
+  private static final int MAX_EXCESS_BYTES = 14 << 20;
+
+  private static final Status MALFORMED =
+      Status.INTERNAL.withDescription(
+          "grpc: error unmarshalling request: proto: cannot parse invalid wire-format data");
+
+  private final Parser<Q> parser;
+  private final int limitBytes;
+
+  RequestParser(Parser<Q> parser, int limitBytes) {
+    this.parser = parser;
+    this.limitBytes = limitBytes;
+  }
+
+  /// The size up to which a message is received completely if `limitBytes` are allowed.
+  public static int hardLimitBytes(int limitBytes) {
+    return (int)
+        Math.min((long) limitBytes * HARD_LIMIT_FACTOR, (long) limitBytes + MAX_EXCESS_BYTES);
+  }
+
+  @Override
+  public ReceivedMessage<Q> parse(InputStream stream) {
+    byte[] bytes;
+    try {
+      if (stream instanceof KnownLength) {
+        int length = stream.available();
+        if (length > limitBytes) {
+          return tooLarge(length);
+        }
+        bytes = new byte[length];
+        stream.readNBytes(bytes, 0, length);
+      } else {
+        bytes = stream.readNBytes(limitBytes + 1);
+        if (bytes.length > limitBytes) {
+          return tooLarge(bytes.length);
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return parse(bytes);
+  }
+
+  private ReceivedMessage<Q> parse(byte[] bytes) {
+    try {
+      var input = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
+      input.enableAliasing(true);
+      input.setRecursionLimit(NetworkLimits.MESSAGE_DEPTH);
+      var message = parser.parseFrom(input, ExtensionRegistryLite.getEmptyRegistry());
+      input.checkLastTagWas(0);
+      return new ReceivedMessage.Message<>(message, bytes.length);
+    } catch (InvalidProtocolBufferException e) {
+      return new ReceivedMessage.Refused<>(MALFORMED);
+    }
+  }
+
+  private ReceivedMessage<Q> tooLarge(int length) {
+    return new ReceivedMessage.Refused<>(
+        Status.RESOURCE_EXHAUSTED.withDescription(
+            "grpc: received message larger than max (" + length + " vs. " + limitBytes + ")"));
+  }
+
+  /// Unsupported: a server sends no requests.
+  @Override
+  public InputStream stream(ReceivedMessage<Q> value) {
+    throw new UnsupportedOperationException();
+  }
+}

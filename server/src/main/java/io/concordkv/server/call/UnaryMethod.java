@@ -1,0 +1,181 @@
+package io.concordkv.server.call;
+
+import com.google.protobuf.Message;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.etcdserverpb.LeaseGrpc;
+import io.concordkv.server.auth.CallPermission;
+import io.concordkv.server.auth.CallPermissions;
+import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.Status;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Runs a method with one request and one answer.
+///
+/// This is the hot path of the server. It replaces the stub of grpc-java: it needs no observer and
+/// no stream wrapper per call, and it can end a call with an unreadable request with a chosen
+/// status.
+public final class UnaryMethod<Q, A> implements ServerCallHandler<ReceivedMessage<Q>, A> {
+  /// Handles a request. Throws [ConcordException] to refuse it immediately; otherwise it must
+  /// complete `call`, on any thread.
+  public interface Method<Q, A> {
+    void run(Q request, UnaryCall<A> call);
+  }
+
+  /// One more than a valid call sends, to detect a second message.
+  private static final int REQUESTED_MESSAGES = 2;
+
+  private final Method<Q, A> method;
+  private final LeaderRule leaderRule;
+  private final MemberTypeRule memberTypeRule;
+  private final PermissionRule permissionRule;
+  private final CallPermission permission;
+  private final Consumer<Q> check;
+  private final OpenRequests requests;
+  private final SlowCalls slowCalls;
+
+  /// @param permission the permission that the method needs
+  /// @param check throws [ConcordException] to refuse a request before its sender is known
+  UnaryMethod(
+      Method<Q, A> method,
+      LeaderRule leaderRule,
+      MemberTypeRule memberTypeRule,
+      PermissionRule permissionRule,
+      CallPermission permission,
+      Consumer<Q> check,
+      OpenRequests requests,
+      SlowCalls slowCalls) {
+    this.method = method;
+    this.slowCalls = slowCalls;
+    this.permissionRule = permissionRule;
+    this.permission = permission;
+    this.check = check;
+    this.leaderRule = leaderRule;
+    this.memberTypeRule = memberTypeRule;
+    this.requests = requests;
+  }
+
+  @Override
+  public ServerCall.Listener<ReceivedMessage<Q>> startCall(
+      ServerCall<ReceivedMessage<Q>, A> call, Metadata headers) {
+    call.request(REQUESTED_MESSAGES);
+    return new Listener(call, headers);
+  }
+
+  private final class Listener extends ServerCall.Listener<ReceivedMessage<Q>> {
+    private final ServerCall<ReceivedMessage<Q>, A> call;
+    private final Metadata headers;
+    private final boolean refused;
+    private final CallEnd end;
+    private @Nullable ReceivedMessage<Q> request;
+    private boolean ended;
+
+    /// Size of the request while it counts as open, else -1.
+    private int openBytes = -1;
+
+    Listener(ServerCall<ReceivedMessage<Q>, A> call, Metadata headers) {
+      this.call = call;
+      this.headers = headers;
+      this.refused = leaderRule.refuses(headers);
+      end = new CallEnd(call);
+    }
+
+    @Override
+    public void onMessage(ReceivedMessage<Q> message) {
+      if (request != null && !ended) {
+        end(Status.INTERNAL.withDescription("Too many requests"));
+      }
+      request = message;
+    }
+
+    @Override
+    public void onHalfClose() {
+      if (ended) {
+        return;
+      }
+      switch (request) {
+        case null -> end(Status.INTERNAL.withDescription("Half-closed without a request"));
+        case ReceivedMessage.Refused<Q>(var why) -> end(why);
+        case ReceivedMessage.Message<Q>(var value, int bytes) -> {
+          ended = true;
+          // It may contain a password.
+          request = null;
+          var unary = new UnaryCall<>(call, headers, bytes, end, slowCalls.start(loggable(value)));
+          if (requests.open(bytes)) {
+            openBytes = bytes;
+            run(value, unary);
+          } else {
+            unary.fail(ErrorCode.TOO_MANY_REQUESTS);
+          }
+        }
+      }
+    }
+
+    @Override
+    public void onCancel() {
+      closed();
+      end.cancelled();
+    }
+
+    @Override
+    public void onComplete() {
+      closed();
+      end.closed();
+    }
+
+    private void closed() {
+      if (openBytes >= 0) {
+        requests.closed(openBytes);
+        openBytes = -1;
+      }
+    }
+
+    private void run(Q value, UnaryCall<A> unary) {
+      var refusal = memberTypeRule.refusal(value);
+      if (refusal != null) {
+        unary.fail(refusal);
+        return;
+      }
+      if (refused) {
+        unary.fail(ErrorCode.NO_LEADER);
+        return;
+      }
+      try {
+        if (permissionRule.appliesTo(permission)) {
+          check.accept(value);
+          var needed = CallPermissions.of(permission, value);
+          permissionRule.admit(needed, unary.handle(_ -> {}), () -> execute(value, unary));
+        } else {
+          method.run(value, unary);
+        }
+      } catch (ConcordException e) {
+        unary.fail(ErrorStatuses.of(e));
+      }
+    }
+
+    /// Only requests for keys and leases: others may contain passwords.
+    private @Nullable Message loggable(Q value) {
+      var service = call.getMethodDescriptor().getServiceName();
+      boolean plain = KVGrpc.SERVICE_NAME.equals(service) || LeaseGrpc.SERVICE_NAME.equals(service);
+      return plain && value instanceof Message message ? message : null;
+    }
+
+    private void execute(Q value, UnaryCall<A> unary) {
+      try {
+        method.run(value, unary);
+      } catch (ConcordException e) {
+        unary.fail(ErrorStatuses.of(e));
+      }
+    }
+
+    private void end(Status why) {
+      ended = true;
+      call.close(why, new Metadata());
+    }
+  }
+}

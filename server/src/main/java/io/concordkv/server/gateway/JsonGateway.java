@@ -1,0 +1,212 @@
+package io.concordkv.server.gateway;
+
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.Message;
+import io.concordkv.server.local.LocalAnswers;
+import io.concordkv.server.local.LocalMethods;
+import io.concordkv.server.wire.NetworkLimits;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Serves gRPC methods as HTTP requests with JSON bodies. Any thread may call it.
+public final class JsonGateway {
+  private static final Logger LOG = LoggerFactory.getLogger(JsonGateway.class);
+
+  /// Text is longer than the bytes that it stands for.
+  private static final long BODY_FACTOR = 2;
+
+  /// A sequence of requests.
+  public interface Requests {
+    /// Waits for the next request. Returns null at the end.
+    @Nullable Message next(Descriptor type) throws JsonException;
+  }
+
+  private final LocalMethods methods;
+  private final long bodyLimitBytes;
+  private final BiConsumer<Duration, Runnable> timer;
+  private volatile ServerStreamTracer.Factory counts = new Uncounted();
+
+  private static final class Uncounted extends ServerStreamTracer.Factory {
+    @Override
+    public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+      return new ServerStreamTracer() {};
+    }
+  }
+
+  /// @param messageBytes limit of a message of the methods
+  /// @param timer runs a task after a time
+  public JsonGateway(LocalMethods methods, int messageBytes, BiConsumer<Duration, Runnable> timer) {
+    this.methods = methods;
+    this.bodyLimitBytes = Math.max(NetworkLimits.HTTP_BODY_BYTES, BODY_FACTOR * messageBytes);
+    this.timer = timer;
+  }
+
+  /// Counts further calls with `counts`.
+  public void countWith(ServerStreamTracer.Factory counts) {
+    this.counts = counts;
+  }
+
+  /// Limit of the body of one request.
+  public long bodyLimitBytes() {
+    return bodyLimitBytes;
+  }
+
+  /// Runs the method of `request` with the requests in `body`.
+  public void serve(GatewayRequest request, byte[] body, GatewayResponse response) {
+    serve(request, new JsonRequests(body)::next, response);
+  }
+
+  /// Runs the method of `request` with `requests`.
+  public void serve(GatewayRequest request, Requests requests, GatewayResponse response) {
+    var name = GatewayPaths.method(request.path());
+    var method = name == null ? null : methods.find(name);
+    if (method == null) {
+      GatewayErrors.send(response, Status.NOT_FOUND.withDescription("Not Found"));
+    } else if (!request.method().equals("POST")) {
+      GatewayErrors.send(response, Status.UNIMPLEMENTED.withDescription("Method Not Allowed"));
+    } else {
+      var _ = Thread.startVirtualThread(() -> run(method, request, requests, response));
+    }
+  }
+
+  private void run(
+      ServerMethodDefinition<?, ?> method,
+      GatewayRequest request,
+      Requests requests,
+      GatewayResponse response) {
+    var name = method.getMethodDescriptor().getFullMethodName();
+    boolean unary = method.getMethodDescriptor().getType() == MethodType.UNARY;
+    var json = new JsonAnswer(response);
+    var metadata = CallMetadata.of(request);
+    var count = counts.newServerStreamTracer(name, metadata);
+    var end = new AtomicBoolean();
+    try (var answers = new LocalAnswers()) {
+      response.whenGone(answers::close);
+      limitTime(answers, CallMetadata.timeout(request));
+      var type = requestType(method);
+      var first = unary ? requests.next(type) : null;
+      answers.start(methods, name, metadata, connection(request));
+      if (unary) {
+        var message = first == null ? DynamicMessage.getDefaultInstance(type) : first;
+        received(count, message);
+        answers.send(message);
+        answers.halfClose();
+        var answer = sent(count, answers.next());
+        ended(end, count, Status.OK);
+        json.only(answer);
+      } else {
+        var _ = Thread.startVirtualThread(() -> send(requests, type, answers, count));
+        while (true) {
+          json.next(sent(count, answers.next()));
+        }
+      }
+    } catch (JsonException e) {
+      var status = Status.INVALID_ARGUMENT.withDescription(e.getMessage());
+      ended(end, count, status);
+      GatewayErrors.send(response, status);
+    } catch (StatusException e) {
+      ended(end, count, e.getStatus());
+      end(unary, e.getStatus(), json, response);
+    } catch (IOException e) {
+      LOG.debug("response ended path={} cause={}", request.path(), e.getMessage());
+    } catch (RuntimeException e) {
+      var status = Status.INTERNAL.withDescription("internal error");
+      ended(end, count, status);
+      LOG.error("request failed path={}", request.path(), e);
+      end(!json.started(), status, json, response);
+    } finally {
+      ended(end, count, Status.CANCELLED);
+    }
+  }
+
+  /// Counts the end of a call once, before its response.
+  private static void ended(AtomicBoolean end, ServerStreamTracer count, Status status) {
+    if (end.compareAndSet(false, true)) {
+      count.streamClosed(status);
+    }
+  }
+
+  private void limitTime(LocalAnswers answers, @Nullable Duration timeout) {
+    if (timeout != null) {
+      var exceeded = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
+      timer.accept(timeout, () -> answers.end(exceeded));
+    }
+  }
+
+  private static Attributes connection(GatewayRequest request) {
+    return Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, request.client()).build();
+  }
+
+  private static void received(ServerStreamTracer count, Message request) {
+    count.inboundMessageRead(0, request.getSerializedSize(), request.getSerializedSize());
+  }
+
+  private static Object sent(ServerStreamTracer count, Object answer) {
+    int bytes = ((Message) answer).getSerializedSize();
+    count.outboundMessageSent(0, bytes, bytes);
+    return answer;
+  }
+
+  /// Passes the requests of a stream to its method. A wrong request ends them, as in etcd.
+  private static void send(
+      Requests requests, Descriptor type, LocalAnswers answers, ServerStreamTracer count) {
+    try {
+      while (answers.awaitDemand()) {
+        var next = requests.next(type);
+        if (next == null) {
+          break;
+        }
+        received(count, next);
+        answers.send(next);
+      }
+    } catch (JsonException e) {
+      // The message quotes the request, which may be long and contain values.
+      LOG.debug("request of a stream is wrong: {}", e.getMessage());
+    }
+    answers.halfClose();
+  }
+
+  private static void end(boolean unary, Status status, JsonAnswer json, GatewayResponse response) {
+    if (unary) {
+      GatewayErrors.send(response, status);
+      return;
+    }
+    try {
+      if (!status.isOk()) {
+        var error = "{\"error\":" + GatewayErrors.body(status) + "}\n";
+        if (!json.started()) {
+          response.start(GatewayErrors.httpStatus(status.getCode()), GatewayErrors.headers(status));
+        }
+        boolean _ = response.send(error.getBytes(java.nio.charset.StandardCharsets.UTF_8));
+      } else {
+        json.flush();
+      }
+      response.finish();
+    } catch (IOException e) {
+      LOG.debug("response ended cause={}", e.getMessage());
+    }
+  }
+
+  private static Descriptor requestType(ServerMethodDefinition<?, ?> method) {
+    if (method.getMethodDescriptor().getSchemaDescriptor()
+        instanceof ProtoMethodDescriptorSupplier schema) {
+      return schema.getMethodDescriptor().getInputType();
+    }
+    throw new IllegalStateException("no schema of " + method.getMethodDescriptor());
+  }
+}

@@ -1,0 +1,316 @@
+package io.concordkv.server.rpc;
+
+import io.concordkv.node.EtcdStore;
+import io.concordkv.node.Node;
+import io.concordkv.node.cluster.ShardRange;
+import io.concordkv.node.cluster.ShardRouter;
+import io.concordkv.proto.etcdserverpb.AuthGrpc;
+import io.concordkv.proto.etcdserverpb.ClusterGrpc;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.etcdserverpb.LeaseGrpc;
+import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
+import io.concordkv.proto.etcdserverpb.WatchGrpc;
+import io.concordkv.proto.etcdserverpb.WatchRequest;
+import io.concordkv.proto.health.HealthGrpc;
+import io.concordkv.proto.v1.KeyspacesGrpc;
+import io.concordkv.proto.v1.MembersGrpc;
+import io.concordkv.proto.v1.PlacementGrpc;
+import io.concordkv.proto.v1.SnapshotsGrpc;
+import io.concordkv.proto.v1.StoreGrpc;
+import io.concordkv.proto.v3electionpb.ElectionGrpc;
+import io.concordkv.proto.v3lockpb.LockGrpc;
+import io.concordkv.server.audit.AuditLog;
+import io.concordkv.server.auth.AuthOptions;
+import io.concordkv.server.call.AuditedCalls;
+import io.concordkv.server.call.CallCredentials;
+import io.concordkv.server.call.LeaderRule;
+import io.concordkv.server.call.MemberTypeRule;
+import io.concordkv.server.call.OpenRequests;
+import io.concordkv.server.call.OpenStreams;
+import io.concordkv.server.call.PermissionRule;
+import io.concordkv.server.call.ProcessLimits;
+import io.concordkv.server.call.RefusedCalls;
+import io.concordkv.server.call.RequestParser;
+import io.concordkv.server.call.ServiceBuilder;
+import io.concordkv.server.call.UnknownMethods;
+import io.concordkv.server.call.WaitingCalls;
+import io.concordkv.server.keyspace.HostedKeyspaces;
+import io.concordkv.server.keyspace.KeyspaceMethods;
+import io.concordkv.server.keyspace.MemberHeader;
+import io.concordkv.server.local.LocalMethods;
+import io.concordkv.server.sharded.ShardAccess;
+import io.concordkv.server.sharded.ShardedCalls;
+import io.concordkv.server.sharded.ShardedRules;
+import io.concordkv.server.store.StoreGateway;
+import io.concordkv.server.wire.RequestLimits;
+import io.concordkv.server.wire.SlowCallRules;
+import io.grpc.HandlerRegistry;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import java.net.SocketAddress;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// All gRPC services of one etcd keyspace.
+public final class EtcdServices implements KeyspaceStreams {
+  /// The services that only the default keyspace has.
+  private static final List<String> WHOLE_CLUSTER =
+      List.of(
+          MembersGrpc.SERVICE_NAME,
+          KeyspacesGrpc.SERVICE_NAME,
+          PlacementGrpc.SERVICE_NAME,
+          SnapshotsGrpc.SERVICE_NAME);
+
+  private final LeaderRule leaderRule;
+  private final MemberTypeRule memberTypeRule;
+  private final PermissionRule permissionRule;
+  private final OpenStreams streams;
+  private final ProcessLimits process;
+  private final RequestLimits limits;
+  private final AuthOptions auth;
+  private final @Nullable AuditLog audit;
+  private final StoreGateway gateway;
+  private final List<ServerServiceDefinition> definitions;
+
+  /// The services of the default keyspace.
+  ///
+  /// @param methods the methods of all keyspaces, which are found later
+  /// @param audit null for none
+  /// @param disconnect closes the connection of a client that does not read its answers
+  public EtcdServices(
+      Node node,
+      HostedKeyspaces keyspaces,
+      KeyspaceMethods methods,
+      RequestLimits limits,
+      AuthOptions auth,
+      SlowCallRules slowCalls,
+      @Nullable AuditLog audit,
+      Consumer<SocketAddress> disconnect) {
+    this(
+        node,
+        new StoreGateway(node.transactions(), keyspaces, methods, limits.requestBytes()),
+        limits,
+        auth,
+        audit,
+        ProcessLimits.of(auth, slowCalls, disconnect),
+        services -> services.wholeCluster(node, keyspaces),
+        "",
+        UnaryOperator.identity());
+  }
+
+  /// @param others adds the services that differ between keyspaces
+  /// @param keyspace empty: the default one
+  /// @param guard adds checks that all calls of the keyspace need
+  private EtcdServices(
+      EtcdStore store,
+      StoreGateway gateway,
+      RequestLimits limits,
+      AuthOptions auth,
+      @Nullable AuditLog audit,
+      ProcessLimits process,
+      Function<EtcdServices, List<ServerServiceDefinition>> others,
+      String keyspace,
+      UnaryOperator<ServerServiceDefinition> guard) {
+    this.gateway = gateway;
+    this.limits = limits;
+    this.auth = auth;
+    this.audit = audit;
+    this.process = process;
+    leaderRule =
+        new LeaderRule(observer -> {
+          // The first call of another keyspace creates its services. It does not wait for the node,
+          // and the replica usually knows a leader.
+          observer.accept(!keyspace.isEmpty());
+          store.observeLeader(observer);
+        });
+    permissionRule = PermissionRule.of(store.access());
+    memberTypeRule = new MemberTypeRule(store::observeMemberType);
+    streams = new OpenStreams(leaderRule);
+    store.access().expireSessionsAfter(auth.sessionTtl());
+    if (auth.jwt() != null) {
+      store.access().verifyTokens(auth.jwt());
+    }
+    var logins = new LoginCalls(store.accounts(), process.passwords(), auth.jwt());
+    var data =
+        List.of(
+            new KvService(store, limits, streams).bind(service(KVGrpc.SERVICE_NAME)),
+            service(WatchGrpc.SERVICE_NAME).stream(
+                    WatchGrpc.getWatchMethod(),
+                    WatchRequest.parser(),
+                    (call, headers) ->
+                        WatchCall.start(call, headers, store, streams, process.unsentEvents()))
+                .build(),
+            new LeaseService(store, streams).bind(service(LeaseGrpc.SERVICE_NAME)));
+    var waits = new WaitingCalls(new LocalMethods(data), streams);
+    var etcd =
+        List.of(
+            new LockService(waits).bind(service(LockGrpc.SERVICE_NAME)),
+            new ElectionService(waits).bind(service(ElectionGrpc.SERVICE_NAME)),
+            new AuthService(store.accounts(), logins).bind(service(AuthGrpc.SERVICE_NAME)),
+            new MaintenanceService(store, limits, streams)
+                .bind(inspections(MaintenanceGrpc.SERVICE_NAME)),
+            new StoreService(gateway, store.access(), limits, streams, keyspace)
+                .bind(service(StoreGrpc.SERVICE_NAME)),
+            new HealthService(streams).bind(inspections(HealthGrpc.SERVICE_NAME)));
+    definitions =
+        Stream.of(data, etcd, others.apply(this))
+            .flatMap(List::stream)
+            .map(guard)
+            .map(service -> AuditedCalls.of(service, audit, keyspace))
+            .toList();
+  }
+
+  private List<ServerServiceDefinition> wholeCluster(Node node, HostedKeyspaces keyspaces) {
+    var cluster = new ClusterService(node.membership());
+    return List.of(
+        cluster.bind(service(ClusterGrpc.SERVICE_NAME)),
+        cluster.bindOwn(service(MembersGrpc.SERVICE_NAME)),
+        new KeyspaceService(node.keyspaces(), node.placement(), keyspaces, gateway.methods())
+            .bind(service(KeyspacesGrpc.SERVICE_NAME)),
+        new PlacementService(node.placement()).bind(service(PlacementGrpc.SERVICE_NAME)),
+        new SnapshotService(node.snapshots()).bind(service(SnapshotsGrpc.SERVICE_NAME)));
+  }
+
+  /// Returns the services of another keyspace. They share the limits of this process. Services for
+  /// the whole cluster refuse all calls.
+  public EtcdServices ofKeyspace(String name, EtcdStore store, KeyspaceMembers members) {
+    return ofKeyspace(name, store, members, CallCredentials::withoutCertificates);
+  }
+
+  /// Returns the services of one shard of a sharded keyspace.
+  ///
+  /// @param name of the shard
+  public EtcdServices ofShard(
+      String name, EtcdStore store, ShardRange range, KeyspaceMembers members) {
+    var calls = shardAccess();
+    return ofKeyspace(name, store, members, service -> calls.guard(service, range));
+  }
+
+  /// Returns the services of a sharded keyspace, which find the shards of each call.
+  public ShardedServices ofShardedKeyspace(
+      String name, ShardRouter router, Node node, KeyspaceMembers members) {
+    return new ShardedServices(
+        definitions,
+        new ShardedRules(router),
+        new ShardedCalls(gateway.methods(), name),
+        new KeyspaceClusterService(node.membership(), members),
+        new StoreService(gateway, node.access(), limits, streams, name),
+        process,
+        limits,
+        service ->
+            ServerInterceptors.intercept(
+                AuditedCalls.of(shardAccess().guard(service), audit, name),
+                new MemberHeader(node.id())));
+  }
+
+  /// Whether only the default keyspace has this service.
+  static boolean isForWholeCluster(String service) {
+    return WHOLE_CLUSTER.contains(service);
+  }
+
+  private ShardAccess shardAccess() {
+    var auth =
+        definitions.stream()
+            .filter(each -> each.getServiceDescriptor().getName().equals(AuthGrpc.SERVICE_NAME))
+            .findFirst()
+            .orElseThrow();
+    return new ShardAccess(permissionRule, auth);
+  }
+
+  private EtcdServices ofKeyspace(
+      String name,
+      EtcdStore store,
+      KeyspaceMembers members,
+      UnaryOperator<ServerServiceDefinition> guard) {
+    var refused =
+        definitions.stream()
+            .filter(service -> isForWholeCluster(service.getServiceDescriptor().getName()))
+            .map(service -> RefusedCalls.all(service, RefusedCalls.WHOLE_CLUSTER));
+    return new EtcdServices(
+        store,
+        gateway,
+        limits,
+        auth.ofKeyspace(name),
+        audit,
+        process,
+        services ->
+            Stream.concat(
+                    refused,
+                    Stream.of(
+                        new KeyspaceClusterService(store.membership(), members)
+                            .bind(services.service(ClusterGrpc.SERVICE_NAME))))
+                .toList(),
+        name,
+        guard);
+  }
+
+  private ServiceBuilder service(String name) {
+    return service(name, process.requests());
+  }
+
+  /// As [#service(String)], for requests of operators. A separate limit lets them pass while
+  /// clients overload the server.
+  private ServiceBuilder inspections(String name) {
+    return service(name, process.inspections());
+  }
+
+  private ServiceBuilder service(String name, OpenRequests open) {
+    return new ServiceBuilder(
+        name,
+        leaderRule,
+        memberTypeRule,
+        permissionRule,
+        open,
+        process.slowCalls(),
+        limits.receiveBytes());
+  }
+
+  public List<ServerServiceDefinition> definitions() {
+    return definitions;
+  }
+
+  /// The methods of all services, for calls inside this process.
+  public LocalMethods methods() {
+    return new LocalMethods(definitions);
+  }
+
+  /// The handlers of methods that no service has.
+  public HandlerRegistry fallback() {
+    return new UnknownMethods(
+        definitions.stream()
+            .map(definition -> definition.getServiceDescriptor().getName())
+            .collect(Collectors.toSet()));
+  }
+
+  /// The size above which a message is aborted before it is complete.
+  public int hardLimitBytes() {
+    return RequestParser.hardLimitBytes(limits.receiveBytes());
+  }
+
+  /// Whether a leader is known. The value may be slightly out of date.
+  public boolean hasLeader() {
+    return leaderRule.hasLeader();
+  }
+
+  /// Call it once per election timeout, always on the same thread. Ends streams that require a
+  /// leader if there is none, and closes connections of clients that do not read their answers.
+  public void tick() {
+    tickStreams();
+    process.unsentEvents().tick();
+  }
+
+  @Override
+  public void tickStreams() {
+    streams.tick();
+  }
+
+  @Override
+  public void stop() {
+    streams.stop();
+  }
+}

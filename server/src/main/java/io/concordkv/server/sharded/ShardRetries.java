@@ -1,0 +1,45 @@
+package io.concordkv.server.sharded;
+
+import io.concordkv.base.ErrorCode;
+import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.time.Duration;
+
+/// Decides whether a failed request to a shard is sent again: while the shard is without a leader,
+/// or its member has just stopped. Only for requests that change nothing.
+final class ShardRetries {
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration PAUSE = Duration.ofMillis(100);
+
+  private final ShardRequests requests;
+
+  /// When the shard failed first; 0: it works.
+  private long failingSinceNanos;
+
+  ShardRetries(ShardRequests requests) {
+    this.requests = requests;
+  }
+
+  void succeeded() {
+    failingSinceNanos = 0;
+  }
+
+  /// Waits before the next attempt, or throws `failed` if there is to be none.
+  void await(StatusException failed) throws StatusException {
+    long now = System.nanoTime();
+    if (failingSinceNanos == 0) {
+      failingSinceNanos = now;
+    }
+    boolean mayPass = failed.getStatus().getCode() == Status.Code.UNAVAILABLE;
+    if (!mayPass || requests.ended() || now - failingSinceNanos > PATIENCE.toNanos()) {
+      throw failed;
+    }
+    try {
+      Thread.sleep(PAUSE);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw ErrorStatuses.of(ErrorCode.CANCELED).asException();
+    }
+  }
+}

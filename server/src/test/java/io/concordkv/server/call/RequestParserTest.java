@@ -1,0 +1,88 @@
+package io.concordkv.server.call;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.grpc.KnownLength;
+import io.grpc.Status;
+import java.io.ByteArrayInputStream;
+import java.util.Arrays;
+import org.junit.jupiter.api.Test;
+
+final class InboundTest {
+  private static final int LIMIT = 100;
+
+  private final RequestParser<PutRequest> inbound = new RequestParser<>(PutRequest.parser(), LIMIT);
+
+  @Test
+  void a_message_is_read_with_its_size() {
+    var put = put(10);
+    assertThat(inbound.parse(new Whole(put)))
+        .isEqualTo(new ReceivedMessage.Message<>(parsed(put), put.length));
+  }
+
+  @Test
+  void a_message_at_the_limit_is_read_and_one_above_it_refused() {
+    assertThat(inbound.parse(new Whole(put(LIMIT - 5))))
+        .isInstanceOf(ReceivedMessage.Message.class);
+    refused(
+        Status.Code.RESOURCE_EXHAUSTED,
+        "grpc: received message larger than max (101 vs. 100)",
+        inbound.parse(new Whole(put(LIMIT - 4))));
+  }
+
+  @Test
+  void a_stream_of_unknown_length_is_read_up_to_the_limit() {
+    var compressed = new ByteArrayInputStream(put(1000));
+    refused(
+        Status.Code.RESOURCE_EXHAUSTED,
+        "grpc: received message larger than max (101 vs. 100)",
+        inbound.parse(compressed));
+    assertThat(inbound.parse(new ByteArrayInputStream(put(10))))
+        .isInstanceOf(ReceivedMessage.Message.class);
+  }
+
+  @Test
+  void a_truncated_field_is_refused() {
+    var put = put(10);
+    refused(
+        Status.Code.INTERNAL,
+        "grpc: error unmarshalling request: proto: cannot parse invalid wire-format data",
+        inbound.parse(new Whole(Arrays.copyOf(put, put.length - 1))));
+  }
+
+  private static void refused(Status.Code code, String text, ReceivedMessage<PutRequest> received) {
+    assertThat(received)
+        .isInstanceOfSatisfying(
+            ReceivedMessage.Refused.class,
+            refused -> {
+              assertThat(refused.why().getCode()).isEqualTo(code);
+              assertThat(refused.why().getDescription()).isEqualTo(text);
+            });
+  }
+
+  /// Encodes a put with a value of `value` bytes. The message is five bytes larger.
+  private static byte[] put(int value) {
+    return PutRequest.newBuilder()
+        .setKey(ByteString.copyFromUtf8("k"))
+        .setValue(ByteString.copyFrom(new byte[value]))
+        .build()
+        .toByteArray();
+  }
+
+  private static PutRequest parsed(byte[] put) {
+    try {
+      return PutRequest.parseFrom(put);
+    } catch (com.google.protobuf.InvalidProtocolBufferException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /// Like the streams of grpc-java for uncompressed messages.
+  private static final class Whole extends ByteArrayInputStream implements KnownLength {
+    Whole(byte[] bytes) {
+      super(bytes);
+    }
+  }
+}

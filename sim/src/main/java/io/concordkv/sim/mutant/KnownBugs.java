@@ -1,0 +1,76 @@
+package io.concordkv.sim.mutant;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/// The list of known bugs. The letters are R for consensus, S for storage, and M for revisions,
+/// watches and leases. E is for the embedded store, N for node snapshots, and P for page sizes and
+/// other sizes. A is for users and permissions, alarms, and questions to the leader. K is for the
+/// replicas of keyspaces, and T for transactions over several keyspaces.
+final class KnownBugs {
+  private KnownBugs() {}
+
+  /// Returns all rows. Each needs a patch, or a reason for having none.
+  static List<String> all() {
+    var rows = new ArrayList<String>();
+    span(rows, "R", 1, 60);
+    span(rows, "S", 1, 32);
+    span(rows, "M", 1, 13);
+    span(rows, "E", 1, 16);
+    span(rows, "N", 1, 10);
+    span(rows, "P", 1, 10);
+    span(rows, "A", 1, 8);
+    span(rows, "K", 1, 11);
+    span(rows, "T", 1, 17);
+    return rows;
+  }
+
+  private static void span(List<String> rows, String letter, int from, int to) {
+    for (int number = from; number <= to; number++) {
+      rows.add(letter + number);
+    }
+  }
+
+  /// Compares rows by letter, then by number: R2 comes before R10.
+  static int compare(String one, String other) {
+    return key(one).compareTo(key(other));
+  }
+
+  private static String key(String name) {
+    int digits = 1;
+    while (digits < name.length() && Character.isDigit(name.charAt(digits))) {
+      digits++;
+    }
+    int order = "RSMENPAKT".indexOf(name.charAt(0));
+    return "%d%03d%s"
+        .formatted(order, Integer.parseInt(name.substring(1, digits)), name.substring(digits));
+  }
+
+  /// The reason for a row without a patch.
+  ///
+  /// @param file path of a type or test that makes the bug impossible, relative to the root of the
+  ///   checkout
+  record Reason(String file, String why) {}
+
+  /// Reads the rows without a patch, from lines of the form `row: file: why`.
+  static SortedMap<String, Reason> notApplicable(Path file) {
+    try {
+      var reasons = new TreeMap<String, Reason>(KnownBugs::compare);
+      for (var line : Files.readAllLines(file)) {
+        if (!line.isBlank() && !line.startsWith("#")) {
+          var parts = line.split(": ", 3);
+          reasons.put(parts[0], new Reason(parts[1], parts[2]));
+        }
+      }
+      return reasons;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
