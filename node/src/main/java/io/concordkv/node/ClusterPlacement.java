@@ -196,17 +196,20 @@ public final class ClusterPlacement {
         survey.voters().stream()
             .map(node -> PlacementNode.of(map, node, false, survey.isAlive(node)))
             .toList();
-    balance(map, nodes, strategy, reply);
+    balance(map, nodes, strategy, false, reply);
   }
 
   /// As [#balance(BalancingStrategy, Reply)], with the known reports. On the loop.
+  ///
+  /// @param continues whether the moves of the run before have just ended
   void balance(
       ShardMap map,
       List<PlacementNode> nodes,
       BalancingStrategy strategy,
+      boolean continues,
       Reply<ShardBalancer.Plan> reply) {
     var loads = survey.reports().loads(map);
-    var plan = ShardBalancer.plan(map, nodes, loads, strategy);
+    var plan = ShardBalancer.plan(map, nodes, loads, strategy, continues);
     if (plan.placements().isEmpty()) {
       transfer(plan, loads);
       reply.done(plan);

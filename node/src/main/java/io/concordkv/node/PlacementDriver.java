@@ -7,6 +7,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
 import io.concordkv.node.command.Command;
+import io.concordkv.node.placement.BalancingStrategy;
 import io.concordkv.node.placement.MemberDepartures;
 import io.concordkv.node.placement.PlacementNode;
 import io.concordkv.node.placement.PlacementRules;
@@ -26,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// 2. [PlacementRules] compute new placements from the members, their labels and their state.
 /// 3. The shard map gets them, a limited number at a time. The leader of each shard then moves the
 ///    replicas.
-/// 4. If nothing is to change, the balancer runs once a minute.
+/// 4. If nothing is to change, the balancer runs once a minute. If it moves replicas, it runs again
+///    as soon as they have arrived.
 ///
 /// It stores no plan, so a new leader continues from the shard map. A shard without a leader cannot
 /// move, so its placement stays.
@@ -55,6 +57,9 @@ final class PlacementDriver {
   private long nextNanos;
   private long askedNanos;
   private long balancedNanos;
+
+  /// The shards whose replicas the last run of the balancer has moved.
+  private List<Long> rebalanced = List.of();
 
   /// The inputs for which no placement was to change.
   private @Nullable ShardMap settledMap;
@@ -105,7 +110,7 @@ final class PlacementDriver {
     if (waiting) {
       nextNanos = now + SHORT_PERIOD.toNanos();
     }
-    if (waiting || now - askedNanos >= REPORT_PERIOD.toNanos()) {
+    if (waiting || !rebalanced.isEmpty() || now - askedNanos >= REPORT_PERIOD.toNanos()) {
       askedNanos = now;
       survey.ask();
     }
@@ -121,6 +126,7 @@ final class PlacementDriver {
       departures.lead(now);
       askedNanos = now - REPORT_PERIOD.toNanos();
       balancedNanos = now;
+      rebalanced = List.of();
     }
     silent.observe(survey.members().stream().map(Member::id).toList(), survey::isAlive, now);
     departures.observe(map(), survey.voters(), survey::isAlive);
@@ -134,12 +140,35 @@ final class PlacementDriver {
       // The next period computes the change again after a refusal.
       defaultShard.submit(
           new Command.UpdateShardMap(update), () -> changing = false, _ -> changing = false);
-    } else if (rules.balancing() != null && now - balancedNanos >= BALANCE_PERIOD.toNanos()) {
-      balancedNanos = now;
-      changing = true;
-      placement.balance(
-          map, nodes, rules.balancing(), Reply.from(_ -> changing = false, _ -> changing = false));
+    } else if (rules.balancing() != null) {
+      balance(map, nodes, rules.balancing(), now);
     }
+  }
+
+  private void balance(
+      ShardMap map, List<PlacementNode> nodes, BalancingStrategy strategy, long now) {
+    boolean continues =
+        !rebalanced.isEmpty()
+            && rebalanced.stream()
+                .map(map::shard)
+                .allMatch(shard -> shard == null || survey.reports().isSettled(shard));
+    if (!continues && now - balancedNanos < BALANCE_PERIOD.toNanos()) {
+      return;
+    }
+    balancedNanos = now;
+    rebalanced = List.of();
+    changing = true;
+    placement.balance(
+        map,
+        nodes,
+        strategy,
+        continues,
+        Reply.from(
+            plan -> {
+              rebalanced = List.copyOf(plan.placements().keySet());
+              changing = false;
+            },
+            _ -> changing = false));
   }
 
   /// The next change of the map. Members are drained before their removal.

@@ -281,7 +281,19 @@ final class PlacementDriverTest {
   }
 
   @Test
-  void nobody_is_replaced_while_a_third_of_the_nodes_is_silent() {
+  void the_next_replicas_move_as_soon_as_the_last_ones_have_arrived() {
+    found(4);
+    drain("n3", true);
+    for (int i = 0; i < 24; i++) {
+      create("k" + i, 3);
+    }
+    drain("n3", false);
+    nodes.simulation.runFor(Duration.ofMinutes(3));
+    assertThat(states()).extracting(ClusterPlacement.NodeState::replicas).containsOnly(18);
+  }
+
+  @Test
+  void no_node_is_replaced_while_a_third_of_the_nodes_is_silent() {
     long shard = create("a", 1);
     var only = holders(shard).first();
     kill(only);

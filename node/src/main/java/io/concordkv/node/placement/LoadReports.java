@@ -1,5 +1,6 @@
 package io.concordkv.node.placement;
 
+import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.placement.LoadReport.Replica;
 import java.time.Duration;
@@ -114,22 +115,29 @@ public final class LoadReports {
     return known != null && known.replica.leads() ? known.node : 0;
   }
 
-  /// The load of all shards with a leader whose members are those of their placement. The others
-  /// still move.
+  /// The load of all shards with a reported replica.
   public SortedMap<Long, ShardLoad> loads(ShardMap map) {
     var loads = new TreeMap<Long, ShardLoad>();
     for (var shard : map.shards()) {
       var known = byShard.get(shard.id());
       var rate = growth.get(shard.id());
-      if (known != null
-          && known.replica.leads()
-          && (shard.id() == ShardMap.DEFAULT_SHARD
-              || new TreeSet<>(known.replica.voters()).equals(new TreeSet<>(shard.placement())))) {
+      if (isSettled(shard) && known != null) {
         loads.put(
             shard.id(),
             new ShardLoad(known.node, known.replica.bytes(), rate == null ? 0 : rate.perSecond()));
+      } else if (known != null) {
+        loads.put(shard.id(), ShardLoad.unsettled(known.replica.bytes()));
       }
     }
     return loads;
+  }
+
+  /// Whether the shard has a leader, and its members are those of its placement.
+  public boolean isSettled(ShardDescriptor shard) {
+    var known = replica(shard.id());
+    return known != null
+        && known.leads()
+        && (shard.id() == ShardMap.DEFAULT_SHARD
+            || new TreeSet<>(known.voters()).equals(new TreeSet<>(shard.placement())));
   }
 }

@@ -19,18 +19,21 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Invariants:
 /// - A run changes a shard at most once, and moves at most [#MAX_MOVES] replicas from or to a node.
-/// - It acts only on a difference above 10 %. Each move reduces the difference of two nodes, so a
-///   cluster with a constant load comes to rest.
+/// - It acts only on a difference above 10 %. A run that continues earlier moves goes on to 2 %, so
+///   that small changes do not start it again.
+/// - Each move reduces the difference of two nodes, so the moves end if the load is constant.
 /// - It moves no replica of a keyspace whose members a user chose, and none of a shard that still
 ///   moves.
 public final class ShardBalancer {
   static final int MAX_MOVES = 2;
   private static final double TOLERANCE = 0.1;
+  private static final double CONTINUED_TOLERANCE = 0.02;
 
   private final ShardMap map;
   private final TreeMap<Long, PlacementNode> nodes = new TreeMap<>();
   private final SortedMap<Long, ShardLoad> loads;
   private final BalancingStrategy strategy;
+  private final boolean continues;
 
   private final TreeMap<Long, List<Long>> placements = new TreeMap<>();
   private final TreeMap<Long, Long> leaders = new TreeMap<>();
@@ -52,8 +55,10 @@ public final class ShardBalancer {
       ShardMap map,
       Collection<PlacementNode> nodes,
       SortedMap<Long, ShardLoad> loads,
-      BalancingStrategy strategy) {
+      BalancingStrategy strategy,
+      boolean continues) {
     this.map = map;
+    this.continues = continues;
     this.loads = loads;
     this.strategy = strategy;
     nodes.forEach(node -> this.nodes.put(node.id(), node));
@@ -61,13 +66,14 @@ public final class ShardBalancer {
 
   /// Plans one run.
   ///
-  /// @param loads the shards that do not move at present
+  /// @param continues whether the moves of the run before have just ended
   public static Plan plan(
       ShardMap map,
       Collection<PlacementNode> nodes,
       SortedMap<Long, ShardLoad> loads,
-      BalancingStrategy strategy) {
-    var run = new ShardBalancer(map, nodes, loads, strategy);
+      BalancingStrategy strategy,
+      boolean continues) {
+    var run = new ShardBalancer(map, nodes, loads, strategy, continues);
     run.separate();
     run.balanceReplicas();
     run.balanceLeaders();
@@ -85,7 +91,7 @@ public final class ShardBalancer {
         && keyspace != null
         && !keyspace.closing()
         && !keyspace.settings().pinned()
-        && loads.containsKey(shard.id())
+        && load(shard).isSettled()
         && !placements.containsKey(shard.id());
   }
 
@@ -139,8 +145,7 @@ public final class ShardBalancer {
         .filter(PlacementNode::ready)
         .forEach(node -> totals.put(node.id(), 0.0));
     for (var shard : map.shards()) {
-      var load = loads.get(shard.id());
-      double weight = load == null ? 1 : strategy.ofReplica(load);
+      double weight = strategy.ofReplica(load(shard));
       placements
           .getOrDefault(shard.id(), shard.placement())
           .forEach(node -> totals.computeIfPresent(node, (_, total) -> total + weight));
@@ -156,7 +161,7 @@ public final class ShardBalancer {
   }
 
   private ShardLoad load(ShardDescriptor shard) {
-    return loads.getOrDefault(shard.id(), new ShardLoad(0, 0, 0));
+    return loads.getOrDefault(shard.id(), ShardLoad.unsettled(0));
   }
 
   private static void shift(SortedMap<Long, Double> totals, Step step, double weight) {
@@ -167,6 +172,7 @@ public final class ShardBalancer {
   private @Nullable Step replicaStep(SortedMap<Long, Double> totals) {
     return step(
         totals,
+        continues ? CONTINUED_TOLERANCE : TOLERANCE,
         movable(),
         shard -> strategy.ofReplica(load(shard)),
         (shard, from, to) ->
@@ -189,13 +195,14 @@ public final class ShardBalancer {
       var shards =
           map.shards().stream()
               .filter(shard -> shard.id() != ShardMap.DEFAULT_SHARD)
-              .filter(shard -> loads.containsKey(shard.id()))
+              .filter(shard -> load(shard).isSettled())
               .filter(
                   shard -> !placements.containsKey(shard.id()) && !leaders.containsKey(shard.id()))
               .toList();
       var step =
           step(
               totals,
+              TOLERANCE,
               shards,
               shard -> strategy.ofLeader(load(shard)),
               (shard, from, to) ->
@@ -220,6 +227,7 @@ public final class ShardBalancer {
   /// the moved shard is less than the difference.
   private static @Nullable Step step(
       SortedMap<Long, Double> totals,
+      double tolerance,
       List<ShardDescriptor> shards,
       ToDoubleFunction<ShardDescriptor> weight,
       Permission permission) {
@@ -230,7 +238,7 @@ public final class ShardBalancer {
         double most = totals.getOrDefault(from, 0.0);
         for (var to : totals.entrySet()) {
           double difference = most - to.getValue();
-          if (difference > TOLERANCE * most
+          if (difference > tolerance * most
               && difference > weighs
               && (best == null || difference > best.difference)
               && permission.allows(shard, from, to.getKey())) {

@@ -1,7 +1,17 @@
 package io.concordkv.node.placement;
 
-/// The load of a shard whose replicas are where they should be.
+/// The load of a shard.
 ///
-/// @param leader the node that leads the shard
+/// @param leader the node that leads the shard; 0: it has no leader, or its replicas still move
 /// @param bytes the stored data
-public record ShardLoad(long leader, long bytes, double entriesPerSecond) {}
+public record ShardLoad(long leader, long bytes, double entriesPerSecond) {
+  /// The load of a shard that must not change at present.
+  public static ShardLoad unsettled(long bytes) {
+    return new ShardLoad(0, bytes, 0);
+  }
+
+  /// Whether the shard has a leader, and its members are those of its placement.
+  public boolean isSettled() {
+    return leader != 0;
+  }
+}

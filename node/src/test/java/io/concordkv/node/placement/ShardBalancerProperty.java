@@ -22,8 +22,27 @@ final class ShardBalancerProperty {
   private final SortedMap<Long, ShardLoad> loads = new TreeMap<>();
 
   @Test
-  void every_cluster_comes_to_rest_in_small_steps() {
+  void every_cluster_becomes_balanced_in_small_steps() {
     Gen.check(150, gen -> new ShardBalancerProperty().run(gen));
+  }
+
+  /// Otherwise a node seems empty while a large replica is on its way there, and gets more and
+  /// more.
+  @Test
+  void a_moving_replica_counts_with_its_bytes_at_its_target() {
+    var onFirst = new ArrayList<LoadReport.Replica>();
+    for (long shard = 2; shard <= 4; shard++) {
+      // All shards are on node 1. The last one, with half of all bytes, moves to node 2.
+      var placement = List.of(shard == 4 ? 2L : 1L);
+      map = map.with(map.create("k" + shard, KeyspaceSettings.DEFAULT.withReplicas(1), placement));
+      long bytes = shard == 4 ? 2L << 30 : 1L << 30;
+      onFirst.add(new LoadReport.Replica(shard, 1, true, bytes, 0, 0, List.of(1L)));
+    }
+    var reports = new LoadReports();
+    reports.put(1, new LoadReport(map.version(), onFirst), 0);
+    nodes = List.of(PlacementNode.of(map, 1, false, true), PlacementNode.of(map, 2, false, true));
+    var plan = ShardBalancer.plan(map, nodes, reports.loads(map), BalancingStrategy.BYTES, false);
+    assertThat(plan.placements()).isEmpty();
   }
 
   private void run(Gen gen) {
@@ -33,7 +52,7 @@ final class ShardBalancerProperty {
     for (var strategy : BalancingStrategy.values()) {
       int runs = 0;
       while (true) {
-        var plan = ShardBalancer.plan(map, nodes, loads, strategy);
+        var plan = ShardBalancer.plan(map, nodes, loads, strategy, runs > 0);
         if (plan.isEmpty()) {
           break;
         }
@@ -42,7 +61,7 @@ final class ShardBalancerProperty {
         runs++;
         assertThat(runs).isLessThanOrEqualTo(10 * shards);
       }
-      assertThat(ShardBalancer.plan(map, nodes, loads, strategy).isEmpty()).isTrue();
+      assertThat(ShardBalancer.plan(map, nodes, loads, strategy, false).isEmpty()).isTrue();
     }
   }
 
@@ -140,7 +159,7 @@ final class ShardBalancerProperty {
     nodes =
         List.of(1L, 2L, 3L, 4L).stream().map(id -> PlacementNode.of(map, id, false, true)).toList();
     for (int runs = 0; runs < 20; runs++) {
-      apply(ShardBalancer.plan(map, nodes, loads, BalancingStrategy.LOAD));
+      apply(ShardBalancer.plan(map, nodes, loads, BalancingStrategy.LOAD, false));
     }
     for (var node : nodes) {
       assertThat(map.shards().stream().filter(each -> each.placement().contains(node.id())).count())
