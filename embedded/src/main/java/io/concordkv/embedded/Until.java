@@ -10,7 +10,7 @@ public sealed interface Until {
   /// The content after the commit `number`.
   record Commit(long number) implements Until {}
 
-  /// The content at `instant`: all groups of commits written then or before.
+  /// The content at `instant`: all groups of commits written before the end of its millisecond.
   record Time(Instant instant) implements Until {}
 
   Until NEWEST = new Newest();

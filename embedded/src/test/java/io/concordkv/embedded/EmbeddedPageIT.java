@@ -106,6 +106,10 @@ final class EmbeddedPageIT {
       db.put(Bytes.of("b"), Bytes.of("1"));
       db.backup(at("/backups/tue"), at("/backups/mon"), progress -> {});
       moment = Instant.now();
+      // The log has timestamps in milliseconds.
+      while (Instant.now().toEpochMilli() <= moment.toEpochMilli()) {
+        Thread.onSpinWait();
+      }
       db.put(Bytes.of("c"), Bytes.of("1"));
       // This backup archives the log of the writes before it.
       db.backup(at("/backups/wed"), at("/backups/tue"), progress -> {});
