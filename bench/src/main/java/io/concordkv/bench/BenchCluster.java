@@ -32,8 +32,8 @@ import java.util.stream.Stream;
 public final class BenchCluster implements AutoCloseable {
   public static final int NODES = 3;
 
-  /// The node that [#only] adds.
-  private static final int LEARNER = NODES;
+  /// The node that [#only] or [#addVoter] adds.
+  private static final int FOURTH = NODES;
 
   private static final long PROBE_MILLIS = 5;
 
@@ -79,6 +79,14 @@ public final class BenchCluster implements AutoCloseable {
       cluster.close();
       throw e;
     }
+  }
+
+  /// Three nodes of this checkout, with their data in the directory `name` below BENCH_DIR.
+  static BenchCluster ofThisBuild(String name) {
+    var root = Path.of(System.getProperty("concord.root", ".")).toAbsolutePath();
+    var directory = System.getenv().getOrDefault("BENCH_DIR", root + "/bench/target/clusters");
+    return start(
+        "concordkv", root.resolve("bin/etcd"), Path.of(directory, name), ClusterAccess.OPEN);
   }
 
   /// Starts the processes and does not wait for them.
@@ -183,41 +191,46 @@ public final class BenchCluster implements AutoCloseable {
 
   /// The clients talk to one node only: 0 leads, 1 and 2 follow, 3 is a learner, added now.
   void only(int node) {
-    if (node == LEARNER) {
-      addLearner();
+    if (node == FOURTH) {
+      addNode(true);
     }
     asked = List.of(clientPorts.get(node));
   }
 
-  private void addLearner() {
+  /// Adds a fourth node with a vote, and returns when it serves.
+  void addVoter() {
+    addNode(false);
+  }
+
+  private void addNode(boolean learner) {
     // A member that has just started does not count as healthy yet.
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
-    while (!isAdded()) {
+    while (!isAdded(learner)) {
       if (System.nanoTime() - deadline > 0) {
-        throw new IllegalStateException(name + " takes no learner");
+        throw new IllegalStateException(name + " takes no further member");
       }
       pause(500);
     }
     try {
-      start(LEARNER, NODES + 1, "existing");
+      start(FOURTH, NODES + 1, "existing");
     } catch (IOException e) {
       throw new UncheckedIOException("cannot start " + binary, e);
     }
     asked = clientPorts;
-    awaitServing(LEARNER, NODES + 1);
+    awaitServing(FOURTH, NODES + 1);
   }
 
-  private boolean isAdded() {
-    var learner =
+  private boolean isAdded(boolean learner) {
+    var request =
         MemberAddRequest.newBuilder()
-            .addPeerURLs(url(peerPorts.get(LEARNER)))
-            .setIsLearner(true)
+            .addPeerURLs(url(peerPorts.get(FOURTH)))
+            .setIsLearner(learner)
             .build();
     try (var channels = connect(1)) {
       var _ =
           ClusterGrpc.newBlockingStub(channels.get(0))
               .withDeadlineAfter(10, TimeUnit.SECONDS)
-              .memberAdd(learner);
+              .memberAdd(request);
       return true;
     } catch (StatusRuntimeException notYet) {
       return false;
@@ -310,7 +323,7 @@ public final class BenchCluster implements AutoCloseable {
           .range(
               RangeRequest.newBuilder()
                   .setKey(ByteString.copyFromUtf8("up"))
-                  .setSerializable(node == LEARNER)
+                  .setSerializable(node == FOURTH)
                   .build());
       return true;
     } catch (StatusRuntimeException notYet) {

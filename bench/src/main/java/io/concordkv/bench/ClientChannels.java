@@ -1,5 +1,7 @@
 package io.concordkv.bench;
 
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.netty.GrpcSslContexts;
@@ -25,6 +27,8 @@ import javax.net.ssl.SSLException;
 public final class ClientChannels implements AutoCloseable {
   private static final int CLIENTS_PER_CHANNEL = 100;
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
+  private static final Metadata.Key<String> KEYSPACE =
+      Metadata.Key.of("concord-keyspace", Metadata.ASCII_STRING_MARSHALLER);
 
   private final MultiThreadIoEventLoopGroup group;
   private final List<ManagedChannel> channels = new ArrayList<>();
@@ -72,6 +76,14 @@ public final class ClientChannels implements AutoCloseable {
 
   public ManagedChannel get(int number) {
     return channels.get(number % channels.size());
+  }
+
+  /// As [#get], for calls to a keyspace.
+  Channel in(String keyspace, int number) {
+    var header = new Metadata();
+    header.put(KEYSPACE, keyspace);
+    return ClientInterceptors.intercept(
+        get(number), MetadataUtils.newAttachHeadersInterceptor(header));
   }
 
   public EventLoop loop() {

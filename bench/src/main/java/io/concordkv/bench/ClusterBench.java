@@ -11,7 +11,7 @@ import java.util.Locale;
 
 /// The load program: measures this build and, in the same run with the same clients, an etcd
 /// binary. Both clusters run all the time, one of them idle; in every round each is measured once,
-/// and who comes first changes from round to round.
+/// and their order changes from round to round.
 public final class ClusterBench {
   private static final String OURS = "concordkv";
   private static final String THEIRS = "etcd";

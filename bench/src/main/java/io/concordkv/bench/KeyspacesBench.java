@@ -6,15 +6,12 @@ import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.v1.CreateKeyspaceRequest;
 import io.concordkv.proto.v1.KeyspacesGrpc;
-import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 
@@ -25,8 +22,6 @@ import java.util.function.IntConsumer;
 /// read at a time), SETTLE (30 seconds before idle nodes are measured), SECONDS_PER (20 seconds of
 /// idle time), BENCH_DIR.
 public final class KeyspacesBench {
-  private static final Metadata.Key<String> KEYSPACE =
-      Metadata.Key.of("concord-keyspace", Metadata.ASCII_STRING_MARSHALLER);
   private static final long CALL_SECONDS = 60;
 
   private final int count;
@@ -40,31 +35,18 @@ public final class KeyspacesBench {
   }
 
   public static void main(String[] arguments) {
-    var environment = System.getenv();
-    var root = Path.of(System.getProperty("concord.root", ".")).toAbsolutePath();
-    var directory = environment.getOrDefault("BENCH_DIR", root + "/bench/target/clusters");
     var bench =
         new KeyspacesBench(
-            number(environment, "COUNT", 1000),
-            number(environment, "KEYS", 10),
-            number(environment, "CLIENTS", 16));
-    try (var cluster =
-        BenchCluster.start(
-            "concordkv",
-            root.resolve("bin/etcd"),
-            Path.of(directory, "keyspaces"),
-            ClusterAccess.OPEN)) {
+            BenchVariables.number("COUNT", 1000),
+            BenchVariables.number("KEYS", 10),
+            BenchVariables.number("CLIENTS", 16));
+    try (var cluster = BenchCluster.ofThisBuild("keyspaces")) {
       bench.run(
           cluster,
-          number(environment, "SETTLE", 30) * 1000L,
-          number(environment, "SECONDS_PER", 20) * 1000L);
+          BenchVariables.number("SETTLE", 30) * 1000L,
+          BenchVariables.number("SECONDS_PER", 20) * 1000L);
     }
     System.exit(0);
-  }
-
-  private static int number(Map<String, String> environment, String name, int fallback) {
-    var text = environment.getOrDefault(name, "");
-    return text.isEmpty() ? fallback : Integer.parseInt(text);
   }
 
   private void run(BenchCluster cluster, long settleMillis, long idleMillis) {
@@ -119,10 +101,7 @@ public final class KeyspacesBench {
   }
 
   private static KVGrpc.KVBlockingStub store(ClientChannels channels, int number) {
-    var header = new Metadata();
-    header.put(KEYSPACE, name(number));
-    return KVGrpc.newBlockingStub(channels.get(number))
-        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(header))
+    return KVGrpc.newBlockingStub(channels.in(name(number), number))
         .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
   }
 

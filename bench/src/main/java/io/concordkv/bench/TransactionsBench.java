@@ -2,7 +2,6 @@ package io.concordkv.bench;
 
 import io.concordkv.proto.v1.Priority;
 import io.grpc.StatusRuntimeException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Queue;
@@ -27,16 +26,9 @@ public final class TransactionsBench {
 
   public static void main(String[] arguments) {
     var environment = System.getenv();
-    var root = Path.of(System.getProperty("concord.root", ".")).toAbsolutePath();
-    var directory = environment.getOrDefault("BENCH_DIR", root + "/bench/target/clusters");
     double seconds = Double.parseDouble(environment.getOrDefault("SECONDS_PER", "5"));
     double prepare = Double.parseDouble(environment.getOrDefault("PREPARE", "15"));
-    try (var cluster =
-            BenchCluster.start(
-                "concordkv",
-                root.resolve("bin/etcd"),
-                Path.of(directory, "transactions"),
-                ClusterAccess.OPEN);
+    try (var cluster = BenchCluster.ofThisBuild("transactions");
         var channels = cluster.connect(600)) {
       var calls = new TransactionCalls(channels);
       calls.createKeyspaces();
