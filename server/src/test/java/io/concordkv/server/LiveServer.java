@@ -4,8 +4,11 @@ import io.concordkv.base.env.RealEnv;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.auth.Principal;
+import io.concordkv.node.command.Command;
 import io.concordkv.server.metrics.MeasuredEnv;
 import io.concordkv.transport.SilentTransport;
+import io.concordkv.txn.StepResult;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -81,6 +84,20 @@ public final class LiveServer implements AutoCloseable {
       Thread.currentThread().interrupt();
       throw new IllegalStateException(e);
     }
+  }
+
+  /// Applies a step of a transaction in the default keyspace, as its coordinator would ask for.
+  StepResult apply(Command.TransactionStep step) {
+    var result = new CompletableFuture<StepResult>();
+    env.loop()
+        .post(() -> {
+          var refusal =
+              node.defaultShard().steps().propose(step, Principal.NOBODY, result::complete);
+          if (refusal != null) {
+            result.completeExceptionally(new IllegalStateException("refused: " + refusal));
+          }
+        });
+    return result.orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS).join();
   }
 
   public int port() {

@@ -15,8 +15,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
-/// Runs many seeds: `Sim SEEDS [NAME=VALUE ...]`. SEEDS is one seed or a range like 1-200. The
-/// other arguments are settings for each seed, in the format of [RunSetup#parse].
+/// Runs many seeds: `ClusterSim SEEDS [NAME=VALUE ...]`. SEEDS is one seed or a range like 1-200.
+/// The other arguments are settings for each seed, in the format of [RunSetup#parse].
 ///
 /// A failing seed runs again to check that it is repeatable. Then the run is reduced, and its event
 /// log is written to a file.

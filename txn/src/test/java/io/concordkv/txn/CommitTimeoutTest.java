@@ -37,6 +37,17 @@ final class CommitTimeoutTest {
         .toList();
   }
 
+  /// A first attempt asks all shards at once. If it waited, two such attempts could deadlock.
+  @Test
+  void a_first_attempt_does_not_wait_for_locks() {
+    begin();
+    assertThat(shard.messages)
+        .singleElement()
+        .extracting(output -> ((TransactionOutput.Send) output).message())
+        .extracting(message -> ((TransactionMessage.Prepare) message).waitMillis())
+        .isEqualTo(0L);
+  }
+
   @Test
   void a_commit_without_a_vote_ends() {
     begin();

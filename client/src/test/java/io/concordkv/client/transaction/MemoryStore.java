@@ -133,7 +133,7 @@ final class MemoryStore implements StoreCalls {
     return response.setCommitted(true).build();
   }
 
-  /// Notes the request, and reads. Nobody else locks keys.
+  /// Notes the request, and reads. No other client locks keys.
   @Override
   public synchronized LockResponse lock(LockRequest request) {
     locks.add(request);

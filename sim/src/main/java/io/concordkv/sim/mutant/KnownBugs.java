@@ -27,7 +27,7 @@ final class KnownBugs {
     span(rows, "P", 1, 10);
     span(rows, "A", 1, 8);
     span(rows, "K", 1, 11);
-    span(rows, "T", 1, 17);
+    span(rows, "T", 1, 22);
     return rows;
   }
 

@@ -17,18 +17,27 @@ import java.util.TreeMap;
 /// Bug: what a person should know of it
 /// Check: I1
 /// Swarm: engine
+/// Test: RaftProperty
 ///
 /// --- a/raft/src/main/java/io/concordkv/raft/RaftNode.java
 /// +++ b/raft/src/main/java/io/concordkv/raft/RaftNode.java
 /// @@ -1,3 +1,3 @@
 /// ```
 ///
-/// Without the line `Swarm`, the cluster swarm must detect the bug.
+/// Without the line `Swarm`, the cluster swarm must detect the bug. The line `Test` names the test
+/// class for a bug that the simulator detects rarely or never.
 ///
 /// @param row row in the list of known bugs
 /// @param check name of the check that should detect the bug
+/// @param test name of a test class that detects the bug; empty: the simulator must detect it
 record MutantPatch(
-    String name, String row, String bug, String check, SwarmKind swarm, List<PatchedFile> files) {
+    String name,
+    String row,
+    String bug,
+    String check,
+    SwarmKind swarm,
+    String test,
+    List<PatchedFile> files) {
   private static final String SUFFIX = ".patch";
 
   MutantPatch {
@@ -87,6 +96,7 @@ record MutantPatch(
         field(name, header, "Bug"),
         field(name, header, "Check"),
         swarm(name, header.getOrDefault("Swarm", "cluster")),
+        header.getOrDefault("Test", ""),
         files);
   }
 

@@ -10,9 +10,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/// Runs the swarm tests against every mutant: `Mutants SEEDS SECONDS [ROWS [THREADS]]`. SEEDS is a
-/// range like 1-200. SECONDS is the duration of the fault injection for each seed. ROWS lists rows
-/// or names, like R1,R4 (all if empty).
+/// Runs the swarm tests against every mutant: `MutantSeries SEEDS SECONDS [ROWS [THREADS]]`. SEEDS
+/// is a range like 1-200. SECONDS is the duration of the fault injection for each seed. ROWS lists
+/// rows or names, like R1,R4 (if empty: all that do not name a test class).
 ///
 /// The unchanged code runs first, with the same seeds, and must pass. The exit status is 1 if it
 /// fails, or if a mutant survives.
@@ -20,7 +20,7 @@ public final class MutantSeries {
   private final PrintStream out;
   private final Path root;
   private final SeedRange seeds;
-  private final MemoryCompiler forge = new MemoryCompiler();
+  private final MemoryCompiler compiler = new MemoryCompiler();
 
   private MutantSeries(PrintStream out, Path root, SeedRange seeds) {
     this.out = out;
@@ -38,7 +38,7 @@ public final class MutantSeries {
             : Runtime.getRuntime().availableProcessors();
     var patches =
         MutantPatch.all(root.resolve("sim/mutants")).stream()
-            .filter(patch -> rows.contains("") || wanted(patch, rows))
+            .filter(patch -> rows.contains("") ? patch.test().isEmpty() : wanted(patch, rows))
             .toList();
     boolean good = new MutantSeries(System.out, root, seeds).run(patches, threads);
     System.exit(good ? 0 : 1);
@@ -96,7 +96,7 @@ public final class MutantSeries {
   }
 
   private MutantResult trial(MutantPatch patch) {
-    var classes = forge(patch);
+    var classes = compile(patch);
     var trial =
         MutantResult.run(
             patch.name(), new MutatedSimulator(classes, patch.swarm()), patch.swarm().of(seeds));
@@ -105,8 +105,8 @@ public final class MutantSeries {
   }
 
   /// Synchronized, because the compiler is not thread-safe.
-  private synchronized Map<String, byte[]> forge(MutantPatch patch) {
-    return forge.compile(patch.mutated(root));
+  private synchronized Map<String, byte[]> compile(MutantPatch patch) {
+    return compiler.compile(patch.mutated(root));
   }
 
   private static MutantResult get(Future<MutantResult> future) throws InterruptedException {

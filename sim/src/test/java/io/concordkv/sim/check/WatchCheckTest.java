@@ -201,7 +201,7 @@ class WatchCheckTest {
     return new WatchRequest(span, start, 1, false, false, fragment, false, false);
   }
 
-  /// An event as it is told to who did not ask for what was there before.
+  /// An event without its previous pair.
   private Event of(long revision, int at) {
     var event = with(revision, at);
     return new Event(event.kind(), event.pair(), null);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Some runs of `make crash`.
 final class CrashSeriesIT {
-  /// The engines on the disk, one acknowledging what is durable and one at once.
+  /// The engines on disk: one acknowledges durable writes, the other one all writes at once.
   private static final long[] SEEDS = {1, 3};
 
   @TempDir Path directory;
@@ -31,7 +31,7 @@ final class CrashSeriesIT {
     assertThat(acknowledged).isPositive();
   }
 
-  /// What is looked for is noticed.
+  /// The check notices a planted failure.
   @Test
   void a_lost_or_partial_operation_is_noticed() {
     long seed = 1;

@@ -61,7 +61,7 @@ final class FilesCheckTest {
     assertThat(other.node.getFirst().shard().engine().isDeterministic()).isFalse();
   }
 
-  /// All nodes have the same ids, names and addresses: only what they are told differs.
+  /// All nodes have the same ids, names and addresses: only their requests differ.
   private Running open(String machine) {
     var running = new Running(simulation.env(machine));
     var network =

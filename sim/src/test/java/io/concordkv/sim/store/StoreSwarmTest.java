@@ -23,7 +23,7 @@ class StoreSwarmTest implements SwarmContract {
   private static final Path BANK =
       Path.of(System.getProperty("concord.root", "..")).resolve("sim/store-seeds.txt");
 
-  /// What was read of the log took the room that the log needed, and the store did not open.
+  /// The replay of the log took the disk space that the log needed, and the store did not open.
   private static final long NO_ROOM_TO_OPEN = 60_006;
 
   @Override

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Locks before a commit, in two keyspaces on three members.
-final class InteractiveLocksTest {
+final class ClusterLocksTest {
   /// A request for locks.
   private static final class Locking {
     final List<TransactionRank> ranks = new ArrayList<>();
