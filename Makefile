@@ -36,8 +36,8 @@ every-tag = -DexcludedGroups=
 only-its = -Dtest=NoUnitTest -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
 .PHONY: help build cache dist deb install deps server client cluster stop-cluster stop clean-data clean test test-long lint test-unit \
-  test-integration test-e2e test-go test-cpp test-clients test-benchmark test-all bench bench-groups bench-keyspaces bench-engines bench-catch-up bench-stalls bench-log-size bench-memtables sim sim-engines \
-  bench-transactions sim-stores sim-determinism mutants chaos bank crash crash-points every-byte fuzz stress format
+  test-integration test-e2e test-go test-cpp test-package lint-deploy test-clients test-benchmark test-all bench bench-groups bench-keyspaces bench-engines bench-catch-up bench-stalls bench-log-size bench-memtables sim sim-engines \
+  bench-transactions sim-stores sim-determinism mutants mutants-by-tests bench-shards chaos bank crash crash-points every-byte fuzz stress format
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  make %-17s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -119,6 +119,12 @@ test-go: build ## lint and test the Go client with this build, and with ETCD=pat
 test-cpp: build ## lint and test the C++ client with this build, and with ETCD=path or the etcd in the PATH
 	@clients/cpp/check.sh '$(ETCD)'
 
+test-package: dist ## build programs in Java, Go and C++ from the archive and from a Git URL, and kill their leader
+	@packaging/check.sh
+
+lint-deploy: ## lint the Dockerfile and the manifests for Kubernetes
+	@deploy/check.sh
+
 test-clients: test-go test-cpp ## run the tests of the clients in Go and C++
 
 test-benchmark: ROUNDS = 1
@@ -133,6 +139,11 @@ bench-keyspaces: cache ## measure COUNT=1000 small keyspaces on three nodes
 	@home=$$(bin/find-jdk) && COUNT='$(COUNT)' "$$home/bin/java" -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED \
 	  --sun-misc-unsafe-memory-access=allow -Dconcord.root=. -cp bench/target/concord-bench.jar \
 	  io.concordkv.bench.KeyspacesBench
+
+bench-shards: cache ## measure COUNT=64 shards beside one, and the balancing after a fourth node joins
+	@home=$$(bin/find-jdk) && COUNT='$(COUNT)' "$$home/bin/java" -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED \
+	  --sun-misc-unsafe-memory-access=allow -Dconcord.root=. -cp bench/target/concord-bench.jar \
+	  io.concordkv.bench.ShardsBench
 
 bench-stalls: cache ## measure what other clients notice of long operations: COUNT=1000000 WORKLOADS=lease-expiry,delete-range ETCD=path
 	@home=$$(bin/find-jdk) && ETCD='$(ETCD)' COUNT='$(COUNT)' WORKLOADS='$(WORKLOADS)' "$$home/bin/java" -XX:+UseSerialGC \
@@ -219,6 +230,12 @@ mutants: build ## plant known bugs one by one and check that the simulator notic
 	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC -Xmx2g --enable-native-access=ALL-UNNAMED \
 	  --sun-misc-unsafe-memory-access=allow -cp sim/target/concord-sim.jar io.concordkv.sim.mutant.MutantSeries \
 	  '$(SEEDS)' '$(SECONDS)' '$(ROWS)'
+
+mutants-by-tests: ## plant the known bugs that name a test, and check that it fails: ROWS=T7,K4 or all
+	@$(maven) -q -pl server,client,embedded -am test-compile dependency:build-classpath -Dmdep.outputFile=target/test-classpath
+	@$(maven) -q -N dependency:copy -DoutputDirectory=target/mutants -Dmdep.stripVersion \
+	  -Dartifact='org.junit.platform:junit-platform-console-standalone:$${junit.version}'
+	@sim/mutants/by-tests.sh '$(ROWS)'
 
 crash-points: DRAWS = 3
 crash-points: ## cut the power after each disk operation of 2,000 changes, with DRAWS=3 random outcomes; ENGINE=Lsm

@@ -36,7 +36,7 @@ cp conf/config.yaml "$tree/conf/"
 mkdir -p "$tree/proto/src/main"
 cp -R proto/src/main/protobuf "$tree/proto/src/main/"
 cp -R clients "$tree/"
-rm -f "$tree"/clients/*/check.sh
+rm -f "$tree"/clients/*/check.sh "$tree/deploy/check.sh"
 
 # Pages about tests need the sources.
 cp -R docs "$tree/"
