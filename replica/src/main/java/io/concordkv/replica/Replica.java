@@ -259,7 +259,7 @@ public final class Replica {
       return;
     }
     if (frame.kind() == QuiesceFrame.QUIESCE) {
-      turn(); // what came just before it
+      turn(); // handles the inputs before this frame
       var quiesce = (QuiesceFrame.Quiesce) QuiesceFrame.decode(frame);
       if (!quiescence.told(from, quiesce, quiet())) {
         wake.accept(this);

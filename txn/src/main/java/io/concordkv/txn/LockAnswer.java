@@ -7,7 +7,7 @@ public sealed interface LockAnswer {
   /// All keys are locked.
   record Granted() implements LockAnswer {}
 
-  /// @param detail who or what prevented it
+  /// @param detail the transaction or limit that prevented it
   record Refused(ErrorCode code, String detail) implements LockAnswer {}
 
   /// This node does not lead the shard. Ask the next leader.

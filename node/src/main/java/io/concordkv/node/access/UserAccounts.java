@@ -71,7 +71,7 @@ public final class UserAccounts {
                         new Command.Auth(change), caller, () -> caller.done(header.get()))));
   }
 
-  /// Anybody may ask.
+  /// It needs no permission.
   public void status(Reply<Answer<Status>> reply) {
     read(reply, _ -> null, () -> new Status(auth.enabled(), auth.revision()));
   }
@@ -144,7 +144,7 @@ public final class UserAccounts {
     reply.done(answer);
   }
 
-  /// Returns the user whose password is to be checked. Fails if nobody can log in with this name.
+  /// Returns the user whose password is to be checked. Fails if this name permits no login.
   public void account(String name, Reply<Login> reply) {
     latest(
         reply,

@@ -2,7 +2,7 @@ package io.concordkv.server.auth;
 
 /// What a caller must be to make a call, once permissions are enforced.
 public enum CallPermission {
-  /// Anybody. Credentials are not looked at.
+  /// All callers. Credentials are not checked.
   ANYBODY,
   /// The node decides by the keys, users or roles in the request.
   CONTENT,

@@ -34,7 +34,7 @@ public final class AuditedCalls implements ServerInterceptor {
         : ServerInterceptors.intercept(service, new AuditedCalls(log, keyspace));
   }
 
-  /// Tells the log who proves the user of `call`.
+  /// Gives the log the proof of the user of `call`.
   static void name(ServerCall<?, ?> call, Caller caller) {
     if (call instanceof Reported<?, ?> reported) {
       reported.audited.sentBy(caller);

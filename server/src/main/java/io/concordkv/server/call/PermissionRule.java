@@ -32,7 +32,7 @@ public final class PermissionRule {
     observe.accept(now -> enforced = now);
   }
 
-  /// A rule that admits everybody.
+  /// A rule that admits all callers.
   public static PermissionRule none() {
     return new PermissionRule(observer -> observer.accept(false), (_, _, next) -> next.run());
   }

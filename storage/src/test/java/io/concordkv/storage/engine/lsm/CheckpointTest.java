@@ -104,7 +104,7 @@ final class CheckpointTest {
   }
 
   @Test
-  void a_disk_that_is_too_full_for_it_keeps_nothing_of_it_and_harms_nobody() {
+  void a_full_disk_fails_only_this_operation_and_leaves_no_files() {
     write(0, 500);
     engine.sync();
     simulation.runFor(Duration.ofSeconds(10));

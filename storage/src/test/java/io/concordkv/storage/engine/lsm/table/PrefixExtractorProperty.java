@@ -44,7 +44,7 @@ final class PrefixExtractorProperty {
   }
 
   @Test
-  void a_prefix_has_so_many_bytes_or_ends_with_the_first_delimiter() {
+  void a_prefix_has_a_fixed_length_or_ends_with_the_first_delimiter() {
     var three = new PrefixExtractor(false, 3);
     var path = new PrefixExtractor(true, '/');
     assertThat(three.of(Bytes.of("abcd"))).isEqualTo(Bytes.of("abc"));
