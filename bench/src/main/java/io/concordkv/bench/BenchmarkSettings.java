@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /// How to measure, from the environment.
 ///
 /// @param ours the launcher of this build
-/// @param etcd what to measure beside it, null for nothing
+/// @param etcd the etcd to measure beside it, or null
+/// @param before the launcher of an earlier build to measure in place of etcd, or null
 /// @param rounds how often each figure is taken, after one round that is not counted
 /// @param warmupMillis how long clients ask before a figure is taken
 /// @param prepareMillis how long every workload runs on each system before the first figure, so
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 record BenchmarkSettings(
     Path ours,
     @Nullable Path etcd,
+    @Nullable Path before,
     int rounds,
     long measureMillis,
     long warmupMillis,
@@ -36,10 +38,15 @@ record BenchmarkSettings(
     Path directory) {
   static BenchmarkSettings from(Map<String, String> environment, Path root) {
     var etcd = value(environment, "ETCD", "");
+    var before = value(environment, "BEFORE", "");
+    if (!etcd.isEmpty() && !before.isEmpty()) {
+      throw new IllegalArgumentException("a run compares two systems: give ETCD or BEFORE");
+    }
     var json = value(environment, "JSON", "");
     return new BenchmarkSettings(
         Path.of(value(environment, "OURS", root.resolve("bin/etcd").toString())).toAbsolutePath(),
         etcd.isEmpty() ? null : Path.of(etcd).toAbsolutePath(),
+        before.isEmpty() ? null : Path.of(before).toAbsolutePath(),
         (int) number(environment, "ROUNDS", 5),
         number(environment, "SECONDS_PER", 3) * 1000,
         number(environment, "WARMUP", 1) * 1000,
@@ -58,6 +65,17 @@ record BenchmarkSettings(
         ClusterAccess.parse(value(environment, "WITH", "")),
         json.isEmpty() ? null : Path.of(json),
         Path.of(value(environment, "BENCH_DIR", root.resolve("bench/target/clusters").toString())));
+  }
+
+  /// The systems to measure, this build first.
+  List<FirstMinute.Target> targets() {
+    var first = new FirstMinute.Target("concordkv", ours);
+    if (etcd != null) {
+      return List.of(first, new FirstMinute.Target("etcd", etcd));
+    }
+    return before == null
+        ? List.of(first)
+        : List.of(first, new FirstMinute.Target("before", before));
   }
 
   private static String value(Map<String, String> environment, String name, String fallback) {

@@ -9,12 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/// The load program: measures this build and, in the same run with the same clients, an etcd
-/// binary. Both clusters run all the time, one of them idle; in every round each is measured once,
-/// and their order changes from round to round.
+/// The load program: measures this build and, in the same run with the same clients, an etcd binary
+/// or an earlier build. Both clusters run all the time, one of them idle; in every round each is
+/// measured once, and their order changes from round to round.
 public final class ClusterBench {
-  private static final String OURS = "concordkv";
-  private static final String THEIRS = "etcd";
   private static final int PREPARING_CLIENTS = 100;
 
   private final BenchmarkSettings settings;
@@ -64,14 +62,14 @@ public final class ClusterBench {
     boolean here = real.startsWith(root.toRealPath());
     var version = BenchCluster.version(etcd);
     if (here || version.toLowerCase(Locale.ROOT).contains("concord")) {
-      throw new IllegalArgumentException("ETCD=" + etcd + " is ConcordKV itself, not etcd");
+      throw new IllegalArgumentException(
+          "ETCD=" + etcd + " is ConcordKV itself: name another build with BEFORE");
     }
   }
 
   private void run() {
-    System.out.println("concordkv: " + oneLine(BenchCluster.version(settings.ours())));
-    if (settings.etcd() != null) {
-      System.out.println("etcd: " + oneLine(BenchCluster.version(settings.etcd())));
+    for (var target : settings.targets()) {
+      System.out.println(target.name() + ": " + oneLine(BenchCluster.version(target.binary())));
     }
     if (!settings.steps().isEmpty()) {
       measureFirstMinute();
@@ -82,12 +80,7 @@ public final class ClusterBench {
   }
 
   private void measureFirstMinute() {
-    var targets = new ArrayList<FirstMinute.Target>();
-    targets.add(new FirstMinute.Target(OURS, settings.ours()));
-    if (settings.etcd() != null) {
-      targets.add(new FirstMinute.Target(THEIRS, settings.etcd()));
-    }
-    var first = new FirstMinute(targets, settings.directory());
+    var first = new FirstMinute(settings.targets(), settings.directory());
     first.run(settings.steps(), settings.rounds());
     System.out.println();
     System.out.println(first.table());
@@ -96,10 +89,8 @@ public final class ClusterBench {
   private void measureWarm() {
     var clusters = new ArrayList<BenchCluster>();
     try {
-      clusters.add(start(OURS, settings.ours()));
-      var etcd = settings.etcd();
-      if (etcd != null) {
-        clusters.add(start(THEIRS, etcd));
+      for (var target : settings.targets()) {
+        clusters.add(start(target.name(), target.binary()));
       }
       for (var cluster : clusters) {
         try (var channels = cluster.connect(1)) {
@@ -124,7 +115,8 @@ public final class ClusterBench {
       clusters.forEach(BenchCluster::close);
     }
     System.out.println();
-    System.out.println(report.table(OURS, clusters.stream().map(cluster -> cluster.name).toList()));
+    var names = clusters.stream().map(cluster -> cluster.name).toList();
+    System.out.println(report.table(names.getFirst(), names));
   }
 
   private BenchCluster start(String name, Path binary) {

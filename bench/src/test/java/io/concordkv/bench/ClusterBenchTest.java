@@ -12,7 +12,7 @@ import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class BenchTest {
+class ClusterBenchTest {
   @Test
   void processor_time_is_read_behind_a_name_with_spaces_and_parentheses() {
     var stat = "42 (a b) c) S 1 42 42 0 -1 4194560 100 0 0 0 250 50 7 9 20 0 3 0 100 200 300";
@@ -65,6 +65,17 @@ class BenchTest {
         .hasMessageContaining("no workload poke");
     assertThatThrownBy(() -> BenchmarkSettings.from(Map.of("WITH", "magic"), Path.of("/checkout")))
         .hasMessageContaining("WITH must be");
+  }
+
+  @Test
+  void an_earlier_build_is_not_called_etcd() {
+    var root = Path.of("/checkout");
+    assertThat(BenchmarkSettings.from(Map.of("BEFORE", "/old/bin/etcd"), root).targets())
+        .containsExactly(
+            new FirstMinute.Target("concordkv", root.resolve("bin/etcd")),
+            new FirstMinute.Target("before", Path.of("/old/bin/etcd")));
+    assertThatThrownBy(() -> BenchmarkSettings.from(Map.of("BEFORE", "a", "ETCD", "b"), root))
+        .hasMessageContaining("ETCD or BEFORE");
   }
 
   @Test
