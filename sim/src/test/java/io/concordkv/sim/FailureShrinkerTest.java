@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-class ShrinkTest {
+class FailureShrinkerTest {
   private static final String CHECK = "I1 election-safety";
   private static final RunSetup WHOLE = RunSetup.of(7, 0, Duration.ofSeconds(30));
   private static final List<Integer> FAULTS = IntStream.rangeClosed(1, 40).boxed().toList();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class GoldenTest {
+final class GoldenTranscriptTest {
   private static final String STORY =
       """
       # A comment stays.
@@ -93,13 +93,13 @@ final class GoldenTest {
   void write_mode_changes_only_the_output() throws IOException {
     run("write", STORY, command -> shout(command).replace("HELLO", "GOODBYE"));
     assertThat(Files.readString(file)).isEqualTo(STORY.replace("HELLO", "GOODBYE"));
-    run("write", STORY, GoldenTest::shout);
+    run("write", STORY, GoldenTranscriptTest::shout);
     assertThat(Files.readString(file)).isEqualTo(STORY);
   }
 
   @Test
   void a_command_without_a_separator_and_output_with_empty_lines_are_refused() {
-    assertThatThrownBy(() -> check("say hello\n", GoldenTest::shout))
+    assertThatThrownBy(() -> check("say hello\n", GoldenTranscriptTest::shout))
         .isInstanceOf(InvariantError.class);
     assertThatThrownBy(() -> check(STORY, _ -> "one\n\nthree")).isInstanceOf(InvariantError.class);
   }

@@ -9,7 +9,7 @@ import java.util.TreeSet;
 import java.util.zip.Deflater;
 import org.junit.jupiter.api.Test;
 
-class PairsTest {
+class GeneratedPairsTest {
   @Test
   void the_frequency_of_numbers_follows_zipfs_law() {
     int count = 1000;

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 
-final class CommandsTest {
+final class CommandRunnerTest {
   private static CommandLine line() {
     return SharedCommands.line(new RootCommand(session()));
   }

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class SettingsTest {
+final class ServerSettingsTest {
   private static final List<String> PREFIXES = List.of("CONCORD_", "ETCD_");
 
   private static ServerOptions options(Map<String, String> environment, String... flags) {

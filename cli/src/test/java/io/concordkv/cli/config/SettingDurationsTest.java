@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class DurationsTest {
+final class SettingDurationsTest {
   @ParameterizedTest
   @CsvSource({
     "0, 0",

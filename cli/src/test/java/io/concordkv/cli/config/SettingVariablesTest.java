@@ -9,7 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class VariablesTest {
+final class SettingVariablesTest {
   private static SettingVariables read(String name, String value) {
     return SettingVariables.read(Map.of(name, value), List.of("CONCORD_", "ETCD_"));
   }

@@ -9,7 +9,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-final class OutTest {
+final class ResultOutputTest {
   private final ByteArrayOutputStream told = new ByteArrayOutputStream();
   private final PrintStream err = new PrintStream(told, true, StandardCharsets.UTF_8);
 

@@ -7,7 +7,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class IntegersTest {
+final class GoIntegersTest {
   @ParameterizedTest
   @CsvSource({
     "0, 0",

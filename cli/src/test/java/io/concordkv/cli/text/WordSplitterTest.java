@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class WordsTest {
+final class WordSplitterTest {
   @Test
   void quotes_count_at_the_start_of_a_word_only() {
     assertThat(WordSplitter.of("put  a 'b c'\t\"d \\\" e\" ''"))

@@ -22,7 +22,7 @@ import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-final class IngestionTest {
+final class IngestionJobTest {
   private static final Options SMALL =
       Options.DEFAULT
           .withLog(64 << 10, 16 << 10)

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-final class PasswordsTest {
+final class PasswordHasherTest {
   private final PasswordHasher passwords = new PasswordHasher(4);
 
   private boolean check(String password, String hash) {

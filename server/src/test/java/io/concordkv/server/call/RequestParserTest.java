@@ -10,7 +10,7 @@ import java.io.ByteArrayInputStream;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
-final class InboundTest {
+final class RequestParserTest {
   private static final int LIMIT = 100;
 
   private final RequestParser<PutRequest> inbound = new RequestParser<>(PutRequest.parser(), LIMIT);

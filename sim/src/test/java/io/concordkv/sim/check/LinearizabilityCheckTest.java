@@ -10,7 +10,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-class LinearizabilityTest {
+class LinearizabilityCheckTest {
   private record Planted(String story, List<RecordedCall> calls) {}
 
   private static Planted story(String story, RecordedCall... calls) {

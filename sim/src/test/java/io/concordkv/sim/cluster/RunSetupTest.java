@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-class SetupTest {
+class RunSetupTest {
   @Test
   void a_setup_is_parsed_from_its_command() {
     var setup =

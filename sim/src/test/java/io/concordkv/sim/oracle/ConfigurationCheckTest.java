@@ -11,7 +11,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class ConfigurationsTest {
+class ConfigurationCheckTest {
   private final PlantedLog log = new PlantedLog();
   private final ConfigurationCheck configurations = new ConfigurationCheck(log.replay());
 

@@ -15,7 +15,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class DisturbanceTest {
+class DisruptionCheckTest {
   private static final String ASKS = "I17 asks-before-it-campaigns";
   private static final String LEAVES = "I17 leaves-a-leader-alone";
 

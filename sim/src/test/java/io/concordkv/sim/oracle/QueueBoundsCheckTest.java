@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-class BoundsTest {
+class QueueBoundsCheckTest {
   private static final NodeConfig CONFIG = NodeConfig.DEFAULT;
   private static final long FULL = CONFIG.raft().maxWaitingBytes();
   private static final long MUCH = 2 * CONFIG.raft().maxUncommittedBytes();

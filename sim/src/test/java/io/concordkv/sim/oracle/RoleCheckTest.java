@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-class RolesTest {
+class RoleCheckTest {
   private static final Configuration THREE = Configuration.of(List.of(1L, 2L, 3L));
 
   @Test

@@ -11,7 +11,7 @@ import io.concordkv.sim.violation.Violation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class RoomTest {
+class WatcherCapacityTest {
   private final WatcherCapacity room = new WatcherCapacity("w", 1);
 
   private static WatchAnswer events(long watch, boolean fragment) {
