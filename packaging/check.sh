@@ -1,7 +1,7 @@
 #!/bin/sh
 # Tries the programs of examples/failover as a new user does, in an empty directory: first with nothing but the archive
-# of `make dist`, then with nothing but the Git URL of the last commit. The nodes use the ports from CONCORD_TEST_PORT
-# (26000) to 5 more.
+# of `make dist`, then with nothing but the Git URL of the last commit. $1 may be `archive` or `repository` for one
+# of the two. The nodes use six ports from CONCORD_TEST_PORT (26000) on.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P)
 java=$("$root/bin/find-jdk")/bin/java
@@ -22,7 +22,7 @@ trap 'exit 1' HUP INT TERM
 
 fail() {
   echo "test-package: $*" >&2
-  tail -n 5 ./*.log >&2
+  tail -n 5 ./*.log ./*.numbers >&2
   exit 1
 }
 
@@ -104,30 +104,38 @@ build_cpp() { # SOURCES DIRECTORY OPTION...
   quietly cmake --build "$directory" -j "$(nproc)"
 }
 
-enter archive "the archive"
-tar xzf "$root"/target/concordkv-*.tar.gz
-home=$(echo "$PWD"/concordkv-*)
-libraries=$(find "$home/lib" -name '*.jar' ! -name '*slf4j*' ! -name '*logback*' | tr '\n' :)
-quietly go -C go mod edit -replace="$module=$home/clients/go"
-quietly go -C go mod tidy
-quietly go -C go build
-build_cpp "$home/clients/cpp" client -DCONCORDKV_TESTS=OFF
-quietly cmake --install client --prefix "$PWD/installed"
-build_cpp . build -DCMAKE_PREFIX_PATH="$PWD/installed"
-try_programs
+with_archive() {
+  enter archive "the archive"
+  tar xzf "$root"/target/concordkv-*.tar.gz
+  home=$(echo "$PWD"/concordkv-*)
+  libraries=$(find "$home/lib" -name '*.jar' ! -name '*slf4j*' ! -name '*logback*' | tr '\n' :)
+  quietly go -C go mod edit -replace="$module=$home/clients/go"
+  quietly go -C go mod tidy
+  quietly go -C go build
+  build_cpp "$home/clients/cpp" client -DCONCORDKV_TESTS=OFF
+  quietly cmake --install client --prefix "$PWD/installed"
+  build_cpp . build -DCMAKE_PREFIX_PATH="$PWD/installed"
+  try_programs
+}
 
-enter repository "the Git URL"
-commit=$(git -C "$root" rev-parse HEAD)
-quietly git clone "file://$root" concordkv
-home=$PWD/concordkv
-quietly make -C "$home" build
-libraries=$(find "$home/cli/target/lib" -name '*.jar' ! -name '*slf4j*' ! -name '*logback*' | tr '\n' :)
-# These variables stand for the global settings in the README of the Go client.
-export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0="url.file://$root.insteadOf" GIT_CONFIG_VALUE_0=https://concordkv.invalid/concordkv
-export GOPRIVATE=concordkv.invalid
-quietly go -C go mod edit -require="$module@$commit"
-quietly go -C go mod tidy
-quietly go -C go build
-build_cpp . build -DREPOSITORY="file://$root" -DCOMMIT="$commit"
-try_programs
+with_repository() {
+  enter repository "the Git URL"
+  commit=$(git -C "$root" rev-parse HEAD)
+  quietly git clone "file://$root" concordkv
+  home=$PWD/concordkv
+  quietly make -C "$home" build
+  libraries=$(find "$home/cli/target/lib" -name '*.jar' ! -name '*slf4j*' ! -name '*logback*' | tr '\n' :)
+  # These variables stand for the global settings in the README of the Go client.
+  export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0="url.file://$root.insteadOf" GIT_CONFIG_VALUE_0=https://concordkv.invalid/concordkv
+  export GOPRIVATE=concordkv.invalid
+  quietly go -C go mod edit -require="$module@$commit"
+  quietly go -C go mod tidy
+  quietly go -C go build
+  build_cpp . build -DREPOSITORY="file://$root" -DCOMMIT="$commit"
+  try_programs
+}
+
+for part in ${1:-archive repository}; do
+  "with_$part"
+done
 echo "test-package: passed"

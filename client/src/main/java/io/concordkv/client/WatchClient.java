@@ -5,10 +5,13 @@ import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.v1.WatchPosition;
+import java.time.Duration;
 import java.util.List;
 
 /// Watches new and past changes of keys.
 public final class WatchClient {
+  private static final Duration WITHOUT_LIMIT = Duration.ofNanos(Long.MAX_VALUE / 2);
+
   private final CallRouter calls;
 
   WatchClient(CallRouter calls) {
@@ -17,7 +20,8 @@ public final class WatchClient {
 
   /// Starts a watch. If the start revision is 0, this returns when a member has registered the
   /// watch, so that no later change is missed. It waits at most for the call timeout; after that,
-  /// [Watcher#next] continues the search for a member.
+  /// [Watcher#next] continues the search for a member, and the changes until then are missed.
+  /// [Watcher#revision] is 0 in this case. [#key(String)] and [#prefix(String)] wait longer.
   public Watcher open(WatchCreateRequest request) {
     return open(request, List.of());
   }
@@ -45,9 +49,13 @@ public final class WatchClient {
   }
 
   private Watcher open(WatchCreateRequest request, List<WatchPosition> cursor) {
+    return open(request, cursor, calls.options().callTimeout());
+  }
+
+  private Watcher open(WatchCreateRequest request, List<WatchPosition> cursor, Duration patience) {
     var watcher = new Watcher(calls, request, cursor);
     try {
-      watcher.begin(calls.options().callTimeout());
+      watcher.begin(patience);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -63,14 +71,16 @@ public final class WatchClient {
     return key(ByteString.copyFromUtf8(key), revision);
   }
 
-  /// Watches new changes of a key.
+  /// Watches all changes of a key after this call. Like [Watcher#next], it waits without a limit
+  /// until a member serves the watch.
   public Watcher key(String key) {
-    return key(key, 0);
+    var request = WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
+    return open(request.build(), List.of(), WITHOUT_LIMIT);
   }
 
-  /// Watches new changes of all keys that begin with `prefix`.
+  /// As [#key(String)], for all keys that begin with `prefix`.
   public Watcher prefix(String prefix) {
-    return prefix(prefix, 0);
+    return open(create(PrefixRange.of(prefix), 0).build(), List.of(), WITHOUT_LIMIT);
   }
 
   /// Watches all keys that begin with `prefix`.

@@ -11,6 +11,7 @@ import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.health.HealthCheckResponse;
 import io.concordkv.proto.health.HealthGrpc;
+import io.grpc.BindableService;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A gRPC server in this process that counts executed requests and returns configured answers.
@@ -47,7 +49,7 @@ final class TestMember extends KVGrpc.KVImplBase implements ServerInterceptor, A
   }
 
   /// @param port 0: any free port
-  TestMember(int port) {
+  TestMember(int port, BindableService... others) {
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
     try {
       server =
@@ -55,6 +57,7 @@ final class TestMember extends KVGrpc.KVImplBase implements ServerInterceptor, A
               .addService(this)
               .addService(new Health())
               .addService(new Maintenance())
+              .addServices(Stream.of(others).map(BindableService::bindService).toList())
               .intercept(this)
               .build()
               .start();

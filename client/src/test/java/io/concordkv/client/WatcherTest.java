@@ -1,18 +1,63 @@
 package io.concordkv.client;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
+import io.concordkv.proto.etcdserverpb.WatchGrpc;
+import io.concordkv.proto.etcdserverpb.WatchRequest;
+import io.concordkv.proto.etcdserverpb.WatchResponse;
+import io.grpc.stub.StreamObserver;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 final class WatcherTest {
+  /// Registers each watch at revision 7, but late.
+  private static final class SlowWatches extends WatchGrpc.WatchImplBase {
+    @Override
+    public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> answers) {
+      var created =
+          WatchResponse.newBuilder()
+              .setCreated(true)
+              .setHeader(ResponseHeader.newBuilder().setRevision(7));
+      CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS)
+          .execute(() -> answers.onNext(created.build()));
+      return new StreamObserver<>() {
+        @Override
+        public void onNext(WatchRequest request) {}
+
+        @Override
+        public void onError(Throwable cancelled) {}
+
+        @Override
+        public void onCompleted() {}
+      };
+    }
+  }
+
+  /// The caller may write the key next. A watch that is registered after that would miss the
+  /// change.
+  @Test
+  void a_watch_of_new_changes_is_registered_when_it_opens_even_after_the_call_timeout() {
+    try (var member = new TestMember(0, new SlowWatches());
+        var client =
+            ConcordClient.open(
+                ClientOptions.of(member.endpoint()).withCallTimeout(Duration.ofMillis(100)));
+        var key = client.watch().key("k");
+        var prefix = client.watch().prefix("k")) {
+      assertThat(key.revision()).isEqualTo(8);
+      assertThat(prefix.revision()).isEqualTo(8);
+    }
+  }
+
   /// The server accepts connections and never sends anything.
   @Test
   void closing_a_watcher_wakes_its_reader_at_any_time() throws Exception {
