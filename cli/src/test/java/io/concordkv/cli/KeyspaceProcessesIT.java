@@ -3,8 +3,10 @@ package io.concordkv.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.Partitioning;
 import io.etcd.jetcd.ByteSequence;
@@ -85,6 +87,45 @@ final class KeyspaceProcessesIT {
       } catch (InterruptedException e) {
         throw new AssertionError(e);
       }
+    }
+  }
+
+  /// The new replica is first empty, and then a learner. Clients of its member notice neither.
+  @Test
+  void a_member_serves_a_keyspace_while_its_replica_arrives() {
+    create("moved", 2);
+    var placement = NODES.client().placement();
+    var shard = NODES.client().keyspaces().describe("moved").getShards(0);
+    int target = 0;
+    while (shard.getPlacementList().contains(memberId(target))) {
+      target++;
+    }
+    long arriving = memberId(target);
+    var local =
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("k"))
+            .setSerializable(true)
+            .build();
+    try (var client = client(target, "moved")) {
+      client.kv().put("k", "v");
+      placement.move(shard.getId(), shard.getPlacement(0), arriving);
+      Eventually.holds(
+          "the new replica votes",
+          Duration.ofSeconds(60),
+          () -> {
+            assertThat(client.kv().range(local).getCount()).isOne();
+            client.kv().put("k", "v");
+            return placement.shards().stream()
+                .anyMatch(each ->
+                    each.getId() == shard.getId() && each.getMembersList().contains(arriving));
+          });
+      assertThat(get(client)).isEqualTo("v");
+    }
+  }
+
+  private long memberId(int member) {
+    try (var client = client(member, "")) {
+      return client.cluster().members(false).getHeader().getMemberId();
     }
   }
 

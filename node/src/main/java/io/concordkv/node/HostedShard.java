@@ -160,7 +160,7 @@ public final class HostedShard implements EtcdStore {
     var store = stateMachine.store();
     requests = new RequestDispatcher(env.loop());
     headers = new ResponseHeaders(identity.cluster(), identity.member(), store, this::term);
-    readiness = new ReadinessListeners();
+    readiness = new ReadinessListeners(site.firstType());
     changes =
         new MemberChanges(
             clock, config.members(), stateMachine, replica, transport, !site.isDefault());
@@ -478,11 +478,11 @@ public final class HostedShard implements EtcdStore {
 
   private void tellMembers() {
     var known = stateMachine.members();
-    var current = known.isEmpty() ? identity.first() : known;
+    var current = known.isEmpty() && site.isDefault() ? identity.first() : known;
     dialer.members(current, stateMachine.releasedMembers());
-    current.stream()
-        .filter(each -> each.id() == identity.member())
-        .forEach(each -> readiness.memberType(each.type()));
+    // A replica of a keyspace has no vote before its group adds it, and after its removal.
+    var absent = site.isDefault() || known.isEmpty() ? readiness.memberType() : MemberType.LEARNER;
+    readiness.follow(current, identity.member(), absent);
   }
 
   private void lead(KnownLeader now) {

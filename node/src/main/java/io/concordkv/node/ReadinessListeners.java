@@ -1,6 +1,7 @@
 package io.concordkv.node;
 
 import io.concordkv.node.command.MemberType;
+import io.concordkv.node.shard.Member;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -9,7 +10,11 @@ import java.util.function.Consumer;
 final class ReadinessListeners {
   private final List<Runnable> whenReady = new ArrayList<>();
   private final List<Consumer<MemberType>> memberTypeObservers = new ArrayList<>();
-  private MemberType memberType = MemberType.VOTER;
+  private MemberType memberType;
+
+  ReadinessListeners(MemberType first) {
+    memberType = first;
+  }
 
   void whenReady(Runnable task) {
     whenReady.add(task);
@@ -24,7 +29,16 @@ final class ReadinessListeners {
     return memberType;
   }
 
-  void memberType(MemberType now) {
+  /// Takes the type of the member `self` from `members`.
+  ///
+  /// @param otherwise its type if it is not among them
+  void follow(List<Member> members, long self, MemberType otherwise) {
+    var now =
+        members.stream()
+            .filter(each -> each.id() == self)
+            .map(Member::type)
+            .findFirst()
+            .orElse(otherwise);
     if (memberType != now) {
       memberType = now;
       memberTypeObservers.forEach(observer -> observer.accept(now));

@@ -6,6 +6,7 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
+import io.concordkv.node.command.MemberType;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.raft.Configuration;
@@ -49,6 +50,11 @@ record ShardSite(long id, String directory, ConfigurationEntry first) {
 
   boolean isDefault() {
     return id == ShardMap.DEFAULT_SHARD;
+  }
+
+  /// The type of this member until the state names the members.
+  MemberType firstType() {
+    return isDefault() || !first.next().voters().isEmpty() ? MemberType.VOTER : MemberType.LEARNER;
   }
 
   /// The directory of the state's engine.

@@ -10,6 +10,7 @@ import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardRange;
 import io.concordkv.node.cluster.ShardRouter;
+import io.concordkv.node.command.MemberType;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -49,13 +50,22 @@ public final class HostedKeyspaces {
   /// A task that waits for a version of the shard map.
   private record Waiting(long version, Runnable task) {}
 
-  private static final class Replica {
+  private final class Replica {
     private final HostedShard shard;
     private volatile boolean hasLeader;
+
+    /// False while the replica arrives or leaves. Only the loop uses it.
+    private boolean votes = true;
 
     Replica(HostedShard shard) {
       this.shard = shard;
       shard.observeLeader(known -> hasLeader = known);
+      shard.observeMemberType(type -> {
+        if (votes != (type == MemberType.VOTER)) {
+          votes = !votes;
+          follow(map);
+        }
+      });
     }
   }
 
@@ -109,9 +119,16 @@ public final class HostedKeyspaces {
         String name, ShardDescriptor shard, Function<HostedShard, KeyspaceLocation> here) {
       var hosted = node.hosted(shard.id());
       if (hosted != null) {
-        places.put(name, here.apply(hosted));
         var known = HostedKeyspaces.this.replicas.get(name);
-        replicas.put(name, known != null && known.shard == hosted ? known : new Replica(hosted));
+        var replica = known != null && known.shard == hosted ? known : new Replica(hosted);
+        replicas.put(name, replica);
+        // A replica without a vote may lack all data, so the other nodes serve the calls.
+        var others =
+            replica.votes
+                ? List.<Long>of()
+                : shard.placement().stream().filter(id -> id != node.id()).toList();
+        places.put(
+            name, others.isEmpty() ? here.apply(hosted) : new KeyspaceLocation.Elsewhere(others));
       } else if (shard.placement().contains(node.id())) {
         opening.add(name);
       } else {

@@ -17,12 +17,15 @@ import org.jspecify.annotations.Nullable;
 
 /// Passes the calls to a keyspace on to a node that has a replica, streams included.
 ///
-/// A call is passed on only once: the header [#PASSED] marks it. So two nodes with different shard
-/// maps cannot send a call back and forth. Its value is the address that the client called, if that
-/// selected the keyspace.
+/// A call is passed on at most twice, since the replica of the second node may not have arrived
+/// yet. The headers [#PASSED] and [#PASSED_TWICE] mark it, so two nodes with different shard maps
+/// cannot send a call back and forth. The value of the first one is the address that the client
+/// called, if that selected the keyspace.
 public final class RequestProxy {
   private static final Metadata.Key<String> PASSED =
       Metadata.Key.of("concord-passed-on", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<String> PASSED_TWICE =
+      Metadata.Key.of("concord-passed-on-twice", Metadata.ASCII_STRING_MARSHALLER);
 
   private final NodeChannels channels;
   private final LongAdder calls = new LongAdder();
@@ -82,7 +85,7 @@ public final class RequestProxy {
     return ServerMethodDefinition.create(
         method,
         (call, headers) -> {
-          var channel = headers.containsKey(PASSED) ? null : channels.to(nodes);
+          var channel = headers.containsKey(PASSED_TWICE) ? null : channels.to(nodes);
           return channel == null ? refuse(call) : pass(method, call, headers, keyspace, channel);
         });
   }
@@ -120,7 +123,8 @@ public final class RequestProxy {
     if (name.shard() != null) {
       headers.put(ShardName.KEY, name.shard());
     }
-    headers.put(PASSED, address == null ? "" : address);
+    headers.put(
+        received.containsKey(PASSED) ? PASSED_TWICE : PASSED, address == null ? "" : address);
     var onward = channel.newCall(method, CallOptions.DEFAULT);
     return new PassedCall<>(call, onward).start(headers);
   }

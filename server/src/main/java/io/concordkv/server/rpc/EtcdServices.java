@@ -129,7 +129,8 @@ public final class EtcdServices implements KeyspaceStreams {
           store.observeLeader(observer);
         });
     permissionRule = PermissionRule.of(store.access());
-    memberTypeRule = new MemberTypeRule(store::observeMemberType);
+    // A replica of another keyspace is a learner only while it moves, and then serves all calls.
+    memberTypeRule = new MemberTypeRule(keyspace.isEmpty() ? store::observeMemberType : _ -> {});
     streams = new OpenStreams(leaderRule);
     store.access().expireSessionsAfter(auth.sessionTtl());
     if (auth.jwt() != null) {
