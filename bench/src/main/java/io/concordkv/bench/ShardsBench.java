@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.v1.CreateKeyspaceRequest;
+import io.concordkv.proto.v1.DropKeyspaceRequest;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.ListNodesRequest;
@@ -104,6 +105,11 @@ public final class ShardsBench {
   }
 
   private void balance(BenchCluster cluster) {
+    // The balancer compares bytes, and the single shard has as many as all others together.
+    var _ =
+        KeyspacesGrpc.newBlockingStub(channels.get(0))
+            .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+            .drop(DropKeyspaceRequest.newBuilder().setName(ONE).build());
     var before = puts(MANY, STEADY_CLIENTS, 2 * seconds);
     long start = System.nanoTime();
     cluster.addVoter();
