@@ -49,11 +49,16 @@ import org.jspecify.annotations.Nullable;
 /// those of the default shard, whose Raft group is [#GROUP]. Other keyspaces have the same methods
 /// in [#hosted].
 ///
-/// Life: [#open] opens the files and joins the cluster. [#stop] transfers leadership and closes
-/// everything in the reverse order.
+/// 1. [#open] locks the directory, and reads or creates the identity.
+/// 2. It connects to the other nodes, reads the log, and starts the default shard.
+/// 3. The other replicas start and stop as the shard map in the default shard says.
+/// 4. Every 100 ms, the shards, the placement and the transactions do their periodic work.
+/// 5. [#stop] transfers leadership and closes everything in the reverse order.
 ///
-/// Any thread may call the request methods. They return at once. Replies run on the loop and must
-/// not block.
+/// Invariants:
+/// - One process at a time uses a directory, and its identity never changes.
+/// - Any thread may call the request methods. They return at once. Replies run on the loop and must
+///   not block.
 public final class Node implements EtcdStore {
   public static final long GROUP = ShardMap.DEFAULT_SHARD;
 
