@@ -85,7 +85,7 @@ public final class ShardsBench {
               .put(PutRequest.newBuilder().setKey(key).setValue(VALUE).build());
     } catch (StatusRuntimeException failed) {
       if (failures.sum() == 0) {
-        print("first failure: %s", failed.getMessage());
+        print("first failure: %s", failed.getStatus());
       }
       failures.increment();
     }
