@@ -1,6 +1,6 @@
 package io.concordkv.cli;
 
-import java.io.File;
+import io.concordkv.cli.programs.InstalledProgram;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -9,26 +9,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Assumptions;
 
 /// Runs the real etcdctl if this machine has it.
 public final class Etcdctl {
   private Etcdctl() {}
 
-  private static Optional<Path> path() {
-    return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
-        .map(directory -> Path.of(directory, "etcdctl"))
-        .filter(Files::isExecutable)
-        .findFirst();
+  private static String path() {
+    return InstalledProgram.assume("etcdctl", "etcd-client");
   }
 
   public static void assumePresent() {
-    if (path().isEmpty()) {
-      System.out.println("skipped: etcdctl is not on the PATH (Debian package etcd-client)");
-      Assumptions.abort("etcdctl is not on the PATH");
-    }
+    var _ = path();
   }
 
   public static Ran run(String endpoints, String input, List<String> arguments) {
@@ -37,7 +28,7 @@ public final class Etcdctl {
 
   private static List<String> command(String endpoints, List<String> arguments) {
     var command = new ArrayList<String>();
-    command.add(path().orElseThrow().toString());
+    command.add(path());
     command.add("--endpoints=" + endpoints);
     command.addAll(arguments);
     return command;
