@@ -15,14 +15,14 @@ if [ -n "$unformatted" ]; then
   exit 1
 fi
 go vet ./...
+go run honnef.co/go/tools/cmd/staticcheck@v0.6.1 ./...
 race=
 [ "$(go env CGO_ENABLED)" = 0 ] || race=-race
 
-# The tests mostly wait for servers, so all runs share the processors.
+# Compilers would starve the servers of running tests. Those mostly wait, so both runs share the processors.
+go test $race -c -o /dev/null ./...
 logs=$(mktemp -d)
 trap 'rm -rf "$logs"' EXIT
-go run honnef.co/go/tools/cmd/staticcheck@v0.6.1 ./... >"$logs/lint" 2>&1 &
-lint=$!
 if [ -n "$etcd" ]; then
   CONCORD_TEST_SERVER=$etcd go test $race -count=1 -timeout=15m ./... >"$logs/etcd" 2>&1 &
   other=$!
@@ -35,6 +35,4 @@ if [ -n "$etcd" ]; then
   echo "with $etcd:"
   cat "$logs/etcd"
 fi
-wait "$lint" || failed=1
-cat "$logs/lint"
 exit "$failed"

@@ -24,7 +24,7 @@ func open(t *testing.T, endpoints ...string) *concord.Client {
 	if len(endpoints) == 0 {
 		endpoints = cluster.Endpoints()
 	}
-	client, err := concord.Open(limited(t), concord.Config{Endpoints: endpoints, RequestTimeout: testTimeout})
+	client, err := concord.Open(limited(t), concord.Config{Endpoints: endpoints, RequestTimeout: testTimeout, DialTimeout: testTimeout})
 	must(t, err)
 	t.Cleanup(func() { must(t, client.Close()) })
 	return client

@@ -31,7 +31,7 @@ func must(t *testing.T, err error) {
 func TestElection(t *testing.T) {
 	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
-	client, err := concord.Open(ctx, concord.Config{Endpoints: cluster.Endpoints(), RequestTimeout: testTimeout})
+	client, err := concord.Open(ctx, concord.Config{Endpoints: cluster.Endpoints(), RequestTimeout: testTimeout, DialTimeout: testTimeout})
 	must(t, err)
 	defer func() { must(t, client.Close()) }()
 	if _, err := election.Current(ctx, client, "chief"); !errors.Is(err, election.ErrNoLeader) {

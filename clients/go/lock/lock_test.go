@@ -29,7 +29,7 @@ const testTimeout = 3 * time.Minute
 func open(t *testing.T) (context.Context, *concord.Client) {
 	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	t.Cleanup(cancel)
-	client, err := concord.Open(ctx, concord.Config{Endpoints: cluster.Endpoints(), RequestTimeout: testTimeout})
+	client, err := concord.Open(ctx, concord.Config{Endpoints: cluster.Endpoints(), RequestTimeout: testTimeout, DialTimeout: testTimeout})
 	must(t, err)
 	t.Cleanup(func() { must(t, client.Close()) })
 	return ctx, client
