@@ -16,6 +16,7 @@ import io.grpc.ServerMethodDefinition;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -29,6 +30,9 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
   /// The header for requests to the JSON gateway that pass through a proxy for gRPC.
   private static final String METADATA_HEADER = "Grpc-Metadata-" + KeyspaceSelector.HEADER;
 
+  /// The streams of a keyspace learn of a new leader a moment after [HostedKeyspaces].
+  private static final int TICKS_AFTER_CHANGE = 2;
+
   private final KeyspaceSelector selector;
   private final HostedKeyspaces keyspaces;
   private final KeyspaceHandlers defaults;
@@ -37,6 +41,10 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
   private final Function<ErrorCode, KeyspaceHandlers> refuse;
   private final Map<String, Route> routes = new ConcurrentHashMap<>();
   private final Map<ErrorCode, KeyspaceHandlers> refusals = new ConcurrentHashMap<>();
+
+  /// The number of coming ticks that visit the routes. Without changes, a visit of thousands of
+  /// idle routes would only cost time.
+  private final AtomicInteger dueTicks = new AtomicInteger();
 
   private record Route(KeyspaceLocation place, KeyspaceHandlers handlers) {}
 
@@ -57,6 +65,11 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
     this.unknownMethods = unknownMethods;
     this.create = create;
     this.refuse = refuse;
+    keyspaces.observe(this::changed);
+  }
+
+  private void changed() {
+    dueTicks.set(TICKS_AFTER_CHANGE);
   }
 
   /// The methods for gRPC calls that arrive at a listen address.
@@ -172,15 +185,19 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
   }
 
   private Route open(String name, KeyspaceLocation place) {
-    return routes.compute(
-        name,
-        (_, known) -> {
-          if (known != null && known.place.equals(place)) {
-            return known;
-          }
-          stop(known);
-          return new Route(place, create.apply(name, place));
-        });
+    var route =
+        routes.compute(
+            name,
+            (_, known) -> {
+              if (known != null && known.place.equals(place)) {
+                return known;
+              }
+              stop(known);
+              return new Route(place, create.apply(name, place));
+            });
+    // The place may be outdated already.
+    changed();
+    return route;
   }
 
   private static void stop(@Nullable Route route) {
@@ -190,8 +207,14 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
   }
 
   /// Call it once per election timeout, always on the same thread. Removes the handlers of dropped
-  /// keyspaces.
+  /// keyspaces, and ends streams that require a leader if there is none.
   void tick() {
+    if (dueTicks.getAndUpdate(due -> Math.max(0, due - 1)) == 0) {
+      return;
+    }
+    if (keyspaces.leaderless() > 0) {
+      changed();
+    }
     for (var name : routes.keySet()) {
       routes.computeIfPresent(
           name,

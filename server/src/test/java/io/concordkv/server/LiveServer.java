@@ -1,6 +1,7 @@
 package io.concordkv.server;
 
 import io.concordkv.base.env.RealEnv;
+import io.concordkv.base.env.Scheduler;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
@@ -8,6 +9,8 @@ import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
 import io.concordkv.server.metrics.MeasuredEnv;
 import io.concordkv.transport.SilentTransport;
+import io.concordkv.transport.Transport;
+import io.concordkv.transport.memory.MemoryNetwork;
 import io.concordkv.txn.StepResult;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,11 +23,15 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
 
-/// A node without peers and its server, in this process.
+/// A node and its server, in this process.
 public final class LiveServer implements AutoCloseable {
   private static final int PATIENCE_SECONDS = 30;
+  private static final String NAME = "golden";
+  private static final String PEER_URL = "http://127.0.0.1:27091";
+  private static final String OTHER_PEER_URL = "http://127.0.0.1:27092";
 
   private final IoLoop loop;
   private final RealEnv env;
@@ -42,29 +49,52 @@ public final class LiveServer implements AutoCloseable {
   /// Starts both and waits until the node is ready.
   public static LiveServer open(
       Path directory, NodeConfig config, UnaryOperator<ServerConfig> change) {
-    var live = start(directory, config, change, new TreeMap<>());
+    var members = Map.of(NAME, List.of(PEER_URL));
+    return start(directory, config, change, NAME, members, (_, _) -> new SilentTransport()).ready();
+  }
+
+  /// Starts a cluster of two members, and waits until they are ready.
+  static List<LiveServer> pair(Path directory, NodeConfig config) {
+    var network = new MemoryNetwork();
+    var members = Map.of("a", List.of(PEER_URL), "b", List.of(OTHER_PEER_URL));
+    var both =
+        members.keySet().stream()
+            .map(name ->
+                start(
+                    directory.resolve(name),
+                    config,
+                    UnaryOperator.identity(),
+                    name,
+                    members,
+                    network::open))
+            .toList();
+    return both.stream().map(LiveServer::ready).toList();
+  }
+
+  private LiveServer ready() {
     var ready = new CountDownLatch(1);
-    live.node.whenReady(ready::countDown);
+    node.whenReady(ready::countDown);
     await(ready);
-    return live;
+    return this;
   }
 
   /// Starts both. The second member of the cluster never runs, so no write succeeds.
   static LiveServer withoutQuorum(Path directory, UnaryOperator<ServerConfig> change) {
-    var absent = new TreeMap<String, List<String>>();
-    absent.put("absent", List.of("http://127.0.0.1:27092"));
-    return start(directory, NodeConfig.DEFAULT, change, absent);
+    var members = Map.of(NAME, List.of(PEER_URL), "absent", List.of(OTHER_PEER_URL));
+    return start(
+        directory, NodeConfig.DEFAULT, change, NAME, members, (_, _) -> new SilentTransport());
   }
 
   private static LiveServer start(
       Path directory,
       NodeConfig config,
       UnaryOperator<ServerConfig> change,
-      Map<String, List<String>> others) {
-    var members = new TreeMap<>(others);
-    members.put("golden", List.of("http://127.0.0.1:27091"));
+      String name,
+      Map<String, List<String>> members,
+      BiFunction<Long, Scheduler, Transport> transport) {
     var bootstrap =
-        new Bootstrap("golden", "golden-token", members, List.of("http://127.0.0.1:27090"));
+        new Bootstrap(
+            name, "golden-token", new TreeMap<>(members), List.of("http://127.0.0.1:27090"));
     var opened = new CompletableFuture<Node>();
     var loop = IoLoop.open(opened::completeExceptionally);
     var env = RealEnv.on(loop, directory, "node", opened::completeExceptionally);
@@ -74,7 +104,8 @@ public final class LiveServer implements AutoCloseable {
     env.loop()
         .post(() ->
             opened.complete(
-                Node.open(measured, config, bootstrap, (_, _, _) -> new SilentTransport())));
+                Node.open(
+                    measured, config, bootstrap, (id, _, _) -> transport.apply(id, env.loop()))));
     try {
       var node = opened.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
       return new LiveServer(env, node, ConcordServer.open(node, edge, loop), loop);

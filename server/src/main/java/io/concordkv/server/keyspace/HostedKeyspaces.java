@@ -47,6 +47,8 @@ public final class HostedKeyspaces {
   /// The keyspaces whose replica here is not open yet. They have no place until then.
   private volatile Set<String> opening = Set.of();
 
+  private volatile Runnable changed = () -> {};
+
   /// A task that waits for a version of the shard map.
   private record Waiting(long version, Runnable task) {}
 
@@ -59,7 +61,10 @@ public final class HostedKeyspaces {
 
     Replica(HostedShard shard) {
       this.shard = shard;
-      shard.observeLeader(known -> hasLeader = known);
+      shard.observeLeader(known -> {
+        hasLeader = known;
+        changed.run();
+      });
       shard.observeMemberType(type -> {
         if (votes != (type == MemberType.VOTER)) {
           votes = !votes;
@@ -74,6 +79,12 @@ public final class HostedKeyspaces {
     node.observeShardMap(this::follow);
   }
 
+  /// Runs `observer` after each change of the places, and when a replica finds or loses its leader.
+  /// It runs on the loop. There is one observer at most.
+  public void observe(Runnable observer) {
+    changed = observer;
+  }
+
   private void follow(ShardMap map) {
     var next = new Survey();
     for (var keyspace : map.keyspaces()) {
@@ -86,6 +97,7 @@ public final class HostedKeyspaces {
     opening = next.opening;
     this.map = map;
     version = map.version();
+    changed.run();
     var due = waiting.stream().filter(each -> each.version <= version).toList();
     waiting.removeAll(due);
     due.forEach(each -> each.task.run());
