@@ -83,10 +83,18 @@ public final class BenchCluster implements AutoCloseable {
 
   /// Three nodes of this checkout, with their data in the directory `name` below BENCH_DIR.
   static BenchCluster ofThisBuild(String name) {
-    var root = Path.of(System.getProperty("concord.root", ".")).toAbsolutePath();
-    var directory = System.getenv().getOrDefault("BENCH_DIR", root + "/bench/target/clusters");
-    return start(
-        "concordkv", root.resolve("bin/etcd"), Path.of(directory, name), ClusterAccess.OPEN);
+    return start("concordkv", root().resolve("bin/etcd"), directory(name), ClusterAccess.OPEN);
+  }
+
+  /// This checkout.
+  static Path root() {
+    return Path.of(System.getProperty("concord.root", ".")).toAbsolutePath();
+  }
+
+  /// The directory `name` below BENCH_DIR.
+  static Path directory(String name) {
+    var all = System.getenv().getOrDefault("BENCH_DIR", root() + "/bench/target/clusters");
+    return Path.of(all, name);
   }
 
   /// Starts the processes and does not wait for them.
@@ -244,10 +252,18 @@ public final class BenchCluster implements AutoCloseable {
 
   /// SIGKILL for all nodes, then new processes with the same data.
   void crash() {
+    killAll();
+    restartAll();
+  }
+
+  void killAll() {
     processes.forEach(Process::destroyForcibly);
     for (int node = 0; node < nodes; node++) {
       kill(node);
     }
+  }
+
+  void restartAll() {
     for (int node = 0; node < nodes; node++) {
       restart(node);
     }

@@ -25,7 +25,7 @@ public final class ClusterBench {
   }
 
   public static void main(String[] arguments) {
-    var root = Path.of(System.getProperty("concord.root", ".")).toAbsolutePath();
+    var root = BenchCluster.root();
     try {
       var settings = BenchmarkSettings.from(System.getenv(), root);
       refuseOurselves(settings, root);

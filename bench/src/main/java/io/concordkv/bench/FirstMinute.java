@@ -1,8 +1,5 @@
 package io.concordkv.bench;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -196,23 +193,8 @@ final class FirstMinute {
   }
 
   private static double residentMegabytes(BenchCluster cluster) {
-    return cluster.processIds().stream()
-            .mapToLong(FirstMinute::residentKilobytes)
-            .average()
-            .orElse(0)
-        / 1024;
-  }
-
-  private static long residentKilobytes(long process) {
-    try (var lines = Files.lines(Path.of("/proc", Long.toString(process), "status"))) {
-      return lines
-          .filter(line -> line.startsWith("VmRSS:"))
-          .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
-          .findFirst()
-          .orElseThrow();
-    } catch (IOException gone) {
-      throw new UncheckedIOException("process " + process + " is gone", gone);
-    }
+    var bytes = cluster.processIds().stream().mapToLong(ProcessMemory::resident);
+    return bytes.average().orElse(0) / (1 << 20);
   }
 
   private static double millisSince(long nanos) {

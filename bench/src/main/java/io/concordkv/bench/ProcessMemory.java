@@ -1,0 +1,54 @@
+package io.concordkv.bench;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/// The memory of a process, in bytes.
+final class ProcessMemory {
+  private ProcessMemory() {}
+
+  /// All pages in memory, also those that other processes use too.
+  static long resident(long process) {
+    return field(process, "status", "VmRSS:");
+  }
+
+  /// The pages in memory. Each shared page counts in equal parts for its processes, so the values
+  /// of several processes can be added.
+  static long proportional(long process) {
+    return field(process, "smaps_rollup", "Pss:");
+  }
+
+  private static long field(long process, String file, String name) {
+    try (var lines = Files.lines(Path.of("/proc", Long.toString(process), file))) {
+      return lines
+          .filter(line -> line.startsWith(name))
+          .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) << 10)
+          .findFirst()
+          .orElseThrow();
+    } catch (IOException gone) {
+      throw new UncheckedIOException("process " + process + " is gone", gone);
+    }
+  }
+
+  /// All reachable objects of a JVM. The histogram collects the garbage first.
+  static long liveHeap(long process) {
+    var jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+    try {
+      var histogram =
+          new ProcessBuilder(jcmd, Long.toString(process), "GC.class_histogram")
+              .redirectErrorStream(true)
+              .start();
+      var text = new String(histogram.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      return text.lines()
+          .filter(line -> line.startsWith("Total"))
+          .mapToLong(line -> Long.parseLong(line.split("\\s+", -1)[2]))
+          .findFirst()
+          .orElseThrow(() -> new IllegalStateException("no histogram of " + process + ": " + text));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}
