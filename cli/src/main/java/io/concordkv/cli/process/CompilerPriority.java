@@ -6,6 +6,9 @@ import java.io.UncheckedIOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 
 /// Lowers the priority of the JVM's optimizing compiler. Under load a new server needs some 10 s of
 /// processor time for it. On a busy machine that time would be missing for requests, which run well
@@ -19,6 +22,9 @@ final class CompilerPriority {
   /// would fall behind the writes.
   private static final int BACKGROUND_NICE = 5;
 
+  /// A server that is not ready after this time recovers much data, or waits for other members.
+  private static final Duration USUAL_START = Duration.ofMillis(1500);
+
   private static final Path THREADS = Path.of("/proc/self/task");
 
   /// The kernel cuts names of threads to 15 characters. Compiler threads that the JVM adds later
@@ -26,6 +32,22 @@ final class CompilerPriority {
   private static final String OPTIMIZER = "C2 CompilerThre";
 
   private CompilerPriority() {}
+
+  /// Lowers the priority when the server is `ready`, because the call loads many classes. A server
+  /// with a long recovery does so earlier. Returns the thread that waits for this.
+  static Thread lowerWhen(CountDownLatch ready) {
+    return Thread.ofPlatform()
+        .name("compiler-priority")
+        .daemon()
+        .start(() -> {
+          try {
+            var _ = ready.await(USUAL_START.toMillis(), TimeUnit.MILLISECONDS);
+            lower();
+          } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+          }
+        });
+  }
 
   static void lower() {
     setNice(OPTIMIZER, NICE);

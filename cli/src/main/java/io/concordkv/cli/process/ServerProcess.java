@@ -37,6 +37,7 @@ final class ServerProcess {
     RunningServer server;
     var ready = new CountDownLatch(1);
     CompilerPriority.lowerBackgroundWork();
+    var _ = CompilerPriority.lowerWhen(ready);
     try {
       server =
           start(
@@ -144,7 +145,6 @@ final class ServerProcess {
   private static void tune(CountDownLatch ready) {
     try {
       ready.await();
-      CompilerPriority.lower();
       try {
         IdleMemory.watch();
       } catch (IllegalArgumentException missing) {

@@ -33,6 +33,20 @@ class CompilerPriorityTest {
     }
   }
 
+  @Test
+  void the_optimizing_compiler_yields_although_the_server_never_gets_ready() throws Exception {
+    var done = new CountDownLatch(1);
+    var compiler = new Thread(() -> await(done), "C2 CompilerThread");
+    compiler.start();
+    try {
+      CompilerPriority.lowerWhen(new CountDownLatch(1)).join();
+      assertThat(niceOf("C2 CompilerThre")).isGreaterThanOrEqualTo(10);
+    } finally {
+      done.countDown();
+      compiler.join();
+    }
+  }
+
   private static void await(CountDownLatch done) {
     try {
       done.await();
