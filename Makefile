@@ -37,7 +37,7 @@ only-its = -Dtest=NoUnitTest -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.
 
 .PHONY: help build cache dist deb install deps server client cluster stop-cluster stop clean-data clean test test-long lint test-unit \
   test-integration test-e2e test-go test-cpp test-package lint-deploy test-clients test-benchmark test-all bench bench-groups bench-keyspaces bench-engines bench-catch-up bench-stalls bench-log-size bench-memtables sim sim-engines \
-  bench-transactions sim-stores sim-determinism mutants mutants-by-tests bench-shards chaos bank crash crash-points every-byte fuzz stress format
+  bench-transactions sim-scale sim-stores sim-determinism mutants mutants-by-tests bench-shards chaos bank crash crash-points every-byte fuzz stress format
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  make %-17s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -135,8 +135,8 @@ test-all: lint test test-long sim ## run all checks and tests, then many simulat
 bench-groups: build ## measure idle and active Raft groups
 	@bench/groups.sh
 
-bench-keyspaces: cache ## measure COUNT=1000 small keyspaces on three nodes
-	@home=$$(bin/find-jdk) && COUNT='$(COUNT)' "$$home/bin/java" -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED \
+bench-keyspaces: cache ## measure COUNT=1000 small keyspaces on three nodes; with ETCD=path, 20 beside as many etcd clusters
+	@home=$$(bin/find-jdk) && ETCD='$(ETCD)' COUNT='$(COUNT)' "$$home/bin/java" -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED \
 	  --sun-misc-unsafe-memory-access=allow -Dconcord.root=. -cp bench/target/concord-bench.jar \
 	  io.concordkv.bench.KeyspacesBench
 
@@ -185,6 +185,13 @@ sim: build ## simulate a cluster for each of SEEDS=1-100; a single seed repeats 
 	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC -Xmx2g --enable-native-access=ALL-UNNAMED \
 	  --sun-misc-unsafe-memory-access=allow -jar sim/target/concord-sim.jar '$(SEEDS)' \
 	  'NODES=$(NODES)' 'SECONDS=$(SECONDS)' 'CLIENTS=$(CLIENTS)' 'KEEP=$(KEEP)' 'ON=$(ON)' 'OFF=$(OFF)' 'BEYOND=$(BEYOND)'
+
+sim-scale: NODES = 3,12,48,96
+sim-scale: SEED = 1
+sim-scale: build ## compare the writes of simulated clusters with NODES=3,12,48,96
+	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC -Xmx4g --enable-native-access=ALL-UNNAMED \
+	  --sun-misc-unsafe-memory-access=allow -cp sim/target/concord-sim.jar io.concordkv.sim.scale.ScaleSim \
+	  '$(NODES)' '$(SEED)'
 
 sim-engines: SEEDS = 1-1000
 sim-engines: build ## simulate an engine on a failing disk for each of SEEDS=1-1000; ENGINE=lsm tests only that one
