@@ -204,13 +204,15 @@ public final class ShardMap {
   /// choice ends.
   public ShardMapUpdate place(SortedMap<Long, List<Long>> placements) {
     var rows = new ArrayList<Row>();
+    // A second row of a keyspace would be refused like a second keyspace with its name.
+    var unpinned = new TreeSet<Integer>();
     placements.forEach((id, placement) -> {
       var shard = index.shards.get(id);
       var keyspace = shard == null ? null : index.keyspaces.get(shard.keyspace());
       if (shard != null && keyspace != null) {
         rows.add(ShardMapFormat.row(shard.placedOn(placement)));
         var settings = keyspace.settings();
-        if (settings.pinned()) {
+        if (settings.pinned() && unpinned.add(keyspace.id())) {
           rows.add(ShardMapFormat.row(keyspace.with(settings.withReplicas(settings.replicas()))));
         }
       }
@@ -304,6 +306,26 @@ public final class ShardMap {
 
   private static boolean isNext(long id, long next, int rows) {
     return id >= next && id - next < rows;
+  }
+
+  /// The nodes that `update` adds to the placement of a shard. None if it has a [#refusal] because
+  /// of a malformed row.
+  public Set<Long> newlyPlaced(ShardMapUpdate update) {
+    var nodes = new TreeSet<Long>();
+    try {
+      for (var row : update.rows()) {
+        if (ShardMapFormat.key(row.key()) instanceof RowKey.OfShard(var id)
+            && !row.value().isEmpty()) {
+          var before = shard(id);
+          ShardMapFormat.shard(id, row.value()).placement().stream()
+              .filter(node -> before == null || !before.placement().contains(node))
+              .forEach(nodes::add);
+        }
+      }
+    } catch (CorruptionError _) {
+      nodes.clear();
+    }
+    return nodes;
   }
 
   /// The map after `update`, which has no [#refusal].

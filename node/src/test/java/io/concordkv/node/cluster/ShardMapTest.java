@@ -14,6 +14,7 @@ import io.concordkv.testkit.DecoderFuzzer;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -81,6 +82,19 @@ final class ShardMapTest {
 
     assertThat(map.refusal(second)).isEqualTo(ErrorCode.SHARD_MAP_CHANGED);
     assertThat(map.refusal(map.create("b", KeyspaceSettings.DEFAULT, NODES))).isNull();
+  }
+
+  @Test
+  void several_shards_of_a_pinned_keyspace_move_in_one_change() {
+    var byKey = KeyspaceDescriptor.Partitioning.hashed(KeyspaceDescriptor.HashInput.KEY, 0);
+    var pinned = KeyspaceSettings.DEFAULT.pinnedTo(NODES.size());
+    var map = ShardMap.EMPTY.with(ShardMap.EMPTY.create("a", pinned, byKey, List.of(NODES, NODES)));
+    var others = List.of(7L, 8L, 10L);
+    var move = map.place(new TreeMap<>(Map.of(2L, others, 3L, others)));
+
+    assertThat(map.refusal(move)).isNull();
+    assertThat(map.newlyPlaced(move)).containsExactly(10L);
+    assertThat(keyspace(map.with(move), "a").settings().pinned()).isFalse();
   }
 
   @Test
