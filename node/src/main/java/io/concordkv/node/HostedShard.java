@@ -164,7 +164,7 @@ public final class HostedShard implements EtcdStore {
     changes =
         new MemberChanges(
             clock, config.members(), stateMachine, replica, transport, !site.isDefault());
-    var proposals = new LeaderProposals(config, replica, changes::propose);
+    var proposals = new LeaderProposals(config, replica, changes::propose, changes.fence());
     writes = new PendingWrites(config, clock, group, firstRequest, proposals, transport);
     events.connect(writes, found -> damage().stateDamaged(found));
     writes.follow(stateMachine);

@@ -216,8 +216,9 @@ final class PlacementDriver {
     observe(now);
     var refused = departures.refusal(leaving, replaced, now);
     if (refused != null) {
-      // A removal waits.
+      // A removal waits for new reports.
       nextNanos = now;
+      askedNanos = now - REPORT_PERIOD.toNanos();
     }
     return refused;
   }

@@ -26,6 +26,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Replicas of keyspaces while members join, leave and die.
 final class PlacementDriverTest {
@@ -177,14 +179,116 @@ final class PlacementDriverTest {
     awaitHolders(shard, "n2");
     kill("n2");
     nodes.simulation.runFor(Duration.ofSeconds(40));
+    expectNeeded(dead);
+    start("n2");
+    awaitHolders(shard, "n2");
+  }
+
+  private void expectNeeded(long member) {
     assertThatThrownBy(() ->
             nodes.<List<Member>>ask(
-                reply -> nodes.one("n0").node().membership().remove(dead, reply)))
+                reply -> nodes.one("n0").node().membership().remove(member, reply)))
         .isInstanceOfSatisfying(
             ConcordException.class,
             refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.KEYSPACE_NEEDS_MEMBER));
-    start("n2");
-    awaitHolders(shard, "n2");
+  }
+
+  private long id(String name) {
+    return nodes.one(name).node().id();
+  }
+
+  private void place(String keyspace, String name) {
+    change(reply -> nodes.one("n0").node().keyspaces().place(keyspace, List.of(id(name)), reply));
+  }
+
+  /// A node that neither leads the default shard nor is `n0`.
+  private String bystander() {
+    return nodes.name(nodes.leader()).equals("n2") ? "n1" : "n2";
+  }
+
+  @Test
+  void a_dead_member_stays_if_it_got_the_only_replica_after_the_last_report() {
+    long shard = create("a", 0);
+    var dead = bystander();
+    place("a", "n0");
+    awaitHolders(shard, "n0");
+    nodes.simulation.runFor(Duration.ofSeconds(20));
+    // The list of nodes renews the reports.
+    var lists = new ArrayList<>();
+    nodes.leader().node().placement().nodes(Reply.from(lists::add, lists::add));
+    nodes.until("all have reported", () -> !lists.isEmpty());
+    place("a", dead);
+    nodes.until("it votes", () -> holders(shard).contains(dead));
+    long id = id(dead);
+    kill(dead);
+
+    expectNeeded(id);
+    start(dead);
+    nodes.simulation.runFor(Duration.ofSeconds(10));
+    remove("n0", id);
+    kill(dead);
+    nodes.until("one replica is left", () -> holders(shard).size() == 1);
+    awaitHolders(shard, holders(shard).first());
+  }
+
+  @Test
+  void a_dead_member_stays_if_it_is_the_only_founder_of_a_shard() {
+    var dead = bystander();
+    long id = id(dead);
+    create("first", 0);
+    kill(dead);
+    var founded = KeyspaceSettings.DEFAULT.withReplicas(1);
+    change(reply ->
+        nodes
+            .one("n0")
+            .node()
+            .keyspaces()
+            .change(map -> map.create("a", founded, List.of(id)), reply));
+    place("a", "n0");
+    nodes.simulation.runFor(Duration.ofSeconds(15));
+
+    expectNeeded(id);
+  }
+
+  @Test
+  void a_dead_member_is_removed_although_a_shard_was_to_move_there() {
+    long shard = create("a", 0);
+    var dead = bystander();
+    long id = id(dead);
+    place("a", "n0");
+    awaitHolders(shard, "n0");
+    kill(dead);
+    change(reply -> nodes.one("n0").node().keyspaces().place("a", List.of(id), reply));
+
+    remove("n0", id);
+    nodes.simulation.runFor(Duration.ofSeconds(20));
+    awaitHolders(shard, holders(shard).first());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 4, 8, 16})
+  void no_keyspace_is_founded_on_a_member_that_leaves_at_the_same_time(int millisLater) {
+    change(
+        reply -> nodes.one("n0").node().keyspaces().create("a", KeyspaceSettings.DEFAULT, reply));
+    change(reply -> nodes.one("n0").node().keyspaces().drop("a", reply));
+    nodes.simulation.runFor(Duration.ofSeconds(15));
+    var leaving = bystander();
+    long id = id(leaving);
+    var leader = nodes.leader().node();
+    var ends = new ArrayList<>();
+    var single = KeyspaceSettings.DEFAULT.withReplicas(1);
+    for (var name : List.of("x", "y", "z")) {
+      nodes.one("n0").node().keyspaces().create(name, single, Reply.from(ends::add, ends::add));
+    }
+    nodes.simulation.runFor(Duration.ofMillis(millisLater));
+    leader.membership().remove(id, Reply.from(ends::add, ends::add));
+    nodes.until("all calls end", () -> ends.size() == 4);
+
+    var state = leader.defaultShard().stateMachine();
+    assertThat(state.shardMap().shards()).hasSize(4);
+    if (state.member(id) == null) {
+      assertThat(state.shardMap().shards()).noneMatch(shard -> shard.placement().contains(id));
+    }
   }
 
   @Test

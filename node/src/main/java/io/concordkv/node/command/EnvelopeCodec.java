@@ -9,6 +9,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.PurgeStep;
 import io.concordkv.node.auth.AuthChangeCodec;
 import io.concordkv.node.cluster.ShardMapUpdate;
+import org.jspecify.annotations.Nullable;
 
 /// The one codec of log payloads. The format is docs/formats/command.md.
 public final class EnvelopeCodec {
@@ -191,6 +192,14 @@ public final class EnvelopeCodec {
     int kind = atKind(encoded).u8();
     return (kind >= PUBLISH && kind <= UPDATE_MEMBER)
         || (kind >= RECOVER && kind <= RELEASE_MEMBERS);
+  }
+
+  /// The change of the shard map in a command; null for other commands, which are not decoded.
+  public static @Nullable ShardMapUpdate shardMapUpdate(Bytes encoded) {
+    return atKind(encoded).u8() == UPDATE_SHARD_MAP
+            && decode(encoded).command() instanceof Command.UpdateShardMap(var update)
+        ? update
+        : null;
   }
 
   /// Decodes only the id of the request.

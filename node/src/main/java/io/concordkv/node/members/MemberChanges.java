@@ -8,6 +8,7 @@ import io.concordkv.node.command.Command;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.placement.DepartureCheck;
+import io.concordkv.node.requests.DepartureFence;
 import io.concordkv.node.shard.Member;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.raft.ConfigChange;
@@ -43,6 +44,7 @@ public final class MemberChanges {
   private final boolean returning;
 
   private final TreeMap<Long, Long> connectedSinceNanos = new TreeMap<>();
+  private final DepartureFence fence;
   private DepartureCheck departures = DepartureCheck.NONE;
 
   public MemberChanges(
@@ -59,6 +61,12 @@ public final class MemberChanges {
     this.replica = replica;
     this.transport = transport;
     self = replica.status().id();
+    fence = new DepartureFence(shard, replica);
+  }
+
+  /// The fence that changes of the shard map have to pass.
+  public DepartureFence fence() {
+    return fence;
   }
 
   /// Asks `check` before members leave.
@@ -86,8 +94,18 @@ public final class MemberChanges {
     if (refused != null) {
       return refused;
     }
+    boolean departs =
+        command instanceof Command.RemoveMember || command instanceof Command.ReplaceMembers;
+    if (departs && !fence.admitsDeparture()) {
+      return ErrorCode.MEMBERS_CHANGING;
+    }
     return switch (replica.changeConfig(change(command), encoded)) {
-      case ProposeResult.Accepted _ -> null;
+      case ProposeResult.Accepted(var position) -> {
+        if (departs) {
+          fence.departureProposed(position);
+        }
+        yield null;
+      }
       case ProposeResult.NotLeader _ -> ErrorCode.NOT_LEADER;
       case ProposeResult.Overloaded _ -> ErrorCode.TOO_MANY_REQUESTS;
       case ProposeResult.Refused(var why) -> code(why);

@@ -7,6 +7,8 @@ import io.concordkv.node.cluster.ShardMap;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -19,14 +21,25 @@ import org.jspecify.annotations.Nullable;
 /// | member | condition |
 /// |---|---|
 /// | removed while it runs | it has no replicas; they first move to other members |
-/// | dead, or replaced by another member | every keyspace has a quorum on the other members |
+/// | dead, or replaced by another member | each of its shards is not moving, and has a quorum on the other members |
 ///
 /// The shard map has only the wanted placements. The load reports say which nodes have a replica,
-/// and whose votes a shard needs.
+/// and whose votes a shard needs. Only a report of the shard's leader on the present map counts:
+/// after an older one, the shard may have moved to the leaving member. A shard that has never had a
+/// leader needs its founders.
 public final class MemberDepartures {
   /// A new leader waits this long for the reports of all nodes. A node without a report runs an
   /// older release.
   private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+  /// What a shard needs of the leaving members.
+  private enum Need {
+    NONE,
+    /// The shard has no leader, or its report is too old. Nothing can move or is known to move.
+    POSSIBLE,
+    /// The leader of the shard has to move replicas first.
+    UNTIL_MOVED
+  }
 
   private final LoadReports reports;
 
@@ -95,23 +108,23 @@ public final class MemberDepartures {
 
   /// As [DepartureCheck].
   public @Nullable ErrorCode refusal(Collection<Long> leaving, boolean replaced, long nowNanos) {
-    if (map.shards().size() == 1) {
+    var holders =
+        leaving.stream().filter(members::contains).filter(node -> !isEmpty(node)).toList();
+    if (map.shards().size() == 1 || holders.isEmpty()) {
       return null;
     }
     if (isIncomplete(nowNanos)) {
       return ErrorCode.KEYSPACE_NEEDS_MEMBER;
     }
-    boolean needed = map.shards().stream().anyMatch(shard -> needs(shard, leaving));
-    if (!replaced) {
-      needed |= leaving.stream().anyMatch(this::hasReplicas);
-    }
-    if (!needed) {
+    var needs = EnumSet.noneOf(Need.class);
+    map.shards().forEach(shard -> needs.add(need(shard, holders)));
+    if (needs.contains(Need.UNTIL_MOVED)) {
+      wanted.addAll(holders);
+    } else if (!replaced && holders.stream().anyMatch(this::hasReplicas)) {
+      holders.stream().filter(alive::test).forEach(wanted::add);
+    } else if (!needs.contains(Need.POSSIBLE)) {
       return null;
     }
-    // The replicas of a dead node cannot be copied, so its placements stay.
-    leaving.stream()
-        .filter(node -> members.contains(node) && alive.test(node))
-        .forEach(wanted::add);
     return ErrorCode.KEYSPACE_NEEDS_MEMBER;
   }
 
@@ -132,12 +145,30 @@ public final class MemberDepartures {
             .allMatch(replica -> replica.shard() == ShardMap.DEFAULT_SHARD);
   }
 
-  /// Whether a shard has no quorum on the other members of the cluster.
-  private boolean needs(ShardDescriptor shard, Collection<Long> leaving) {
+  private Need need(ShardDescriptor shard, List<Long> leaving) {
+    if (shard.id() == ShardMap.DEFAULT_SHARD) {
+      return Need.NONE;
+    }
     var known = reports.replica(shard.id());
-    var voters = known == null || known.voters().isEmpty() ? shard.placement() : known.voters();
-    long left =
-        voters.stream().filter(each -> members.contains(each) && !leaving.contains(each)).count();
-    return voters.stream().anyMatch(leaving::contains) && left <= voters.size() / 2;
+    var voters = known == null || known.voters().isEmpty() ? shard.founders() : known.voters();
+    boolean involved =
+        leaving.stream()
+            .anyMatch(node -> voters.contains(node) || shard.placement().contains(node));
+    long leader = reports.leader(shard.id());
+    if (leader == 0 || !alive.test(leader)) {
+      // Nothing is gained by waiting for a shard that has lost its quorum on other members.
+      return involved || hasQuorum(shard.placement(), alive) ? Need.POSSIBLE : Need.NONE;
+    }
+    if (reports.version(leader) < map.version()) {
+      return Need.POSSIBLE;
+    }
+    boolean survives =
+        reports.isSettled(shard) && hasQuorum(voters, node -> !leaving.contains(node));
+    return !involved || survives ? Need.NONE : Need.UNTIL_MOVED;
+  }
+
+  /// Whether a majority of `nodes` are members of the cluster that `count`.
+  private boolean hasQuorum(List<Long> nodes, LongPredicate count) {
+    return nodes.stream().filter(members::contains).filter(count::test).count() > nodes.size() / 2;
   }
 }

@@ -16,15 +16,20 @@ public final class LeaderProposals {
   private final NodeConfig config;
   private final Replica replica;
   private final Function<Bytes, @Nullable ErrorCode> memberChanges;
+  private final DepartureFence fence;
   private long acceptedTerm;
 
   /// @param memberChanges proposes a command about members; returns the reason of a refusal, or
   ///   null
   public LeaderProposals(
-      NodeConfig config, Replica replica, Function<Bytes, @Nullable ErrorCode> memberChanges) {
+      NodeConfig config,
+      Replica replica,
+      Function<Bytes, @Nullable ErrorCode> memberChanges,
+      DepartureFence fence) {
     this.config = config;
     this.replica = replica;
     this.memberChanges = memberChanges;
+    this.fence = fence;
   }
 
   /// Tells `caller` in which steps its command waited. It started at `startNanos` and has just been
@@ -56,9 +61,17 @@ public final class LeaderProposals {
     if (replica.applyLag() > config.maxApplyLag()) {
       return ErrorCode.TOO_MANY_REQUESTS;
     }
+    var update = EnvelopeCodec.shardMapUpdate(command);
+    var refused = update == null ? null : fence.refusal(update);
+    if (refused != null) {
+      return refused;
+    }
     return switch (replica.propose(command)) {
       case ProposeResult.Accepted(var position) -> {
         acceptedTerm = position.term();
+        if (update != null) {
+          fence.mapChangeProposed(position);
+        }
         yield null;
       }
       case ProposeResult.NotLeader _ -> ErrorCode.NOT_LEADER;
