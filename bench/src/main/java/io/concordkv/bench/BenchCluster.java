@@ -73,7 +73,7 @@ public final class BenchCluster implements AutoCloseable {
     var cluster = launch(name, binary, directory, NODES, access);
     try {
       cluster.awaitHealthy();
-      cluster.firstLeads();
+      cluster.lead(0);
       return cluster;
     } catch (RuntimeException e) {
       cluster.close();
@@ -302,14 +302,9 @@ public final class BenchCluster implements AutoCloseable {
     }
   }
 
-  /// A lone client asks the first node: in both systems it has to meet the leader there, or a
-  /// follower, but not now this and now that.
-  private void firstLeads() {
-    lead(0);
-  }
-
-  /// Makes `wanted` the leader.
-  public void lead(int wanted) {
+  /// Makes `wanted` the leader. Returns whether another node was the leader.
+  public boolean lead(int wanted) {
+    boolean moved = false;
     try (var channels = connect(1)) {
       var states = new ArrayList<StatusResponse>();
       for (int node = 0; node < NODES; node++) {
@@ -321,9 +316,11 @@ public final class BenchCluster implements AutoCloseable {
         if (state.getLeader() == state.getHeader().getMemberId() && state.getLeader() != target) {
           var order = MoveLeaderRequest.newBuilder().setTargetID(target).build();
           var _ = maintenance(channels, node).moveLeader(order);
+          moved = true;
         }
       }
     }
+    return moved;
   }
 
   private static MaintenanceGrpc.MaintenanceBlockingStub maintenance(

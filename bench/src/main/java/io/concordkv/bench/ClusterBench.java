@@ -127,6 +127,7 @@ public final class ClusterBench {
     for (int round = 0; round <= settings.rounds(); round++) {
       var order = round % 2 == 0 ? clusters : clusters.reversed();
       for (var cluster : order) {
+        keepLeader(cluster);
         var figures =
             LoadMeasurement.take(
                 cluster, workload, clients, settings.warmupMillis(), settings.measureMillis());
@@ -137,6 +138,14 @@ public final class ClusterBench {
           json.flush();
         }
       }
+    }
+  }
+
+  /// A lone client asks the first node, and must meet the leader there in both clusters. With `AT`
+  /// or users, the clients cannot move the leadership.
+  private void keepLeader(BenchCluster cluster) {
+    if (settings.at().isEmpty() && !settings.access().user() && cluster.lead(0)) {
+      System.out.println(cluster.name + ": the leader had changed; the first node leads again");
     }
   }
 
