@@ -37,7 +37,7 @@ only-its = -Dtest=NoUnitTest -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.
 
 .PHONY: help build cache dist deb install deps server client cluster stop-cluster stop clean-data clean test test-long lint test-unit \
   test-integration test-e2e test-go test-cpp test-package lint-deploy test-clients test-benchmark test-all bench bench-groups bench-keyspaces bench-engines bench-catch-up bench-stalls bench-log-size bench-memtables sim sim-engines \
-  bench-transactions sim-scale sim-stores sim-determinism mutants mutants-by-tests bench-shards chaos bank crash crash-points every-byte fuzz stress format
+  bench-transactions sim-shards sim-scale sim-stores sim-determinism mutants mutants-by-tests bench-shards chaos bank crash crash-points every-byte fuzz stress format
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  make %-17s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -185,6 +185,9 @@ sim: build ## simulate a cluster for each of SEEDS=1-100; a single seed repeats 
 	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC -Xmx2g --enable-native-access=ALL-UNNAMED \
 	  --sun-misc-unsafe-memory-access=allow -jar sim/target/concord-sim.jar '$(SEEDS)' \
 	  'NODES=$(NODES)' 'SECONDS=$(SECONDS)' 'CLIENTS=$(CLIENTS)' 'KEEP=$(KEEP)' 'ON=$(ON)' 'OFF=$(OFF)' 'BEYOND=$(BEYOND)'
+
+sim-shards: ## the same with keyspaces and transactions in every seed, under all faults
+	@$(MAKE) --no-print-directory sim ON='keyspaces,transactions,all_faults,$(ON)'
 
 sim-scale: NODES = 3,12,48,96
 sim-scale: SEED = 1

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Totals and speed of many runs.
@@ -55,9 +56,8 @@ final class RunTotals {
 
   /// Coverage marks that no run has reached; null before [#ENOUGH_SEEDS] runs.
   @Nullable List<String> missingMarks() {
-    return done < ENOUGH_SEEDS
-        ? null
-        : CoverageMarks.ALL.stream().filter(mark -> !marks.contains(mark)).toList();
+    var expected = Stream.concat(CoverageMarks.ALL.stream(), CoverageMarks.OF_SHARDS.stream());
+    return done < ENOUGH_SEEDS ? null : expected.filter(mark -> !marks.contains(mark)).toList();
   }
 
   SortedSet<String> marks() {

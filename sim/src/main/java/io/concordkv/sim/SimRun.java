@@ -84,7 +84,7 @@ public final class SimRun {
     Predicate<String> damaged = name -> simulation.disk(name).wasDamaged();
     oracle = new ClusterOracle(replay, simulation::medium, damaged, this::bare);
     states = new StateCheck(replay, damaged);
-    bounds = new QueueBoundsCheck(swarm.config());
+    bounds = new QueueBoundsCheck(swarm.config(), swarm.has(SwarmToggle.KEYSPACES));
     taps.add(oracle);
     sightings = new RaftMarks(simulation);
     taps.add(sightings);
@@ -101,8 +101,8 @@ public final class SimRun {
             simulation, swarm.has(SwarmToggle.KEYSPACES) ? shards : FrameObserver.all(taps));
     cluster = new SimCluster(simulation, swarm, network, replay);
     clients = new SimClients(simulation, cluster, swarm, replay);
-    keyspaces = new KeyspaceClients(simulation, cluster, swarm.has(SwarmToggle.SHARDS));
-    bank = new BankClients(simulation, cluster, swarm.has(SwarmToggle.LOCKS));
+    keyspaces = new KeyspaceClients(simulation, cluster, swarm);
+    bank = new BankClients(simulation, cluster, swarm);
     operator = new SnapshotOperator(simulation, cluster, swarm, replay);
     nemesis = new Nemesis(simulation, cluster, network, clients, swarm, operator);
     phases =

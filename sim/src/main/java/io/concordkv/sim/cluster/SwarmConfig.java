@@ -49,7 +49,8 @@ public record SwarmConfig(
       }
     }
     drawn.addAll(setup.on());
-    if (setup.on().contains(SwarmToggle.KEYSPACES)) {
+    boolean separate = !setup.on().contains(SwarmToggle.ALL_FAULTS);
+    if (separate && setup.on().contains(SwarmToggle.KEYSPACES)) {
       drawn.removeAll(Set.of(SwarmToggle.ROT, SwarmToggle.MEMBERS));
     } else if (setup.on().contains(SwarmToggle.MEMBERS)) {
       drawn.remove(SwarmToggle.ROT);
@@ -60,7 +61,7 @@ public record SwarmConfig(
     if (drawn.contains(SwarmToggle.ROT)) {
       drawn.remove(SwarmToggle.MEMBERS);
     }
-    if (drawn.contains(SwarmToggle.ROT) || drawn.contains(SwarmToggle.MEMBERS)) {
+    if (separate && (drawn.contains(SwarmToggle.ROT) || drawn.contains(SwarmToggle.MEMBERS))) {
       drawn.remove(SwarmToggle.KEYSPACES);
     }
     if (drawn.contains(SwarmToggle.KEYSPACES)) {
@@ -166,6 +167,12 @@ public record SwarmConfig(
           default -> true;
         };
     return possible && drawn.contains(toggle) && !setup.off().contains(toggle);
+  }
+
+  /// Whether all nodes have a replica of each keyspace. Damaged data on [#expendable] nodes is then
+  /// a minority of each shard, too.
+  public boolean replicatesEverywhere() {
+    return has(SwarmToggle.ROT);
   }
 
   /// Number of nodes that may fail for good while the remaining nodes must still serve.

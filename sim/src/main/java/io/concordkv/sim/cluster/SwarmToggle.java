@@ -55,8 +55,8 @@ public enum SwarmToggle {
   /// A leader is isolated while its lease is valid. Its voters lose their lease promises, or are
   /// told to elect another leader.
   READ_LEASES,
-  /// Keyspaces are created, moved and dropped. Never combined with faults that lose a member for
-  /// good, or with changes of members.
+  /// Keyspaces are created, moved and dropped. Only [#ALL_FAULTS] combines them with damaged data
+  /// or with changes of members.
   KEYSPACES(1),
   /// Clients transfer amounts between accounts in several keyspaces. Only with keyspaces.
   TRANSACTIONS(3),
@@ -71,7 +71,10 @@ public enum SwarmToggle {
   /// The files of all nodes are encrypted.
   ENCRYPTION(1),
   /// Keyspaces are divided over several shards. Only with keyspaces.
-  SHARDS(1);
+  SHARDS(1),
+  /// Seeds with keyspaces keep [#ROT] and [#MEMBERS]. No seed draws this toggle, so recorded seeds
+  /// keep their runs.
+  ALL_FAULTS(0);
 
   /// Number of seeds in four, on average, that have this toggle on.
   private final int quarters;

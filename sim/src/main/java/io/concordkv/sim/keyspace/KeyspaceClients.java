@@ -16,8 +16,12 @@ import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardRouter;
+import io.concordkv.node.command.MemberType;
+import io.concordkv.node.shard.Member;
 import io.concordkv.sim.cluster.SimCluster;
 import io.concordkv.sim.cluster.SimNode;
+import io.concordkv.sim.cluster.SwarmConfig;
+import io.concordkv.sim.cluster.SwarmToggle;
 import io.concordkv.sim.transaction.BankClients;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.testkit.Simulation;
@@ -48,6 +52,7 @@ public final class KeyspaceClients {
   private final SimCluster cluster;
   private final SplittableRandom chance;
   private final boolean sharded;
+  private final boolean everywhere;
   private final TreeMap<Long, List<Register>> registers = new TreeMap<>();
   private int names;
   private boolean stopped;
@@ -67,9 +72,9 @@ public final class KeyspaceClients {
     }
   }
 
-  /// @param sharded whether new keyspaces have several shards
-  public KeyspaceClients(Simulation simulation, SimCluster cluster, boolean sharded) {
-    this.sharded = sharded;
+  public KeyspaceClients(Simulation simulation, SimCluster cluster, SwarmConfig swarm) {
+    sharded = swarm.has(SwarmToggle.SHARDS);
+    everywhere = swarm.replicatesEverywhere();
     this.simulation = simulation;
     this.cluster = cluster;
     chance = simulation.random("keyspaces");
@@ -105,7 +110,7 @@ public final class KeyspaceClients {
     Reply<ShardMap> ignored = Reply.from(_ -> {}, _ -> {});
     if (kind < 4 || keyspaces.isEmpty()) {
       if (own < MAX_KEYSPACES) {
-        int replicas = chance.nextInt(4);
+        int replicas = everywhere ? 0 : chance.nextInt(4);
         var settings = new KeyspaceSettings(replicas, 0, 4 << 10, false);
         create(node, settings, ignored);
       }
@@ -114,7 +119,7 @@ public final class KeyspaceClients {
     var keyspace = keyspaces.get(chance.nextInt(keyspaces.size()));
     if (kind < 6 && isOwn(keyspace)) {
       node.keyspaces().drop(keyspace.name(), ignored);
-    } else if (kind < 14) {
+    } else if (kind < 14 && !everywhere) {
       var placement = map.shardsOf(keyspace.id()).getFirst().placement();
       var nodes = chance.nextBoolean() ? someNodes() : adjacent(placement);
       node.keyspaces().place(keyspace.name(), nodes, ignored);
@@ -251,9 +256,13 @@ public final class KeyspaceClients {
       return false;
     }
     var map = leading.defaultShard().stateMachine().shardMap();
+    var hosts = hosts(leading, map);
     for (var shard : map.shards()) {
       if (shard.id() == ShardMap.DEFAULT_SHARD) {
         continue;
+      }
+      if (!hosts.containsAll(shard.placement())) {
+        return false;
       }
       long last = -1;
       for (var node : cluster.keepers()) {
@@ -281,6 +290,17 @@ public final class KeyspaceClients {
     return cluster.keepers().stream()
         .allMatch(
             node -> node.up() != null && hasNoDropped(map, Objects.requireNonNull(node.up())));
+  }
+
+  /// The members that may keep replicas. Drained ones keep them only if all voters are drained.
+  private static List<Long> hosts(Node leading, ShardMap map) {
+    var voters =
+        leading.defaultShard().stateMachine().members().stream()
+            .filter(member -> member.type() == MemberType.VOTER)
+            .map(Member::id)
+            .toList();
+    var accepting = voters.stream().filter(id -> !map.node(id).draining()).toList();
+    return accepting.isEmpty() ? voters : accepting;
   }
 
   private static boolean hasNoDropped(ShardMap map, Node node) {

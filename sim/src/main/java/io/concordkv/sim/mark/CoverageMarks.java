@@ -118,5 +118,22 @@ public final class CoverageMarks {
   public static final List<String> COORDINATOR_STEPS =
       List.of("txn/prepared", "txn/deciding", "txn/decided", "txn/resolving");
 
+  /// Marks that only runs with keyspaces and transactions reach.
+  public static final List<String> OF_SHARDS =
+      List.of(
+          "node/replica-removed",
+          "reconciler/add",
+          "reconciler/promote",
+          "reconciler/remove",
+          "reconciler/replace",
+          "reconciler/transfer",
+          "txn/aborting",
+          "txn/deadlock",
+          "txn/decided",
+          "txn/deciding",
+          "txn/locked",
+          "txn/prepared",
+          "txn/resolving");
+
   private CoverageMarks() {}
 }

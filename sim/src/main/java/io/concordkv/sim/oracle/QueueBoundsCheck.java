@@ -14,7 +14,11 @@ public final class QueueBoundsCheck {
   /// Size of the largest entry of a simulated client or configuration, in bytes.
   private static final long LARGEST_ENTRY = 4096;
 
+  /// The same for a change of the shard map, which has a row for each of many shards.
+  private static final long LARGEST_MAP_CHANGE = 16_384;
+
   private final NodeConfig config;
+  private final long largestEntry;
   private final HashMap<String, Last> last = new HashMap<>();
 
   /// The state of a node at the last look.
@@ -22,8 +26,10 @@ public final class QueueBoundsCheck {
   /// @param inherited the uncommitted bytes at the start of its term as a leader
   private record Last(Object life, RaftStatus status, RaftBacklog raft, long inherited) {}
 
-  public QueueBoundsCheck(NodeConfig config) {
+  /// @param keyspaces whether the cluster has keyspaces
+  public QueueBoundsCheck(NodeConfig config, boolean keyspaces) {
     this.config = config;
+    largestEntry = keyspaces ? LARGEST_MAP_CHANGE : LARGEST_ENTRY;
   }
 
   /// Checks a node. Call this after every event of its loop.
@@ -51,9 +57,9 @@ public final class QueueBoundsCheck {
             && backlog.raft().appends() <= raft.maxInflightMessages()
             // An append may start while at least one byte is free.
             && backlog.raft().bytes()
-                <= raft.maxInflightBytes() + raft.maxAppendBytes() + LARGEST_ENTRY
+                <= raft.maxInflightBytes() + raft.maxAppendBytes() + largestEntry
             && backlog.raft().uncommitted()
-                <= Math.max(inherited, raft.maxUncommittedBytes()) + LARGEST_ENTRY
+                <= Math.max(inherited, raft.maxUncommittedBytes()) + largestEntry
             && !(before != null && takesWhileFull(before, now, backlog.raft()));
     Violation.unless(
         within,

@@ -15,6 +15,8 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.transaction.CommitOutcome;
 import io.concordkv.sim.cluster.SimCluster;
 import io.concordkv.sim.cluster.SimNode;
+import io.concordkv.sim.cluster.SwarmConfig;
+import io.concordkv.sim.cluster.SwarmToggle;
 import io.concordkv.sim.model.ApiModel;
 import io.concordkv.sim.transaction.ObservedTransaction.Outcome;
 import io.concordkv.sim.transaction.PlannedTransaction.Kind;
@@ -62,15 +64,16 @@ public final class BankClients {
   /// Null: no client uses locks.
   private final @Nullable SplittableRandom lockChance;
 
+  private final boolean everywhere;
   private final int keyspaces;
   private final List<ObservedTransaction> history = new ArrayList<>();
   private final TreeMap<Long, PlannedTransaction> open = new TreeMap<>();
   private long numbers;
   private boolean stopped;
 
-  /// @param locks whether clients lock accounts
-  public BankClients(Simulation simulation, SimCluster cluster, boolean locks) {
-    lockChance = locks ? simulation.random("bank/locks") : null;
+  public BankClients(Simulation simulation, SimCluster cluster, SwarmConfig swarm) {
+    lockChance = swarm.has(SwarmToggle.LOCKS) ? simulation.random("bank/locks") : null;
+    everywhere = swarm.replicatesEverywhere();
     this.simulation = simulation;
     this.cluster = cluster;
     chance = simulation.random("bank");
@@ -100,7 +103,7 @@ public final class BankClients {
     var node = someNode();
     var banks = node == null ? new TreeMap<Long, Integer>() : banks(map(node));
     if (node != null && banks.size() < keyspaces) {
-      var settings = new KeyspaceSettings(chance.nextInt(4), 0, 4 << 10, true);
+      var settings = new KeyspaceSettings(everywhere ? 0 : chance.nextInt(4), 0, 4 << 10, true);
       Reply<ShardMap> ignored = Reply.from(_ -> {}, _ -> {});
       node.keyspaces().create(PREFIX + chance.nextInt(keyspaces), settings, ignored);
     }

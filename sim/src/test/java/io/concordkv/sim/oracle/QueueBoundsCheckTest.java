@@ -21,7 +21,7 @@ class QueueBoundsCheckTest {
   private static final long FULL = CONFIG.raft().maxWaitingBytes();
   private static final long MUCH = 2 * CONFIG.raft().maxUncommittedBytes();
 
-  private final QueueBoundsCheck bounds = new QueueBoundsCheck(CONFIG);
+  private final QueueBoundsCheck bounds = new QueueBoundsCheck(CONFIG, false);
 
   private void look(Role role, long last, long applied, RaftBacklog raft) {
     var status =
