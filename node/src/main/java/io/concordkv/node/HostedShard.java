@@ -355,8 +355,8 @@ public final class HostedShard implements EtcdStore {
                 target, RequestStep.of(caller, _ -> caller.done(headers.latest()))));
   }
 
-  void place(List<Long> nodes) {
-    members.place(nodes);
+  void place(List<Long> nodes, ShardStateMachine cluster) {
+    members.place(nodes, cluster::wasRemoved);
   }
 
   /// Runs `task` when all writes acknowledged before the call are applied here. On the loop.

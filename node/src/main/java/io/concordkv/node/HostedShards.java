@@ -349,7 +349,7 @@ final class HostedShards {
   private void place(HostedShard shard) {
     var descriptor = map.shard(shard.id());
     if (descriptor != null) {
-      shard.place(descriptor.placement());
+      shard.place(descriptor.placement(), defaultShard.stateMachine());
       if (!shard.isIdle()) {
         rounds.add(shard.id(), shard);
       }

@@ -11,6 +11,7 @@ import io.concordkv.replica.Replica;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import java.util.List;
+import java.util.function.LongPredicate;
 
 /// The periodic work for the members of a shard.
 ///
@@ -48,9 +49,9 @@ public final class MembershipMaintenance {
     return reconciler.isSettled();
   }
 
-  /// Sets the nodes that should have a replica.
-  public void place(List<Long> nodes) {
-    reconciler.place(nodes);
+  /// As [ReplicaReconciler#place].
+  public void place(List<Long> nodes, LongPredicate departed) {
+    reconciler.place(nodes, departed);
   }
 
   public void lead(KnownLeader now) {

@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /// Makes the members of a shard equal to its placement, on the leader of the shard. It stores no
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /// 3. A surplus member exists, and no node is missing: remove it.
 /// 4. A step would remove the leader: transfer leadership first.
 ///
-/// Silent members leave first. A member is only removed if a majority of the others is connected.
+/// Silent members leave first. A member is only removed if a majority of the others is connected. A
+/// node that was removed from the cluster counts as silent, although it may still run.
 ///
 /// A removed member deletes its replica on request and reports the term of its tombstone. Messages
 /// of the old replica may still be on their way, so a node returns only in a later term than that.
@@ -60,6 +62,7 @@ public final class ReplicaReconciler {
   private final TreeSet<Long> dismissed = new TreeSet<>();
 
   private List<Long> placement = List.of();
+  private LongPredicate departed = _ -> false;
   private KnownLeader leadership = KnownLeader.UNKNOWN;
   private boolean changing;
   private boolean settled;
@@ -84,7 +87,10 @@ public final class ReplicaReconciler {
   }
 
   /// Sets the nodes that should have a replica.
-  public void place(List<Long> nodes) {
+  ///
+  /// @param departed whether a node was removed from the cluster
+  public void place(List<Long> nodes, LongPredicate departed) {
+    this.departed = departed;
     settled &= placement.equals(nodes);
     placement = nodes;
   }
@@ -119,7 +125,7 @@ public final class ReplicaReconciler {
       return;
     }
     nextNanos = now + PERIOD.toNanos();
-    connectedSinceNanos.keySet().removeIf(node -> !transport.connected(node));
+    connectedSinceNanos.keySet().removeIf(node -> !isConnected(node));
     // The tombstone of a replica that has returned says nothing about its next removal.
     tombstones.keySet().removeIf(node -> shard.member(node) != null);
     placement.forEach(node -> noteConnection(node, now));
@@ -132,14 +138,18 @@ public final class ReplicaReconciler {
     settled =
         isComplete()
             && shard.neededMembers().isEmpty()
-            && unconfirmed().stream().noneMatch(transport::connected);
+            && unconfirmed().stream().noneMatch(this::isConnected);
     if (step != null) {
       perform(step);
     }
   }
 
+  private boolean isConnected(long node) {
+    return transport.connected(node) && !departed.test(node);
+  }
+
   private void noteConnection(long node, long now) {
-    if (transport.connected(node)) {
+    if (isConnected(node)) {
       connectedSinceNanos.putIfAbsent(node, now);
     }
   }
@@ -232,7 +242,7 @@ public final class ReplicaReconciler {
             // Silent members leave first, and this leader last.
             .sorted(
                 Comparator.comparing((Member member) -> member.id() == self)
-                    .thenComparing(member -> transport.connected(member.id())))
+                    .thenComparing(member -> isConnected(member.id())))
             .toList();
     for (var member : shard.members()) {
       if (member.learner()) {
