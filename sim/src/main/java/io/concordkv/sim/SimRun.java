@@ -1,5 +1,6 @@
 package io.concordkv.sim;
 
+import io.concordkv.mvcc.store.MvccStore.KeyspaceHash;
 import io.concordkv.sim.cluster.RunSetup;
 import io.concordkv.sim.cluster.SimCluster;
 import io.concordkv.sim.cluster.SwarmConfig;
@@ -217,7 +218,7 @@ public final class SimRun {
       cluster.nodes().forEach(cluster::start);
       var after = phases.calm();
       Violation.unless(
-          before.equals(after),
+          before.equals(after) || compactedBetween(before, after),
           "restart-keeps-state",
           () -> "before the last power cut " + before + ", after it " + after);
       if (swarm.has(SwarmToggle.KEYSPACES)) {
@@ -231,6 +232,13 @@ public final class SimRun {
     } catch (RuntimeException | Error failure) {
       return report(new Violation("simulator", failure.toString(), failure));
     }
+  }
+
+  /// Whether an automatic compaction explains that two hashes differ. It may come at any time.
+  private boolean compactedBetween(KeyspaceHash before, KeyspaceHash after) {
+    return swarm.has(SwarmToggle.RETENTION)
+        && before.revision() == after.revision()
+        && before.compactRevision() < after.compactRevision();
   }
 
   /// Starts all nodes without faults and waits for the first leader.
