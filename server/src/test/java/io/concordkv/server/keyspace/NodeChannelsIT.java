@@ -79,8 +79,11 @@ final class NodeChannelsIT {
   }
 
   /// Calls an unknown method: a node that answers says so.
-  private Status.Code call(List<Long> nodes) {
+  private Status.Code call(List<Long> nodes) throws InterruptedException {
     Channel channel = Objects.requireNonNull(channels.to(nodes));
+    for (var each : dialled) {
+      awaitQueuedWork(each);
+    }
     var options = CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_SECONDS, TimeUnit.SECONDS);
     try {
       ClientCalls.blockingUnaryCall(
@@ -89,6 +92,14 @@ final class NodeChannelsIT {
     } catch (StatusRuntimeException e) {
       return e.getStatus().getCode();
     }
+  }
+
+  /// gRPC queues the reset of a channel while another thread handles a failed connection. A call in
+  /// this moment is still refused.
+  private static void awaitQueuedWork(ManagedChannel channel) throws InterruptedException {
+    var done = new CountDownLatch(1);
+    channel.notifyWhenStateChanged(ConnectivityState.SHUTDOWN, done::countDown);
+    assertThat(done.await(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
   }
 
   /// Lets all connections fail as often as in an outage of many minutes.
