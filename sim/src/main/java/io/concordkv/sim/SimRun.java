@@ -159,9 +159,9 @@ public final class SimRun {
     var env = node == null ? null : node.env();
     if (node != null && up != null && env != null) {
       var shard = up.defaultShard();
-      oracle.look(node.name(), shard);
-      bounds.look(node.name(), shard);
       var status = up.raftStatus();
+      oracle.look(node.name(), shard, status);
+      bounds.look(node.name(), shard, status);
       disturbance.look(up, status);
       if (swarm.leaseDriftPercent() > 0) {
         BooleanSupplier lease = () -> up.equals(node.up()) && up.replica().leaseHolds();
@@ -175,7 +175,7 @@ public final class SimRun {
       if (swarm.has(SwarmToggle.KEYSPACES)) {
         shards.look(node.name(), up, env);
       }
-      sightings.look(node);
+      sightings.look(node, status);
     }
     clients.look();
   }

@@ -323,15 +323,19 @@ public final class SimDisk {
       throw new FileException(Kind.NOT_FOUND, "list", directory, null);
     }
     var found = new TreeSet<String>();
-    addChildren(directory, names.keySet(), found);
+    addChildren(directory, names.navigableKeySet(), found);
     addChildren(directory, directories, found);
     return List.copyOf(found);
   }
 
-  static void addChildren(String directory, Iterable<String> paths, SortedSet<String> found) {
-    for (var path : paths) {
-      if (!path.isEmpty() && parent(path).equals(directory)) {
-        found.add(path.substring(path.lastIndexOf('/') + 1));
+  static void addChildren(String directory, SortedSet<String> paths, SortedSet<String> found) {
+    var prefix = directory.isEmpty() ? "" : directory + "/";
+    for (var path : paths.tailSet(prefix)) {
+      if (!path.startsWith(prefix)) {
+        return;
+      }
+      if (!path.isEmpty() && path.indexOf('/', prefix.length()) < 0) {
+        found.add(path.substring(prefix.length()));
       }
     }
   }

@@ -6,7 +6,7 @@ import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.StoredFile;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.SortedMap;
+import java.util.NavigableMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -15,9 +15,9 @@ import java.util.TreeSet;
 final class SimMedium implements FileSystem {
   private final SimDisk disk;
   private final SortedSet<String> directories;
-  private final SortedMap<String, SimInode> names;
+  private final NavigableMap<String, SimInode> names;
 
-  SimMedium(SimDisk disk, SortedSet<String> directories, SortedMap<String, SimInode> names) {
+  SimMedium(SimDisk disk, SortedSet<String> directories, NavigableMap<String, SimInode> names) {
     this.disk = disk;
     this.directories = directories;
     this.names = names;
@@ -50,7 +50,7 @@ final class SimMedium implements FileSystem {
   @Override
   public List<String> list(String directory) {
     var found = new TreeSet<String>();
-    SimDisk.addChildren(directory, names.keySet(), found);
+    SimDisk.addChildren(directory, names.navigableKeySet(), found);
     SimDisk.addChildren(directory, directories, found);
     return List.copyOf(found);
   }

@@ -91,15 +91,15 @@ public final class ShardChecks implements FrameObserver {
     for (var shard : node.hosted()) {
       if (shard.id() != Node.GROUP) {
         look(name, shard, env);
-        long last = shard.replica().status().last().index();
-        checks(shard.id()).lastIndex.put(node.id(), last);
       }
     }
   }
 
   private void look(String name, HostedShard shard, Env env) {
     var checks = checks(shard.id());
-    checks.oracle.look(name, shard);
+    var status = shard.replica().status();
+    checks.oracle.look(name, shard, status);
+    checks.lastIndex.put(status.id(), status.last().index());
     checks.states.look(name, shard, env);
     checks.files.look(name, shard, env);
   }

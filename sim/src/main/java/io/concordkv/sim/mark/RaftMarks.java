@@ -31,14 +31,9 @@ public final class RaftMarks implements FrameObserver {
 
   /// Compares the node's status with the previous one. Call it after every event of the node's
   /// loop.
-  public void look(SimNode node) {
-    var up = node.up();
-    if (up == null) {
-      return;
-    }
+  public void look(SimNode node, RaftStatus now) {
     // Most events change no visible status, so the comparison must be cheap.
     var before = seen.get(node.name());
-    var now = up.raftStatus();
     if (before == null || before.life != node.lives()) {
       born(now, before);
     } else {

@@ -59,7 +59,11 @@ public final class ClusterOracle implements FrameObserver {
 
   /// Checks a member. Call this after every event of its loop.
   public void look(String name, HostedShard node) {
-    var now = node.replica().status();
+    look(name, node, node.replica().status());
+  }
+
+  /// The same for a caller that has the member's present status.
+  public void look(String name, HostedShard node, RaftStatus now) {
     var witness = witnesses.get(now.id());
     if (witness == null) {
       var medium = new DurableLog(media.apply(name), WAL, node.id());

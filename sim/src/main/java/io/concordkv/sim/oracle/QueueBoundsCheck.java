@@ -33,8 +33,8 @@ public final class QueueBoundsCheck {
   }
 
   /// Checks a node. Call this after every event of its loop.
-  public void look(String name, HostedShard node) {
-    look(name, node, node.replica().status(), node.backlog());
+  public void look(String name, HostedShard node, RaftStatus now) {
+    look(name, node, now, node.backlog());
   }
 
   void look(String name, Object life, RaftStatus now, NodeBacklog backlog) {

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 /// repeated.
 public final class WalFollower {
   /// Small, because a call seldom reads more.
-  private static final int WINDOW_BYTES = 8 << 10;
+  private static final int WINDOW_BYTES = 1 << 10;
 
   private final FileSystem files;
   private final String directory;
