@@ -24,6 +24,7 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.maintenance.ClusterAlarms;
 import io.concordkv.node.maintenance.EtcdSnapshots;
+import io.concordkv.node.maintenance.LogLossHorizon;
 import io.concordkv.node.maintenance.NodeSnapshots;
 import io.concordkv.node.members.ClusterMembership;
 import io.concordkv.node.members.MemberIdentity;
@@ -76,6 +77,7 @@ public final class Node implements EtcdStore {
   private final LoadSurvey survey;
   private final ClusterPlacement placement;
   private final PlacementDriver placementDriver;
+  private final LogLossHorizon lossHorizon;
   private final List<Runnable> memberObservers = new ArrayList<>();
   private boolean closed;
 
@@ -112,6 +114,7 @@ public final class Node implements EtcdStore {
     placementDriver =
         new PlacementDriver(
             env.clock(), config.members(), hosted, survey, placement, keyspaces.removal());
+    lossHorizon = new LogLossHorizon(host, hosted.replica(), hosted.stateMachine());
     env.loop().post(this::sweep);
   }
 
@@ -376,6 +379,7 @@ public final class Node implements EtcdStore {
 
   private void sweep() {
     if (!closed) {
+      lossHorizon.sweep();
       var due = shards.sweep();
       placementDriver.sweep();
       due.forEach(shard -> transactions.sweep(HostedShards.local(shard)));

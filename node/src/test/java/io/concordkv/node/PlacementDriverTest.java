@@ -237,13 +237,7 @@ final class PlacementDriverTest {
     long id = id(dead);
     create("first", 0);
     kill(dead);
-    var founded = KeyspaceSettings.DEFAULT.withReplicas(1);
-    change(reply ->
-        nodes
-            .one("n0")
-            .node()
-            .keyspaces()
-            .change(map -> map.create("a", founded, List.of(id)), reply));
+    change(reply -> TestNodes.create(nodes.one("n0").node(), "a", List.of(id), reply));
     place("a", "n0");
     nodes.simulation.runFor(Duration.ofSeconds(15));
 
@@ -291,6 +285,31 @@ final class PlacementDriverTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {-4, -2, -1, 0, 1, 2, 4, 100})
+  void no_placement_has_a_member_that_is_removed_at_the_same_time(int removalLeadMillis) {
+    long id = id(bystander());
+    var leader = nodes.leader().node();
+    nodes.simulation.runFor(Duration.ofSeconds(15));
+    var ends = new ArrayList<>();
+    Runnable removal = () -> leader.membership().remove(id, Reply.from(ends::add, ends::add));
+    Runnable placement =
+        () -> TestNodes.create(leader, "a", List.of(id), Reply.from(ends::add, ends::add));
+    var state = leader.defaultShard().stateMachine();
+    nodes.simulation.observe(() -> {
+      if (state.member(id) == null) {
+        assertThat(state.shardMap().shards()).noneMatch(shard -> shard.placement().contains(id));
+      }
+    });
+
+    (removalLeadMillis < 0 ? placement : removal).run();
+    nodes.simulation.runFor(Duration.ofMillis(Math.abs(removalLeadMillis)));
+    (removalLeadMillis < 0 ? removal : placement).run();
+    nodes.until("both calls end", () -> ends.size() == 2);
+
+    assertThat(state.member(id) == null || state.shardMap().keyspace("a") != null).isTrue();
+  }
+
   @Test
   void a_dead_member_is_removed_if_every_keyspace_keeps_its_quorum() {
     long shard = create("a", 0);
@@ -299,6 +318,25 @@ final class PlacementDriverTest {
     nodes.leader();
     remove("n0", dead);
     awaitHolders(shard, "n0", "n1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"n1", "n2"})
+  void no_shard_counts_on_a_removed_member_that_still_runs(String removed) {
+    long shard = create("a", 0);
+    long id = id(removed);
+    var replica = hosted(nodes.one("n0"), shard).replica();
+    holders(shard)
+        .forEach(name -> hosted(nodes.one(name), shard).replica().transferLeadership(id("n0")));
+    nodes.until("n0 leads", () -> replica.status().leader() == id("n0"));
+    kill(removed);
+    nodes.leader();
+    remove("n0", id);
+    nodes.start(removed);
+    place("a", "n0");
+
+    nodes.until("one has left", () -> replica.status().configuration().voters().size() < 3);
+    assertThat(replica.status().configuration().voters()).doesNotContain(id);
   }
 
   @Test

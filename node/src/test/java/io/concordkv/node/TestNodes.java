@@ -10,6 +10,8 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.KeyspaceSettings;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.members.ClusterMembership;
 import io.concordkv.node.shard.Member;
@@ -268,6 +270,12 @@ public final class TestNodes {
 
   ClusterMembership.Added add(One at, String name, MemberType type) {
     return ask(reply -> at.node().membership().add(List.of(url(name)), type, reply));
+  }
+
+  /// Asks for a keyspace whose first replicas are on `founders`.
+  public static void create(Node at, String name, List<Long> founders, Reply<ShardMap> reply) {
+    var settings = KeyspaceSettings.DEFAULT.withReplicas(founders.size());
+    at.keyspaces().change(map -> map.create(name, settings, founders), reply);
   }
 
   void put(One at, String key) {

@@ -56,6 +56,10 @@ public final class ReplicaHost implements AutoCloseable {
   private final EarlyVotes earlyVotes = new EarlyVotes();
   private final List<WalDamage> damages = new ArrayList<>();
   private LongConsumer woken = _ -> {};
+
+  /// The first group that has certainly lost no records; 0: not known yet.
+  private long firstIntact;
+
   private long trimTo;
   private long quiescedTrimmedAt;
   private boolean quiescedFlush;
@@ -116,6 +120,13 @@ public final class ReplicaHost implements AutoCloseable {
     trimTo = Math.max(trimTo, damage.to());
   }
 
+  /// Declares that `group` and all later groups were created after the log was opened, so its
+  /// damage does not concern them. From now on, an earlier group without records starts as a
+  /// suspect member after any damage, as after a lost end of the log.
+  public void intactFrom(long group) {
+    firstIntact = group;
+  }
+
   /// Whether the removal of a damaged part is in progress.
   public boolean trimmingDamage() {
     return wal.start() < trimTo;
@@ -159,12 +170,19 @@ public final class ReplicaHost implements AutoCloseable {
     if (removedIn(group) > 0 && !logs.containsKey(group)) {
       return ReplicaRecovery.returning(removedIn(group));
     }
+    var log = logs.remove(group);
+    boolean lost = wal.tail() == WalTail.LOST;
+    if (log == null && firstIntact > 0) {
+      lost = group < firstIntact && (lost || !damages.isEmpty());
+    } else if (log == null && !damages.isEmpty()) {
+      log = newLog(group);
+    }
     return ReplicaRecovery.of(
         config.raft().id(),
         config.bootstrap(),
-        damages.isEmpty() || logs.containsKey(group) ? logs.remove(group) : newLog(group),
+        log,
         applied,
-        wal.tail() == WalTail.LOST,
+        lost,
         env.files().describe(this.config.directory()));
   }
 

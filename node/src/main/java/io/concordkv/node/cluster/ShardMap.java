@@ -118,6 +118,11 @@ public final class ShardMap {
     return shard < head.nextShard() && !index.shards.containsKey(shard);
   }
 
+  /// The id of the next new shard. Ids only grow.
+  public long nextShard() {
+    return head.nextShard();
+  }
+
   /// The nodes with labels, in order of id.
   public Collection<NodeDescriptor> nodes() {
     return Collections.unmodifiableCollection(index.nodes.values());

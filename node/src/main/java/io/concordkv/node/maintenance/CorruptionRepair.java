@@ -47,7 +47,7 @@ public final class CorruptionRepair {
     if (replica.lacksState()) {
       alarms.raise(DamageAlarms.Part.STATE, discarded == null ? "the state is missing" : discarded);
     }
-    for (var damage : host.damages()) {
+    for (var damage : checksLog ? host.damages() : List.<WalDamage>of()) {
       alarms.note("damaged=LOG found=start problem=\"" + damage.error().getMessage() + "\"");
       host.trimDamaged(damage);
     }
