@@ -169,10 +169,10 @@ public record SwarmConfig(
     return possible && drawn.contains(toggle) && !setup.off().contains(toggle);
   }
 
-  /// Whether all nodes have a replica of each keyspace. Damaged data on [#expendable] nodes is then
-  /// a minority of each shard, too.
-  public boolean replicatesEverywhere() {
-    return has(SwarmToggle.ROT);
+  /// Whether only the last [#expendable] nodes get damaged data, and all other nodes have a replica
+  /// of each keyspace. Damaged replicas are then a minority of each shard, however they move.
+  public boolean sparesMajority() {
+    return has(SwarmToggle.ROT) && has(SwarmToggle.KEYSPACES);
   }
 
   /// Number of nodes that may fail for good while the remaining nodes must still serve.

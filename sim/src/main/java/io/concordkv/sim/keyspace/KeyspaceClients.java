@@ -33,6 +33,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// Creates, moves and drops keyspaces, and writes and reads in them.
 ///
@@ -52,7 +53,10 @@ public final class KeyspaceClients {
   private final SimCluster cluster;
   private final SplittableRandom chance;
   private final boolean sharded;
-  private final boolean everywhere;
+
+  /// The number of nodes, from the first one on, that every placement must have.
+  private final int spared;
+
   private final TreeMap<Long, List<Register>> registers = new TreeMap<>();
   private int names;
   private boolean stopped;
@@ -74,7 +78,7 @@ public final class KeyspaceClients {
 
   public KeyspaceClients(Simulation simulation, SimCluster cluster, SwarmConfig swarm) {
     sharded = swarm.has(SwarmToggle.SHARDS);
-    everywhere = swarm.replicatesEverywhere();
+    spared = swarm.sparesMajority() ? swarm.nodes() - swarm.expendable() : 0;
     this.simulation = simulation;
     this.cluster = cluster;
     chance = simulation.random("keyspaces");
@@ -88,6 +92,9 @@ public final class KeyspaceClients {
             () -> {
               if (!stopped) {
                 act();
+                start();
+              } else if (spared > 0) {
+                abandonLostNodes();
                 start();
               }
             });
@@ -110,7 +117,7 @@ public final class KeyspaceClients {
     Reply<ShardMap> ignored = Reply.from(_ -> {}, _ -> {});
     if (kind < 4 || keyspaces.isEmpty()) {
       if (own < MAX_KEYSPACES) {
-        int replicas = everywhere ? 0 : chance.nextInt(4);
+        int replicas = spared > 0 ? 0 : chance.nextInt(4);
         var settings = new KeyspaceSettings(replicas, 0, 4 << 10, false);
         create(node, settings, ignored);
       }
@@ -119,12 +126,31 @@ public final class KeyspaceClients {
     var keyspace = keyspaces.get(chance.nextInt(keyspaces.size()));
     if (kind < 6 && isOwn(keyspace)) {
       node.keyspaces().drop(keyspace.name(), ignored);
-    } else if (kind < 14 && !everywhere) {
+    } else if (kind < 14) {
       var placement = map.shardsOf(keyspace.id()).getFirst().placement();
       var nodes = chance.nextBoolean() ? someNodes() : adjacent(placement);
-      node.keyspaces().place(keyspace.name(), nodes, ignored);
+      node.keyspaces().place(keyspace.name(), withSpared(nodes), ignored);
     } else {
       call(map, keyspace, up.get(chance.nextInt(up.size())), kind < 60);
+    }
+  }
+
+  /// As an operator, takes nodes with lost data out of the placements. No move to them would end.
+  private void abandonLostNodes() {
+    var leader = cluster.leader();
+    var node = leader == null ? null : leader.up();
+    if (node == null) {
+      return;
+    }
+    var sound = cluster.keepers().stream().map(SimNode::id).toList();
+    var map = node.defaultShard().stateMachine().shardMap();
+    for (var shard : map.shards()) {
+      if (!sound.containsAll(shard.placement())) {
+        var name = Objects.requireNonNull(map.keyspace(shard.keyspace())).name();
+        var nodes = shard.placement().stream().filter(sound::contains).toList();
+        node.keyspaces().place(name, nodes, Reply.from(_ -> {}, _ -> {}));
+        return;
+      }
     }
   }
 
@@ -153,6 +179,11 @@ public final class KeyspaceClients {
       nodes.add(one);
     }
     return nodes;
+  }
+
+  private List<Long> withSpared(List<Long> nodes) {
+    var needed = cluster.nodes().stream().limit(spared).map(SimNode::id);
+    return spared == 0 ? nodes : Stream.concat(needed, nodes.stream()).distinct().toList();
   }
 
   private List<Long> someNodes() {

@@ -90,7 +90,7 @@ final class DiskFaults {
   }
 
   void rot(PlannedFault fault, String path, boolean tail) {
-    var victim = field.victim(fault);
+    var victim = damageable(fault);
     if (!expendable(victim)) {
       return;
     }
@@ -113,7 +113,7 @@ final class DiskFaults {
   }
 
   void astray(PlannedFault fault, boolean misdirected) {
-    var victim = field.victim(fault);
+    var victim = damageable(fault);
     if (!expendable(victim)) {
       return;
     }
@@ -137,6 +137,14 @@ final class DiskFaults {
             field.cluster.start(victim);
           });
     }
+  }
+
+  private SimNode damageable(PlannedFault fault) {
+    int count = field.swarm.expendable();
+    if (!field.swarm.sparesMajority() || field.swarm.setup().beyond() || count == 0) {
+      return field.victim(fault);
+    }
+    return field.cluster.nodes().reversed().get(fault.victim() % count);
   }
 
   private boolean expendable(SimNode node) {
