@@ -19,6 +19,9 @@ import java.util.List;
 /// @param directory the directory of the shard in the data directory: empty, or with a final slash
 /// @param first the first log entry, which all founders write alike; empty on a node that joins
 record ShardSite(long id, String directory, ConfigurationEntry first) {
+  /// The first entry of a node that joins.
+  static final ConfigurationEntry JOINS = new ConfigurationEntry(Configuration.EMPTY, Bytes.EMPTY);
+
   private static final String SHARDS = "shards";
   private static final String STATE = "state";
 
@@ -32,9 +35,7 @@ record ShardSite(long id, String directory, ConfigurationEntry first) {
     return new ShardSite(
         shard.id(),
         directory(shard.id()),
-        founds
-            ? firstEntry(shard.id(), shard.founders())
-            : new ConfigurationEntry(Configuration.EMPTY, Bytes.EMPTY));
+        founds ? firstEntry(shard.id(), shard.founders()) : JOINS);
   }
 
   private static ConfigurationEntry firstEntry(long id, List<Long> nodes) {

@@ -4,23 +4,18 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.NodeConfig;
-import io.concordkv.node.command.Command;
-import io.concordkv.node.command.CommandEnvelope;
-import io.concordkv.node.command.EnvelopeCodec;
-import io.concordkv.node.command.RequestId;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.shard.ShardStateMachine;
-import io.concordkv.raft.Configuration;
-import io.concordkv.raft.ConfigurationEntry;
-import io.concordkv.raft.LogPosition;
-import io.concordkv.raft.RaftConfig;
 import io.concordkv.raft.SnapshotMark;
-import io.concordkv.replica.ReplicaConfig;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import io.concordkv.transport.SilentTransport;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Makes one member the whole cluster after the permanent loss of a quorum. The node must be
@@ -28,15 +23,28 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It appends a configuration with this member alone, in a term that no other member can have seen,
 /// and a record of the operator and the time. The next start replays the log up to this entry. All
-/// other members count as removed.
+/// other members count as removed. The same happens in each shard of a keyspace with a replica
+/// here.
 ///
 /// Entries that only the lost members had are lost. If those members still run, they can continue
 /// as a second cluster of the same name until they connect to this one.
 public final class UnsafeRecovery {
   /// The result.
   ///
-  /// @param index of the entry that records the recovery
-  public record Done(long cluster, long member, long index) {}
+  /// @param index of the entry that records the recovery; 0 if only shards were recovered
+  /// @param shards the shards of keyspaces whose only member this one is now
+  /// @param unusable the shards whose replica here had not arrived, was leaving or is damaged
+  public record Done(
+      long cluster, long member, long index, List<Long> shards, List<Long> unusable) {
+    public Done {
+      shards = List.copyOf(shards);
+      unusable = List.copyOf(unusable);
+    }
+
+    public Done(long cluster, long member, long index) {
+      this(cluster, member, index, List.of(), List.of());
+    }
+  }
 
   private UnsafeRecovery() {}
 
@@ -50,6 +58,24 @@ public final class UnsafeRecovery {
   ///
   /// @param by the operator, for the record
   public static void run(Env env, NodeConfig config, long cluster, String by, Consumer<Done> then) {
+    locked(env, config, cluster, null, by, then);
+  }
+
+  /// As [#run], but only for these shards of keyspaces, in a cluster that has kept its quorum.
+  /// Changes nothing unless the node has a usable replica of each.
+  public static void shards(
+      Env env, NodeConfig config, long cluster, List<Long> shards, String by, Consumer<Done> then) {
+    locked(env, config, cluster, shards, by, then);
+  }
+
+  /// @param only null: the default shard and all others
+  private static void locked(
+      Env env,
+      NodeConfig config,
+      long cluster,
+      @Nullable List<Long> only,
+      String by,
+      Consumer<Done> then) {
     if (!MemberIdentity.isSettled(env.files())) {
       throw new ConcordException(
           ErrorCode.MEMBER_NOT_FOUND,
@@ -62,6 +88,7 @@ public final class UnsafeRecovery {
           env,
           config,
           cluster,
+          only,
           by,
           done -> {
             lock.close();
@@ -76,7 +103,12 @@ public final class UnsafeRecovery {
   }
 
   private static void begin(
-      Env env, NodeConfig config, long cluster, String by, Consumer<Done> then) {
+      Env env,
+      NodeConfig config,
+      long cluster,
+      @Nullable List<Long> only,
+      String by,
+      Consumer<Done> then) {
     var identity = MemberIdentity.read(env.files());
     if (identity.cluster() != cluster) {
       throw new ConcordException(
@@ -86,40 +118,55 @@ public final class UnsafeRecovery {
     }
     var host =
         ReplicaHost.open(env, new SilentTransport(), config.host(identity.member()), (_, _) -> {});
-    var engine = LsmEngine.openDeterministic(env, "state", config.lsm());
-    var stored = ShardStateMachine.stored(engine);
-    var first = identity.firstEntry(Node.GROUP);
-    if (isWitness(identity, stored)) {
-      host.close();
-      engine.close();
-      throw new ConcordException(
-          ErrorCode.NOT_SUPPORTED_FOR_WITNESS,
-          env.files().describe("")
-              + " is the directory of a witness, which has none of the cluster's data: nothing was"
-              + " changed. Recover a member that has it");
+    var replicas = new ForcedReplicas(env, config, host, identity.member(), by);
+    boolean begun = false;
+    try (var engine = LsmEngine.openDeterministic(env, "state", config.lsm())) {
+      var stored = ShardStateMachine.stored(engine);
+      if (isWitness(identity, stored)) {
+        throw new ConcordException(
+            ErrorCode.NOT_SUPPORTED_FOR_WITNESS,
+            env.files().describe("")
+                + " is the directory of a witness, which has none of the cluster's data: nothing was"
+                + " changed. Recover a member that has it");
+      }
+      var actions = new TreeMap<Long, Runnable>();
+      var unusable = new ArrayList<Long>();
+      for (long shard : new TreeSet<>(only == null ? host.unstarted() : only)) {
+        var action = replicas.prepare(shard, engine);
+        if (action != null) {
+          actions.put(shard, action);
+        } else if (only != null) {
+          throw noReplica(env, shard);
+        } else if (shard != Node.GROUP) {
+          unusable.add(shard);
+        }
+      }
+      actions.values().forEach(Runnable::run);
+      var shards = List.copyOf(actions.keySet());
+      LongConsumer done =
+          index -> {
+            host.close();
+            then.accept(new Done(cluster, identity.member(), index, shards, unusable));
+          };
+      if (only == null) {
+        replicas.forceDefault(identity.firstEntry(Node.GROUP), stored, done);
+      } else {
+        host.sync(() -> done.accept(0));
+      }
+      begun = true;
+    } finally {
+      if (!begun) {
+        host.close();
+      }
     }
-    var replica =
-        new ReplicaConfig(
-            Node.GROUP, first, RaftConfig.of(identity.member()), 1, 0, config.catchUpBytes(), 0);
-    var applied = stored == null ? new SnapshotMark(LogPosition.START, first.next()) : stored;
-    var command = new Command.Recover(List.of(identity.member()), by);
-    var context =
-        EnvelopeCodec.encode(
-            CommandEnvelope.of(
-                Node.GROUP,
-                new RequestId(identity.member(), 0, 0),
-                env.clock().wall().toEpochMilli(),
-                command));
-    var alone = Configuration.of(List.of(identity.member()));
-    host.force(
-        replica,
-        applied,
-        new ConfigurationEntry(alone, context),
-        index -> {
-          host.close();
-          engine.close();
-          then.accept(new Done(cluster, identity.member(), index));
-        });
+  }
+
+  private static ConcordException noReplica(Env env, long shard) {
+    return new ConcordException(
+        ErrorCode.SHARD_NOT_FOUND,
+        "%s has no usable replica of shard %s: nothing was changed. Choose a member that has one;"
+                .formatted(env.files().describe(""), Long.toUnsignedString(shard))
+            + " `concord shard list` prints them");
   }
 
   private static boolean isWitness(MemberIdentity identity, @Nullable SnapshotMark stored) {

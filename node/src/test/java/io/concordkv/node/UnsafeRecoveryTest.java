@@ -3,13 +3,25 @@ package io.concordkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.env.Env;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.RangeQuery;
+import io.concordkv.mvcc.Result;
+import io.concordkv.mvcc.Span;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.ShardMap;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class UnsafeRecoveryTest {
-  private final TestNodes nodes = TestNodes.found(3, NodeConfig.DEFAULT);
+  private TestNodes nodes = TestNodes.found(3, NodeConfig.DEFAULT);
 
   private UnsafeRecovery.Done recover(Env env, long cluster) {
     var done = new ArrayList<UnsafeRecovery.Done>();
@@ -53,5 +65,172 @@ class UnsafeRecoveryTest {
     nodes.start("n0");
     nodes.settle();
     assertThat(nodes.one("n0").members).hasSize(3);
+  }
+
+  private List<Long> ids(String... names) {
+    return Stream.of(names).map(name -> nodes.one(name).node().id()).toList();
+  }
+
+  /// Creates a keyspace with the key `k`. Returns its shard.
+  private long create(String name, String... founders) {
+    var ends = new ArrayList<Object>();
+    TestNodes.create(nodes.one("n0").node(), name, ids(founders), Reply.from(ends::add, ends::add));
+    nodes.until("it exists", () -> !ends.isEmpty());
+    long shard = ((ShardMap) ends.getFirst()).nextShard() - 1;
+    put(founders[0], shard, "k");
+    nodes.simulation.runFor(Duration.ofSeconds(2));
+    return shard;
+  }
+
+  private HostedShard replica(String name, long shard) {
+    nodes.until(
+        "it has a leader",
+        () -> {
+          var here = nodes.one(name).node().hosted(shard);
+          return here != null && here.replica().status().leader() != 0;
+        });
+    return Objects.requireNonNull(nodes.one(name).node().hosted(shard));
+  }
+
+  private void put(String name, long shard, String key) {
+    var replica = replica(name, shard);
+    var put = new Operation.Put(Bytes.of(key), Bytes.of("v"), 0, false, false, false);
+    nodes.<Result>ask(reply -> replica.write(put, reply));
+  }
+
+  private long keys(String name, long shard) {
+    var replica = replica(name, shard);
+    var all = RangeQuery.of(new Span(Bytes.of("\0"), Bytes.of("\0")));
+    return nodes.<Result.Ranged>ask(reply -> replica.range(all, false, reply)).count();
+  }
+
+  private void awaitVoters(long shard, String... names) {
+    var replica = replica(names[0], shard).replica();
+    var expected = new TreeSet<>(ids(names));
+    nodes.until(
+        "the replicas move", () -> replica.status().configuration().voters().equals(expected));
+  }
+
+  private UnsafeRecovery.Done recoverShards(String name, long cluster, Long... shards) {
+    var done = new ArrayList<UnsafeRecovery.Done>();
+    var env = nodes.simulation.env(name);
+    UnsafeRecovery.shards(env, NodeConfig.DEFAULT, cluster, List.of(shards), "somebody", done::add);
+    nodes.until("it is durable", () -> !done.isEmpty());
+    return done.getFirst();
+  }
+
+  @Test
+  void the_keyspaces_of_the_member_continue_and_get_replicas_on_new_members() {
+    long shared = create("shared", "n0", "n1", "n2");
+    long own = create("own", "n0");
+    create("lost", "n1");
+    long cluster = nodes.one("n0").node().cluster();
+    List.of("n2", "n1", "n0").forEach(nodes::kill);
+    assertThat(recover(nodes.simulation.env("n0"), cluster).shards()).containsExactly(shared, own);
+
+    var alone = nodes.start("n0");
+    put("n0", shared, "l");
+    assertThat(keys("n0", own)).isOne();
+    nodes.settle();
+    nodes.add(alone, "n3", false);
+    nodes.join("n3", alone);
+    awaitVoters(shared, "n0", "n3");
+    assertThat(keys("n3", shared)).isEqualTo(2);
+
+    var ends = new ArrayList<Object>();
+    alone.node().keyspaces().drop("lost", Reply.from(ends::add, ends::add));
+    nodes.until("the call ends", () -> !ends.isEmpty());
+    assertThat(((ShardMap) ends.getFirst()).keyspace("lost")).isNull();
+  }
+
+  /// Other shards may have intents of those terms, which only a leader of a later term ends.
+  @Test
+  void a_shard_continues_after_the_terms_that_the_member_has_missed() {
+    long shard = create("a", "n0", "n1", "n2");
+    long cluster = nodes.one("n0").node().cluster();
+    nodes.kill("n0");
+    for (int i = 0; i < 5; i++) {
+      nodes.kill("n2");
+      nodes.simulation.runFor(Duration.ofSeconds(5));
+      nodes.start("n2");
+      replica("n2", shard);
+    }
+    long missed = replica("n1", shard).replica().status().hardState().term();
+    List.of("n2", "n1").forEach(nodes::kill);
+    recover(nodes.simulation.env("n0"), cluster);
+
+    nodes.start("n0");
+    assertThat(replica("n0", shard).replica().status().hardState().term()).isGreaterThan(missed);
+  }
+
+  @Test
+  void one_shard_continues_in_a_cluster_that_has_kept_its_quorum() {
+    long shard = create("a", "n1", "n2");
+    long other = create("b", "n0", "n1", "n2");
+    long cluster = nodes.one("n0").node().cluster();
+    long dead = nodes.one("n2").node().id();
+    List.of("n2", "n1").forEach(nodes::kill);
+    assertThat(recoverShards("n1", cluster, shard).shards()).containsExactly(shard);
+
+    nodes.start("n1");
+    put("n1", shard, "l");
+    assertThat(replica("n1", other).replica().status().configuration().voters()).hasSize(3);
+    nodes.simulation.runFor(Duration.ofSeconds(15));
+    var ends = new ArrayList<Object>();
+    nodes.one("n0").node().membership().remove(dead, Reply.from(ends::add, ends::add));
+    nodes.until("the call ends", () -> !ends.isEmpty());
+    awaitVoters(shard, "n1", "n0");
+    assertThat(keys("n0", shard)).isEqualTo(2);
+  }
+
+  @Test
+  void another_remaining_replica_of_a_recovered_shard_is_copied_again() {
+    nodes = TestNodes.found(5, NodeConfig.DEFAULT);
+    long shard = create("a", "n0", "n1", "n2", "n3");
+    long cluster = nodes.one("n0").node().cluster();
+    nodes.kill("n1");
+    put("n0", shard, "lost");
+    List.of("n2", "n3").forEach(nodes::kill);
+    recoverShards("n1", cluster, shard);
+
+    nodes.start("n1");
+    put("n1", shard, "l");
+    put("n1", shard, "m");
+    awaitVoters(shard, "n1", "n0");
+    assertThat(keys("n0", shard)).isEqualTo(3);
+  }
+
+  @Test
+  void nothing_changes_if_the_member_lacks_one_of_the_named_shards() {
+    long here = create("a", "n0", "n1", "n2");
+    long elsewhere = create("b", "n1");
+    long cluster = nodes.one("n0").node().cluster();
+    nodes.kill("n0");
+    for (long wrong : List.of(elsewhere, 99L)) {
+      assertThatThrownBy(() -> recoverShards("n0", cluster, here, wrong))
+          .hasMessageContaining("no usable replica of shard " + wrong)
+          .hasMessageContaining("nothing was changed");
+    }
+
+    nodes.start("n0");
+    put("n0", here, "l");
+    assertThat(keys("n1", here)).isEqualTo(2);
+  }
+
+  @Test
+  void a_replica_that_has_not_arrived_yet_does_not_become_an_empty_keyspace() {
+    long shard = create("a", "n1");
+    long cluster = nodes.one("n0").node().cluster();
+    var target = ids("n0");
+    nodes.kill("n1");
+    nodes.leader();
+    nodes.one("n0").node().keyspaces().place("a", target, Reply.from(_ -> {}, _ -> {}));
+    nodes.until("it waits", () -> nodes.one("n0").node().hosted(shard) != null);
+    nodes.simulation.runFor(Duration.ofSeconds(1));
+    List.of("n2", "n0").forEach(nodes::kill);
+
+    var done = recover(nodes.simulation.env("n0"), cluster);
+    assertThat(done.shards()).isEmpty();
+    assertThat(done.unusable()).containsExactly(shard);
   }
 }

@@ -148,9 +148,28 @@ public final class ReplicaHost implements AutoCloseable {
   /// Call it instead of [#start]; `then` receives the index of the entry after it is durable.
   public void force(
       ReplicaConfig config, SnapshotMark applied, ConfigurationEntry next, LongConsumer then) {
-    var forced = recovery(config, applied).force(next);
+    var forced = recovery(config, applied).force(next, 0);
     forced.repair().forEach(record -> wal.append(record.encode(config.group())));
     wal.sync(wal.end(), () -> then.accept(forced.hardState().committed()));
+  }
+
+  /// As [#force], but returns the action that appends the records; [#sync] makes them durable. Null
+  /// if the replica lacks its state, or is no member at the end of its log.
+  ///
+  /// @param skipped the number of terms to leave out
+  public @Nullable Runnable prepareForce(
+      ReplicaConfig config, SnapshotMark applied, ConfigurationEntry next, long skipped) {
+    var found = recovery(config, applied);
+    if (!found.isUsableBy(this.config.node())) {
+      return null;
+    }
+    var records = found.force(next, skipped).repair();
+    return () -> records.forEach(record -> wal.append(record.encode(config.group())));
+  }
+
+  /// Runs `then` after all records so far are durable.
+  public void sync(Runnable then) {
+    wal.sync(wal.end(), then);
   }
 
   /// Creates a log behind `mark` for a group without one whose state exists. Call it instead of

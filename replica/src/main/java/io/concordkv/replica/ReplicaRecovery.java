@@ -121,11 +121,24 @@ record ReplicaRecovery(
     return recovery;
   }
 
+  /// Whether the replica has a state, and is a member at the end of its log.
+  boolean isUsableBy(long self) {
+    var configuration = start.configuration();
+    for (var entry : entries) {
+      if (entry.kind() == Entry.Kind.CONFIGURATION) {
+        configuration = entry.configuration();
+      }
+    }
+    return !lacksState && configuration.members().contains(self);
+  }
+
   /// This state with `next` appended in a new term, and with all entries committed, whatever other
   /// members know.
-  ReplicaRecovery force(ConfigurationEntry next) {
+  ///
+  /// @param skipped the number of terms to leave out
+  ReplicaRecovery force(ConfigurationEntry next, long skipped) {
     var last = entries.isEmpty() ? start.last() : entries.getLast().position();
-    long term = Math.max(hardState.term(), last.term()) + 1;
+    long term = Math.max(hardState.term(), last.term()) + 1 + skipped;
     var forced = new Entry(last.index() + 1, term, Entry.Kind.CONFIGURATION, next.encode());
     var state = new HardState(term, 0, forced.index());
     var all = new ArrayList<>(entries);

@@ -25,5 +25,12 @@ final class ForcedCluster {
             + " removes all other members member={} cluster={}",
         Long.toHexString(done.member()),
         Long.toHexString(done.cluster()));
+    if (!done.shards().isEmpty() || !done.unusable().isEmpty()) {
+      LOG.warn(
+          "keyspaces continue with the usable replicas of this member. A transaction over several"
+              + " shards may have lost a part of its writes recovered={} unusable={}",
+          done.shards().size(),
+          done.unusable());
+    }
   }
 }

@@ -10,10 +10,13 @@ import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.node.UnsafeRecovery;
 import io.concordkv.node.UnsafeRecovery.Done;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.cluster.ShardMap;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /// The command `concord recover --unsafe`: after a permanent loss of the quorum, makes the member
 /// with the given data directory the only member.
@@ -21,12 +24,13 @@ public final class RecoverCommand {
   private static final String UNSAFE = "unsafe";
   private static final String DATA_DIR = "data-dir";
   private static final String CLUSTER_ID = "cluster-id";
-  private static final List<String> FLAGS = List.of(UNSAFE, DATA_DIR, CLUSTER_ID);
+  private static final String SHARD = "shard";
+  private static final List<String> FLAGS = List.of(UNSAFE, DATA_DIR, CLUSTER_ID, SHARD);
   private static final int HEX_DIGITS = 16;
 
   private static final String USAGE =
       """
-      Usage: concord recover --unsafe --data-dir DIR --cluster-id HEX
+      Usage: concord recover --unsafe --data-dir DIR --cluster-id HEX [--shard ID,...]
 
       For a cluster that has lost its quorum for good. The member whose data lies in DIR, which must
       not run, becomes the only member; all others count as removed, for ever.
@@ -34,6 +38,13 @@ public final class RecoverCommand {
       THIS CAN LOSE ACKNOWLEDGED WRITES: those that only the lost members had. Choose the member with
       the highest raft index that is left. Make sure that no other member runs or will run again, and
       make a copy of DIR first. Start it afterwards as before, and add new members.
+
+      Keyspaces continue with the replicas in DIR. A transaction over several of them may have lost a
+      part of its writes. Keyspaces without a replica in DIR are lost: drop them.
+
+      With --shard, the cluster keeps its members, and only these shards of keyspaces continue with
+      their replicas in DIR. Use it if they alone have lost their quorum; concord shard list prints the
+      ids. Their lost members must never run again: remove them afterwards.
 
       HEX is the id of the cluster. The log of a server has it (cluster=HEX) as soon as there is a
       leader. The decimal form in the output of concord member list --consistency=s -w fields is
@@ -53,6 +64,7 @@ public final class RecoverCommand {
       var flags = flags(arguments);
       var directory = Path.of(value(flags, DATA_DIR));
       long cluster = cluster(value(flags, CLUSTER_ID));
+      var shards = flags.containsKey(SHARD) ? shards(value(flags, SHARD)) : List.<Long>of();
       if (!flags.getOrDefault(UNSAFE, "false").equals("true")) {
         throw bad("this can lose acknowledged writes; add --unsafe to confirm");
       }
@@ -63,13 +75,14 @@ public final class RecoverCommand {
           "WARNING: unsafe recovery of "
               + directory
               + ". Writes that only the lost members had are lost.");
-      var done = recover(directory, cluster);
-      System.out.println(
-          "Member %x is now the only member of cluster %x (log entry %d)."
-              .formatted(done.member(), done.cluster(), done.index()));
-      System.err.println(
-          "WARNING: no other member of this cluster may ever run again. Start this one, check its"
-              + " data, and add new members.");
+      if (shards.isEmpty()) {
+        reportCluster(recover(directory, cluster));
+      } else {
+        reportShards(recover(directory, cluster, shards));
+        System.err.println(
+            "WARNING: the lost members of these shards may never run again. Start this member, check"
+                + " its data, and remove them from the cluster.");
+      }
       return ExitCode.OK.number();
     } catch (CommandFailure e) {
       System.err.println("Error: " + e.getMessage());
@@ -79,6 +92,44 @@ public final class RecoverCommand {
       System.err.println("Error: " + e.getMessage());
       return ExitCode.ERROR.number();
     }
+  }
+
+  private static void reportCluster(Done done) {
+    System.out.println(
+        "Member %x is now the only member of cluster %x (log entry %d)."
+            .formatted(done.member(), done.cluster(), done.index()));
+    reportShards(done);
+    System.err.println(
+        "WARNING: no other member of this cluster may ever run again. Start this one, check its"
+            + " data, and add new members.");
+  }
+
+  private static void reportShards(Done done) {
+    if (!done.shards().isEmpty()) {
+      System.out.println(
+          "Member %x now has the only replica of these shards: %s"
+              .formatted(done.member(), listed(done.shards())));
+      System.err.println(
+          "WARNING: a transaction over several shards may have lost a part of its writes.");
+    }
+    if (!done.unusable().isEmpty()) {
+      System.err.println(
+          "WARNING: the replicas of these shards are incomplete or damaged, so they stay without a"
+              + " leader: "
+              + listed(done.unusable()));
+    }
+  }
+
+  private static String listed(List<Long> shards) {
+    return shards.stream().map(Long::toUnsignedString).collect(Collectors.joining(", "));
+  }
+
+  private static Done recover(Path directory, long cluster, List<Long> shards) {
+    var by = System.getProperty("user.name");
+    return OnLoop.await(
+        directory,
+        "recover",
+        (env, then) -> UnsafeRecovery.shards(env, NodeConfig.DEFAULT, cluster, shards, by, then));
   }
 
   static Done recover(Path directory, long cluster) {
@@ -100,6 +151,9 @@ public final class RecoverCommand {
     if (!words.operands().isEmpty()) {
       throw bad("unexpected argument \"" + words.operands().getFirst() + "\"");
     }
+    if (arguments.stream().filter(word -> word.matches("--?shard(=.*)?")).count() > 1) {
+      throw bad("--shard is repeated; list all ids in one flag, as in --shard=7,8");
+    }
     for (var flag : words.flags().keySet()) {
       if (!FLAGS.contains(flag)) {
         throw bad("unknown flag --" + flag);
@@ -114,6 +168,24 @@ public final class RecoverCommand {
       throw bad("--" + flag + " is missing");
     }
     return value;
+  }
+
+  private static List<Long> shards(String text) {
+    var shards = new ArrayList<Long>();
+    for (var word : text.split("[,;\\s]+", -1)) {
+      if (word.matches("[0-9]{1,18}")) {
+        shards.add(Long.parseLong(word));
+      } else if (!word.isEmpty()) {
+        throw bad("--shard: \"" + word + "\" is no id; concord shard list prints the ids");
+      }
+    }
+    if (shards.isEmpty()) {
+      throw bad("--shard has no id; concord shard list prints the ids");
+    }
+    if (shards.contains(ShardMap.DEFAULT_SHARD)) {
+      throw bad("shard 1 has the members of the cluster: recover it without --shard");
+    }
+    return shards;
   }
 
   /// Parses a cluster id. Hex ids have at most 16 digits, and nearly all decimal ids have more.

@@ -10,8 +10,10 @@ import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.Ran;
 import io.concordkv.cli.ServerUnderTest;
 import io.concordkv.client.ClientException;
+import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.Member;
+import io.concordkv.proto.v1.KeyspaceSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -165,8 +167,17 @@ final class MemberChangeIT {
   @Test
   void one_member_continues_alone_after_a_permanent_loss_of_the_quorum() {
     try (var cluster = ProcessCluster.start("recover", 3);
-        var client = cluster.client(Duration.ofSeconds(5))) {
+        var client = cluster.client(Duration.ofSeconds(5));
+        var inKeyspace =
+            ConcordClient.open(
+                ClientOptions.of(cluster.endpoint(0).text())
+                    .withCallTimeout(Duration.ofSeconds(20))
+                    .withKeyspace("a"))) {
       client.kv().put("k", "v");
+      client.keyspaces().create("a", KeyspaceSettings.getDefaultInstance());
+      inKeyspace.kv().put("k", "of a");
+      // This read needs the write on the first member.
+      assertThat(inKeyspace.kv().get("k")).isPresent();
       var revision = client.kv().put("l", "w").getHeader().getRevision();
       Eventually.holds(
           "the first member has all",
@@ -187,6 +198,13 @@ final class MemberChangeIT {
           .contains("nothing was changed");
       assertThat(recover(directory, "--unsafe", "--cluster-id", id, "more").err())
           .contains("unexpected argument \"more\"");
+      assertThat(recover("--unsafe", directory, "--cluster-id", id, "--shard=2, 9").err())
+          .contains("no usable replica of shard 9: nothing was changed");
+      assertThat(recover("--unsafe", directory, "--cluster-id", id, "--shard=,").err())
+          .contains("--shard has no id");
+      assertThat(recover("--unsafe", directory, "--cluster-id", id, "--shard=2").succeeded())
+          .contains("the only replica of these shards: 2")
+          .doesNotContain("only member of cluster");
       var data = cluster.dataDirectory(0).toString();
       var decimal = Long.toUnsignedString(number);
       assertThat(recover("--data-dir", data, "--cluster-id", decimal, "--unsafe").succeeded())
@@ -197,6 +215,9 @@ final class MemberChangeIT {
       client.kv().put("m", "x");
       assertThat(client.cluster().members(true).getMembersList()).hasSize(1);
       assertThat(client.kv().get("k").orElseThrow().getValue().toStringUtf8()).isEqualTo("v");
+      assertThat(inKeyspace.kv().get("k").orElseThrow().getValue().toStringUtf8())
+          .isEqualTo("of a");
+      inKeyspace.kv().put("l", "of a");
       cluster.restart(1);
       assertThat(cluster.server(1).awaitExit(EXIT)).isZero();
       assertThat(cluster.server(1).output()).contains("was removed from the cluster");

@@ -1,0 +1,76 @@
+package io.concordkv.node;
+
+import io.concordkv.base.CorruptionError;
+import io.concordkv.base.env.Env;
+import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.command.Command;
+import io.concordkv.node.command.CommandEnvelope;
+import io.concordkv.node.command.EnvelopeCodec;
+import io.concordkv.node.command.RequestId;
+import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.raft.Configuration;
+import io.concordkv.raft.ConfigurationEntry;
+import io.concordkv.raft.LogPosition;
+import io.concordkv.raft.RaftConfig;
+import io.concordkv.raft.SnapshotMark;
+import io.concordkv.replica.ReplicaConfig;
+import io.concordkv.replica.ReplicaHost;
+import io.concordkv.storage.engine.lsm.LsmDirectory;
+import io.concordkv.storage.engine.lsm.LsmEngine;
+import java.util.List;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// Makes the replicas of a stopped node the only members of their shards, for [UnsafeRecovery].
+///
+/// @param self the id of the node
+/// @param by the operator, for the record
+record ForcedReplicas(Env env, NodeConfig config, ReplicaHost host, long self, String by) {
+  /// The number of terms that the shard of a keyspace skips. Other shards may have intents from
+  /// terms that this replica has missed, and only a leader of a later term can end them.
+  private static final long SKIPPED_TERMS = 1_000_000;
+
+  /// Forces the default shard. `then` gets the index of the entry after it is durable.
+  ///
+  /// @param stored the applied position of its state; null: none
+  void forceDefault(ConfigurationEntry first, @Nullable SnapshotMark stored, LongConsumer then) {
+    host.force(replica(Node.GROUP, first), applied(first, stored), alone(Node.GROUP), then);
+  }
+
+  /// Returns the action that forces the shard of a keyspace; null if its replica here is unusable.
+  ///
+  /// @param defaultState lends its caches
+  @Nullable Runnable prepare(long shard, LsmEngine defaultState) {
+    if (shard == Node.GROUP || !host.has(shard)) {
+      return null;
+    }
+    SnapshotMark stored;
+    var caches = defaultState.caches().share();
+    try (var state =
+        LsmDirectory.prepare(env, ShardSite.state(shard), config.lsm(), caches).get()) {
+      stored = ShardStateMachine.stored(state);
+    } catch (CorruptionError _) {
+      return null;
+    }
+    return host.prepareForce(
+        replica(shard, ShardSite.JOINS),
+        applied(ShardSite.JOINS, stored),
+        alone(shard),
+        SKIPPED_TERMS);
+  }
+
+  private ReplicaConfig replica(long shard, ConfigurationEntry first) {
+    return new ReplicaConfig(shard, first, RaftConfig.of(self), 1, 0, config.catchUpBytes(), 0);
+  }
+
+  private static SnapshotMark applied(ConfigurationEntry first, @Nullable SnapshotMark stored) {
+    return stored == null ? new SnapshotMark(LogPosition.START, first.next()) : stored;
+  }
+
+  private ConfigurationEntry alone(long shard) {
+    var command = new Command.Recover(List.of(self), by);
+    long now = env.clock().wall().toEpochMilli();
+    var envelope = CommandEnvelope.of(shard, new RequestId(self, 0, 0), now, command);
+    return new ConfigurationEntry(Configuration.of(List.of(self)), EnvelopeCodec.encode(envelope));
+  }
+}
