@@ -96,7 +96,7 @@ public final class ClusterPlacement {
         map.node(id),
         survey.isAlive(id),
         (int) replicas.stream().filter(each -> each.shard() != ShardMap.DEFAULT_SHARD).count(),
-        (int) replicas.stream().filter(LoadReport.Replica::leads).count(),
+        survey.isAlive(id) ? (int) replicas.stream().filter(LoadReport.Replica::leads).count() : 0,
         replicas.stream().mapToLong(LoadReport.Replica::bytes).sum());
   }
 
@@ -113,7 +113,9 @@ public final class ClusterPlacement {
   private ShardState state(ShardMap map, ShardDescriptor shard) {
     var keyspace = map.keyspace(shard.keyspace());
     var known = survey.reports().replica(shard.id());
-    long leader = survey.reports().leader(shard.id());
+    long reported = survey.reports().leader(shard.id());
+    // The last report of a dead node stays for a while.
+    long leader = reported != 0 && survey.isAlive(reported) ? reported : 0;
     return new ShardState(
         shard,
         keyspace == null ? "" : keyspace.name(),

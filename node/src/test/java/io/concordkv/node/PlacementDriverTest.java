@@ -406,6 +406,24 @@ final class PlacementDriverTest {
   }
 
   @Test
+  void the_lists_name_no_dead_member_as_a_leader() {
+    long shard = create("a", 0);
+    long dead = id("n2");
+    place("a", "n2");
+    awaitHolders(shard, "n2");
+    assertThat(states()).anyMatch(state -> state.member().id() == dead && state.leaders() > 0);
+    kill("n2");
+    nodes.leader();
+
+    var lists = new ArrayList<List<ClusterPlacement.ShardState>>();
+    nodes.one("n1").node().placement().shards(Reply.from(lists::add, _ -> {}));
+    nodes.until("the list comes", () -> !lists.isEmpty());
+    assertThat(lists.getFirst().getLast())
+        .matches(state -> state.leader() == 0 && state.leaderless());
+    assertThat(states()).noneMatch(state -> state.member().id() == dead && state.leaders() > 0);
+  }
+
+  @Test
   void a_new_node_gets_its_share_of_replicas_and_leaders() {
     var shards = new ArrayList<Long>();
     for (int i = 0; i < 8; i++) {
