@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.print.ResultOutput;
+import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.authpb.Permission;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
@@ -14,6 +15,7 @@ import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.proto.v1.KeyspaceSettings;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -137,6 +139,25 @@ final class EtcdMigrationIT {
 
   private void assertEqual() {
     assertThat(content(into)).isNotEmpty().isEqualTo(content(from));
+  }
+
+  @Test
+  void a_cluster_is_copied_into_a_keyspace_beside_other_data() {
+    fill(100, 10);
+    var lease = from.lease().grant(60).getID();
+    var _ = from.kv().put(PutRequest.newBuilder().setKey(key(7)).setLease(lease).build());
+    var _ = into.kv().put("other", "data");
+    try (var run = new Run("--to-keyspace=team-a", "--finish")) {
+      assertThat(run.says("keyspace").end()).isNotZero();
+    }
+    var _ = into.keyspaces().create("team-a", KeyspaceSettings.getDefaultInstance());
+    var options = ClientOptions.of(target.endpoint(0).text()).withKeyspace("team-a");
+    try (var run = new Run("--to-keyspace=team-a", "--finish");
+        var keyspace = ConcordClient.open(options)) {
+      assertThat(run.says("safe to switch").end()).isZero();
+      assertThat(content(keyspace)).hasSize(100).isEqualTo(content(from));
+    }
+    assertThat(content(into)).hasSize(1);
   }
 
   @Test

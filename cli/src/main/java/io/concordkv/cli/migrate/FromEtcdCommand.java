@@ -55,6 +55,12 @@ final class FromEtcdCommand implements Callable<Integer> {
   private String to = "";
 
   @Option(
+      names = "--to-keyspace",
+      paramLabel = "name",
+      description = "an empty keyspace of that cluster (default: that of the addresses)")
+  private String toKeyspace = "";
+
+  @Option(
       names = "--to-user",
       paramLabel = "name[:password]",
       description = "user of that cluster; --user is the one of etcd")
@@ -128,7 +134,8 @@ final class FromEtcdCommand implements Callable<Integer> {
     var from = root.options().client(session).withCallTimeout(CALL_TIMEOUT);
     var into =
         new ClientOptions(GlobalOptions.endpoints(to), from.dialTimeout(), from.callTimeout())
-            .withTls(targetTls(from));
+            .withTls(targetTls(from))
+            .withKeyspace(toKeyspace);
     var user =
         GlobalOptions.credentials(
             toUser,
