@@ -144,10 +144,15 @@ public final class WriteCheck {
     }
     if (known.asks == 0 && mutation instanceof Mutation.GrantLease) {
       Violation.unless(--unnamedGrants >= 0, ONCE, () -> "no client asked for " + step);
-    } else if (!(mutation instanceof Mutation.RevokeLease)) {
-      // Leaders revoke expired leases without a client request.
+    } else if (!alsoByLeaders(mutation)) {
       known.mayBeCommitted(mutation);
     }
+  }
+
+  /// Leaders revoke expired leases and compact without a client request.
+  private boolean alsoByLeaders(Mutation mutation) {
+    return mutation instanceof Mutation.RevokeLease
+        || (mutation instanceof Mutation.Compact && retention.compacts());
   }
 
   /// Members refuse a change without a proposal, too, if they know of the alarm. So such an entry
@@ -190,7 +195,7 @@ public final class WriteCheck {
         }
         var known = of(ask.mutation);
         known.refused++;
-        if (!(ask.mutation instanceof Mutation.RevokeLease)) {
+        if (!alsoByLeaders(ask.mutation)) {
           known.mayBeCommitted(ask.mutation);
         }
       }

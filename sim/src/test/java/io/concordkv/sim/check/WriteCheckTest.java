@@ -6,6 +6,7 @@ import static io.concordkv.sim.model.PlantedLog.delete;
 import static io.concordkv.sim.model.PlantedLog.ifValue;
 import static io.concordkv.sim.model.PlantedLog.put;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
@@ -16,6 +17,7 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Header;
+import io.concordkv.node.api.HistoryRetention;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.sim.model.PlantedLog;
 import io.concordkv.sim.violation.Violation;
@@ -119,6 +121,20 @@ class WriteCheckTest {
     var wrong = new Result.PutDone(3, log.model().at(Bytes.of("a"), 2));
     done(commit, answer(new Result.Committed(3, false, List.of(wrong))));
     broken(AnswerChecks.COMMIT);
+  }
+
+  @Test
+  void a_refused_compaction_may_equal_an_earlier_automatic_one() {
+    var automatic = new PlantedLog();
+    var retention = new RetentionCheck(automatic.replay(), new HistoryRetention.Revisions(1), 0);
+    var check = new WriteCheck(automatic.replay(), retention);
+    for (var value : List.of("1", "2")) {
+      check.ask(put("a", value), MEMBER);
+      automatic.commit(put("a", value));
+    }
+    automatic.commit(new Mutation.Compact(2));
+    check.failed(check.ask(new Mutation.Compact(2), MEMBER), ErrorCode.TOO_MANY_REQUESTS);
+    assertThatCode(check::judge).doesNotThrowAnyException();
   }
 
   @Test
