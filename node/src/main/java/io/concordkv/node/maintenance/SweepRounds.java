@@ -48,9 +48,15 @@ public final class SweepRounds<T> {
     }
     var due = new TreeMap<>(busy);
     due.putAll(part);
-    busy.clear();
-    part.clear();
-    due.forEach((id, shard) -> (isIdle.test(shard) ? partOf(id) : busy).put(id, shard));
+    // Most shards stay where they are. New entries for them would keep the garbage collector busy.
+    due.forEach((id, shard) -> {
+      if (!isIdle.test(shard)) {
+        part.remove(id);
+        busy.putIfAbsent(id, shard);
+      } else if (busy.remove(id) != null) {
+        partOf(id).put(id, shard);
+      }
+    });
     return List.copyOf(due.values());
   }
 }
