@@ -356,7 +356,7 @@ public final class HostedShard implements EtcdStore {
   }
 
   void place(List<Long> nodes, ShardStateMachine cluster) {
-    members.place(nodes, cluster::wasRemoved);
+    members.place(nodes, cluster::departs);
   }
 
   /// Runs `task` when all writes acknowledged before the call are applied here. On the loop.

@@ -10,11 +10,9 @@ import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
-import io.concordkv.node.command.MemberType;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.placement.PlacementNode;
 import io.concordkv.node.placement.PlacementRules;
-import io.concordkv.node.shard.Member;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -27,12 +25,14 @@ public final class KeyspaceChanges {
   private final Env env;
   private final HostedShard defaultShard;
   private final FeatureLevels levels;
+  private final LoadSurvey survey;
   private final ShardMapChanges changes;
   private final KeyspaceRemoval removal;
 
   KeyspaceChanges(Env env, HostedShard defaultShard, FeatureLevels levels, LoadSurvey survey) {
     removal = new KeyspaceRemoval(env, this, survey);
     this.levels = levels;
+    this.survey = survey;
     this.env = env;
     this.defaultShard = defaultShard;
     changes = new ShardMapChanges(defaultShard);
@@ -85,7 +85,8 @@ public final class KeyspaceChanges {
 
   /// The placement on the present members. The leader corrects it if one of them is silent.
   private PlacementRules rules(ShardMap map) {
-    var nodes = voters().stream().map(node -> PlacementNode.of(map, node, false, true)).toList();
+    var nodes =
+        survey.voters().stream().map(node -> PlacementNode.of(map, node, false, true)).toList();
     return new PlacementRules(map, nodes);
   }
 
@@ -103,7 +104,7 @@ public final class KeyspaceChanges {
   public void place(String name, List<Long> nodes, Reply<ShardMap> reply) {
     change(
         map -> {
-          var members = voters();
+          var members = survey.voters();
           if (nodes.isEmpty() || !members.containsAll(nodes)) {
             throw new ConcordException(ErrorCode.MEMBER_NOT_FOUND);
           }
@@ -139,14 +140,7 @@ public final class KeyspaceChanges {
   /// The nodes of new shards. While all members are drained, these are all members.
   private List<List<Long>> founders(ShardMap map, int replicas, int shards) {
     return rules(map).found(shards, replicas).stream()
-        .map(chosen -> chosen.isEmpty() ? voters() : chosen)
-        .toList();
-  }
-
-  private List<Long> voters() {
-    return defaultShard.stateMachine().members().stream()
-        .filter(member -> member.type() == MemberType.VOTER)
-        .map(Member::id)
+        .map(chosen -> chosen.isEmpty() ? survey.voters() : chosen)
         .toList();
   }
 

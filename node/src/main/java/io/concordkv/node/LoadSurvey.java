@@ -46,8 +46,9 @@ final class LoadSurvey {
 
   /// The nodes that can have replicas of keyspaces.
   List<Long> voters() {
-    return members().stream()
-        .filter(member -> member.type() == MemberType.VOTER)
+    var cluster = shards.defaultShard().stateMachine();
+    return cluster.members().stream()
+        .filter(member -> member.type() == MemberType.VOTER && !cluster.departs(member.id()))
         .map(Member::id)
         .toList();
   }

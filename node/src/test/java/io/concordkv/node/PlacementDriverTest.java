@@ -16,6 +16,7 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.command.Command;
 import io.concordkv.node.placement.BalancingStrategy;
 import io.concordkv.node.shard.Member;
 import java.time.Duration;
@@ -308,6 +309,19 @@ final class PlacementDriverTest {
     nodes.until("both calls end", () -> ends.size() == 2);
 
     assertThat(state.member(id) == null || state.shardMap().keyspace("a") != null).isTrue();
+  }
+
+  @Test
+  void no_keyspace_is_founded_on_a_member_that_is_being_replaced() {
+    create("first", 0);
+    long id = id(bystander());
+    var leader = nodes.leader().node();
+    var state = leader.defaultShard().stateMachine();
+    var succession = new Command.Succession(id, 0, List.of(TestNodes.url("n3")));
+    leader.membership().replace(List.of(succession), Reply.from(_ -> {}, _ -> {}));
+    nodes.until("both configurations count", () -> state.applied().configuration().joint());
+    var map = change(reply -> leader.keyspaces().create("a", KeyspaceSettings.DEFAULT, reply));
+    assertThat(map.shard(map.nextShard() - 1).founders()).doesNotContain(id);
   }
 
   @Test

@@ -190,6 +190,11 @@ public final class TestNodes {
     one(name).env.pause(duration);
   }
 
+  /// Drops all further frames to a node. It stays connected.
+  public void deafen(String name) {
+    one(name).deaf = true;
+  }
+
   /// Ends a node as a power cut does.
   public void kill(String name) {
     simulation.kill(name);

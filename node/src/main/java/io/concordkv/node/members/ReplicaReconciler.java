@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// 4. A step would remove the leader: transfer leadership first.
 ///
 /// Silent members leave first. A member is only removed if a majority of the others is connected. A
-/// node that was removed from the cluster counts as silent, although it may still run.
+/// node that leaves the cluster counts as silent, although it may still run.
 ///
 /// A removed member deletes its replica on request and reports the term of its tombstone. Messages
 /// of the old replica may still be on their way, so a node returns only in a later term than that.
@@ -68,6 +68,9 @@ public final class ReplicaReconciler {
   private boolean settled;
   private long nextNanos;
 
+  /// The number of attempts to transfer the leadership in this term.
+  private int transfers;
+
   public ReplicaReconciler(
       Env env,
       long group,
@@ -88,7 +91,7 @@ public final class ReplicaReconciler {
 
   /// Sets the nodes that should have a replica.
   ///
-  /// @param departed whether a node was removed from the cluster
+  /// @param departed whether a node was removed from the cluster, or is being replaced
   public void place(List<Long> nodes, LongPredicate departed) {
     this.departed = departed;
     settled &= placement.equals(nodes);
@@ -99,6 +102,7 @@ public final class ReplicaReconciler {
     if (now.term() != leadership.term()) {
       tombstones.clear();
       dismissed.clear();
+      transfers = 0;
     }
     leadership = now;
     settled = false;
@@ -220,10 +224,11 @@ public final class ReplicaReconciler {
     if (others.isEmpty()) {
       replica.beginTerm();
     }
-    others.stream()
-        .filter(member -> isSteady(member.id()))
-        .findFirst()
-        .ifPresent(heir -> replica.transferLeadership(heir.id()));
+    var heirs = others.stream().filter(member -> isSteady(member.id())).toList();
+    if (!heirs.isEmpty()) {
+      // A connected member may be unable to lead, so each attempt takes another one.
+      replica.transferLeadership(heirs.get(Math.floorMod(transfers++, heirs.size())).id());
+    }
   }
 
   private boolean isSteady(long node) {

@@ -50,7 +50,7 @@ public final class DepartureFence {
 
   private boolean isVoter(long node) {
     var member = shard.member(node);
-    return member != null && member.type() == MemberType.VOTER;
+    return member != null && member.type() == MemberType.VOTER && !shard.departs(node);
   }
 
   /// Whether all entries of earlier terms are applied, and the proposal at `position`.

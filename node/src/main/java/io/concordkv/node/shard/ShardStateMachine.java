@@ -208,6 +208,12 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     return members.wasRemoved(id);
   }
 
+  /// Whether the member was removed, or is being replaced in a joint configuration.
+  public boolean departs(long id) {
+    var now = applied.configuration();
+    return wasRemoved(id) || (now.outgoing().contains(id) && !now.voters().contains(id));
+  }
+
   /// Whether another member than `id` is at one of `peerUrls`.
   public boolean taken(List<String> peerUrls, long id) {
     return members.taken(peerUrls, id);

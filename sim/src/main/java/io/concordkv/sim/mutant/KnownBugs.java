@@ -26,7 +26,7 @@ final class KnownBugs {
     span(rows, "N", 1, 10);
     span(rows, "P", 1, 10);
     span(rows, "A", 1, 8);
-    span(rows, "K", 1, 18);
+    span(rows, "K", 1, 21);
     span(rows, "T", 1, 22);
     return rows;
   }
