@@ -321,7 +321,7 @@ final class PlacementDriverTest {
     leader.membership().replace(List.of(succession), Reply.from(_ -> {}, _ -> {}));
     nodes.until("both configurations count", () -> state.applied().configuration().joint());
     var map = change(reply -> leader.keyspaces().create("a", KeyspaceSettings.DEFAULT, reply));
-    assertThat(map.shard(map.nextShard() - 1).founders()).doesNotContain(id);
+    assertThat(List.copyOf(map.shards()).getLast().founders()).doesNotContain(id);
   }
 
   @Test
