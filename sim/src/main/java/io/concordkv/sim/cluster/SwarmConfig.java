@@ -169,6 +169,11 @@ public record SwarmConfig(
     return possible && drawn.contains(toggle) && !setup.off().contains(toggle);
   }
 
+  /// Whether a new keyspace gets a replica on each node.
+  public boolean replicatesEverywhere() {
+    return has(SwarmToggle.ROT);
+  }
+
   /// Whether only the last [#expendable] nodes get damaged data, and all other nodes have a replica
   /// of each keyspace. Damaged replicas are then a minority of each shard, however they move.
   public boolean sparesMajority() {

@@ -31,6 +31,14 @@ public final class RaftMarks implements FrameObserver {
 
   /// Compares the node's status with the previous one. Call it after every event of the node's
   /// loop.
+  public void look(SimNode node) {
+    var up = node.up();
+    if (up != null) {
+      look(node, up.raftStatus());
+    }
+  }
+
+  /// The same for a caller that has the node's present status.
   public void look(SimNode node, RaftStatus now) {
     // Most events change no visible status, so the comparison must be cheap.
     var before = seen.get(node.name());

@@ -33,6 +33,11 @@ public final class QueueBoundsCheck {
   }
 
   /// Checks a node. Call this after every event of its loop.
+  public void look(String name, HostedShard node) {
+    look(name, node, node.replica().status());
+  }
+
+  /// The same for a caller that has the node's present status.
   public void look(String name, HostedShard node, RaftStatus now) {
     look(name, node, now, node.backlog());
   }

@@ -73,7 +73,7 @@ public final class BankClients {
 
   public BankClients(Simulation simulation, SimCluster cluster, SwarmConfig swarm) {
     lockChance = swarm.has(SwarmToggle.LOCKS) ? simulation.random("bank/locks") : null;
-    everywhere = swarm.sparesMajority();
+    everywhere = swarm.replicatesEverywhere();
     this.simulation = simulation;
     this.cluster = cluster;
     chance = simulation.random("bank");
