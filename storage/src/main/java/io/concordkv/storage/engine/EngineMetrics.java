@@ -7,7 +7,7 @@ import java.util.List;
 /// @param count as [Engine#count()]
 /// @param cacheHits lookups of blocks or pages that were in memory
 /// @param cacheMisses lookups of blocks or pages that were read from the disk
-/// @param debtBytes bytes that background work still has to move or rewrite
+/// @param debtBytes bytes that background work still has to move, rewrite or delete
 /// @param stalledWrites batches written while the engine was stalled
 /// @param valueBytes the size of separate value files
 /// @param usedValueBytes the referenced part of `valueBytes`; the rest is garbage

@@ -18,6 +18,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 final class CompactionsTest {
+  private static final Duration MINUTE = Duration.ofMinutes(1);
+
   private final Simulation simulation = new Simulation(5);
   private final Gen gen = new Gen(11);
   private final TreeMap<Bytes, Bytes> content = new TreeMap<>();
@@ -29,7 +31,7 @@ final class CompactionsTest {
   }
 
   private void settle() {
-    simulation.runFor(Duration.ofMinutes(1));
+    simulation.runFor(MINUTE);
   }
 
   private void put(LsmEngine engine, int keys, int valueBytes) {
@@ -60,6 +62,23 @@ final class CompactionsTest {
       }
     }
     return runs;
+  }
+
+  @Test
+  void the_debt_lasts_until_the_replaced_tables_are_deleted() {
+    var engine = open("memtable-bytes=65536 level0-tables=8");
+    for (int round = 0; round < 3; round++) {
+      for (int i = 0; i < 100; i++) {
+        put(engine, 100, 20);
+      }
+      engine.whenDurable(() -> {});
+      settle();
+    }
+    engine.reclaim();
+    assertThat(simulation.runUntil(() -> engine.metrics().debtBytes() > 0, MINUTE)).isTrue();
+    assertThat(simulation.runUntil(() -> engine.metrics().debtBytes() == 0, MINUTE)).isTrue();
+
+    assertThat(simulation.disk("n1").paths()).filteredOn(path -> path.endsWith(".sst")).hasSize(1);
   }
 
   @Test

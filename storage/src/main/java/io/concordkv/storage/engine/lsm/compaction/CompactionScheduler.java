@@ -138,9 +138,11 @@ public final class CompactionScheduler {
     return tasks;
   }
 
+  /// The bytes to rewrite, or else the bytes to delete: a close would leave those on the disk.
   public long debt() {
     long due = picker.debt(live.levels());
-    return reclaim == null ? due : Math.max(due, reclaim.left(live.levels()));
+    long left = reclaim == null ? due : Math.max(due, reclaim.left(live.levels()));
+    return left > 0 ? left : live.deletingBytes();
   }
 
   /// The pressure from 0 to 1 or more, where writers should stop.

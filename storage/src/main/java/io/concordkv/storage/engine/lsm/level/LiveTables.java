@@ -12,6 +12,7 @@ public final class LiveTables {
   private final Env env;
   private final TableStore store;
   private Levels levels;
+  private long deletingBytes;
 
   public LiveTables(Env env, TableStore store, Levels levels) {
     this.env = env;
@@ -21,6 +22,11 @@ public final class LiveTables {
 
   public Levels levels() {
     return levels;
+  }
+
+  /// The size of the replaced tables that a worker has yet to delete.
+  public long deletingBytes() {
+    return deletingBytes;
   }
 
   /// Makes `next` the current levels.
@@ -49,10 +55,14 @@ public final class LiveTables {
     for (var table : gone.all()) {
       if (table.release()) {
         var values = table.close();
-        discard(() -> {
-          store.delete(table.info());
-          values.forEach(store::deleteValues);
-        });
+        long bytes = table.info().bytes();
+        deletingBytes += bytes;
+        discard(
+            () -> {
+              store.delete(table.info());
+              values.forEach(store::deleteValues);
+            },
+            () -> deletingBytes -= bytes);
       }
     }
   }
