@@ -10,6 +10,7 @@ import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
+import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,7 +74,7 @@ final class BadInputIT {
             "server",
             "--data-dir=" + directory.resolve("data"),
             "--listen-client-urls=http://127.0.0.1:" + taken,
-            "--listen-peer-urls=http://127.0.0.1:" + Sockets.free(1).getFirst());
+            "--listen-peer-urls=http://127.0.0.1:" + LoopbackPorts.free(1).getFirst());
     refused(ran, "cannot listen at");
     assertThat(ran.err()).contains(Integer.toString(taken));
   }
@@ -98,7 +99,7 @@ final class BadInputIT {
   void a_directory_with_something_else_in_it_is_refused(@TempDir Path directory)
       throws IOException {
     Files.writeString(directory.resolve("thesis.txt"), "three years of work");
-    var ports = Sockets.free(2);
+    var ports = LoopbackPorts.free(2);
     refused(
         concord(
             "server",
@@ -168,7 +169,7 @@ final class BadInputIT {
 
   @Test
   void an_unreachable_endpoint_is_named_with_the_reason() {
-    var port = Sockets.free(1).getFirst();
+    var port = LoopbackPorts.free(1).getFirst();
     var ran = concord("get", "a", "--endpoints=127.0.0.1:" + port);
     assertThat(ran.exit()).isEqualTo(2);
     assertThat(ran.err())

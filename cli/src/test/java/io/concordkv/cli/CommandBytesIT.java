@@ -2,6 +2,7 @@ package io.concordkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -67,7 +68,7 @@ final class CommandBytesIT {
       pattern.replace("golden", ProcessCluster.name(0));
       pattern.replace("http://127.0.0.1:27091", "http://127.0.0.1:" + cluster.peerPort(0));
       pattern.replace("http://127.0.0.1:27090", "http://127.0.0.1:" + cluster.clientPort(0));
-      pattern.replace("127.0.0.1:27099", "127.0.0.1:" + Sockets.free(1).getFirst());
+      pattern.replace("127.0.0.1:27099", "127.0.0.1:" + LoopbackPorts.free(1).getFirst());
       pattern.replace("snap.db", cluster.dataDirectory(0).resolveSibling("snap.db").toString());
       pattern.bind("hexmember", memberInHex(cluster));
       pattern.bind("bigvalue", "x".repeat(130_000));

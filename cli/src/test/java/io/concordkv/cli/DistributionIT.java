@@ -2,6 +2,7 @@ package io.concordkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +49,7 @@ final class DistributionIT {
   /// The directory of the programs has a blank in its name.
   @Test
   void the_commands_that_a_new_cluster_suggests_work_in_a_shell() throws IOException {
-    var ports = Sockets.free(2);
+    var ports = LoopbackPorts.free(2);
     var example = Files.readString(home.resolve("config.example.env"));
     Files.writeString(
         home.resolve("config.env"),

@@ -9,6 +9,7 @@ import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.Partitioning;
+import io.concordkv.transport.LoopbackPorts;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.options.GetOption;
@@ -273,7 +274,7 @@ final class KeyspaceProcessesIT {
     names.subList(0, 2).forEach(name -> create(name, 0));
     // Some of its shards are on other members only.
     createSharded(names.getLast(), 5, 1);
-    var ports = Sockets.free(names.size());
+    var ports = LoopbackPorts.free(names.size());
     var listen = new ArrayList<String>();
     for (int i = 0; i < names.size(); i++) {
       listen.add(names.get(i) + "=http://127.0.0.1:" + ports.get(i));

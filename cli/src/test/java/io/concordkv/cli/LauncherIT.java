@@ -2,6 +2,7 @@ package io.concordkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -161,7 +162,7 @@ final class LauncherIT {
   @Test
   void a_server_started_by_the_script_becomes_ready_and_stops_on_a_signal(@TempDir Path directory)
       throws IOException {
-    var ports = Sockets.free(2);
+    var ports = LoopbackPorts.free(2);
     var log = directory.resolve("log").toFile();
     var builder =
         new ProcessBuilder(

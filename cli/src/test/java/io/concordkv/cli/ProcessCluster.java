@@ -5,6 +5,7 @@ import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
 import io.concordkv.proto.etcdserverpb.MemberAddResponse;
+import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -43,7 +44,7 @@ public final class ProcessCluster implements AutoCloseable {
   private ProcessCluster(String name, int size, List<String> flags) {
     this.directory = fresh(name);
     this.flags = flags;
-    var ports = Sockets.free(size * 2);
+    var ports = LoopbackPorts.free(size * 2);
     clientPorts.addAll(ports.subList(0, size));
     peerPorts.addAll(ports.subList(size, size * 2));
   }

@@ -2,6 +2,7 @@ package io.concordkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +41,7 @@ final class StartFlagsIT {
     try (var registry = ProcessCluster.start("registry", 1);
         var client = registry.client(Duration.ofSeconds(10))) {
       var _ = client.kv().put("/_etcd/registry/t1/_config/size", "2");
-      var ports = Sockets.free(6);
+      var ports = LoopbackPorts.free(6);
       var flags =
           new String[] {
             "--discovery-token=t1", "--discovery-endpoints=http://" + registry.endpoints()
@@ -65,7 +66,7 @@ final class StartFlagsIT {
 
   @Test
   void a_member_without_a_list_of_members_is_told_how_to_join() {
-    var ports = Sockets.free(2);
+    var ports = LoopbackPorts.free(2);
     var alone = etcd("a", ports.get(0), ports.get(1), "--initial-cluster-state=existing");
     assertThat(alone.awaitExit(LIMIT)).isEqualTo(1);
     assertThat(alone.output())
@@ -75,7 +76,7 @@ final class StartFlagsIT {
   @Test
   void the_log_can_be_on_another_disk_and_a_single_survivor_becomes_the_cluster()
       throws IOException {
-    var ports = Sockets.free(4);
+    var ports = LoopbackPorts.free(4);
     var wal = directory.resolve("disk/wal");
     var cluster =
         "--initial-cluster=a=http://127.0.0.1:%d,b=http://127.0.0.1:%d"
@@ -101,7 +102,7 @@ final class StartFlagsIT {
 
   @Test
   void the_log_has_the_format_and_the_file_of_etcd() throws IOException {
-    var ports = Sockets.free(2);
+    var ports = LoopbackPorts.free(2);
     var log = directory.resolve("etcd.log");
     var server =
         etcd(
@@ -123,7 +124,7 @@ final class StartFlagsIT {
   @Test
   void the_gateway_forwards_connections_to_a_member_that_works() {
     try (var cluster = ProcessCluster.start("gateway", 1)) {
-      var ports = Sockets.free(2);
+      var ports = LoopbackPorts.free(2);
       var gateway =
           ServerUnderTest.start(
               directory.resolve("gateway.log"),

@@ -8,7 +8,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
 import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.ServerUnderTest;
-import io.concordkv.cli.Sockets;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
@@ -16,6 +15,7 @@ import io.concordkv.proto.etcdserverpb.LeaseStatus;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.released.ReleasedData;
+import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -45,7 +45,7 @@ final class ReleasedNodeIT {
   void keys_old_revisions_leases_and_the_hash_are_unchanged(@TempDir Path directory)
       throws IOException {
     ReleasedData.unpack("node.zip.base64", directory);
-    var ports = Sockets.free(2);
+    var ports = LoopbackPorts.free(2);
     var endpoint = "127.0.0.1:" + ports.get(0);
     // The address of the member is part of its identity. A single member is never contacted there.
     var server =

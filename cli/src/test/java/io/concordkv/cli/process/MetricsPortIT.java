@@ -3,11 +3,11 @@ package io.concordkv.cli.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.ProcessCluster;
-import io.concordkv.cli.Sockets;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
+import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 final class MetricsPortIT {
   @Test
   void the_port_serves_probes_but_no_data() throws IOException, InterruptedException {
-    var port = Sockets.free(1).getFirst();
+    var port = LoopbackPorts.free(1).getFirst();
     var url = "http://127.0.0.1:" + port;
     try (var _ = ProcessCluster.start("metrics-port", 1, "--listen-metrics-urls=" + url);
         var http = HttpClient.newHttpClient()) {

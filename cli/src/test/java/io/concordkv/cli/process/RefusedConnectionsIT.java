@@ -7,13 +7,13 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.concordkv.cli.Eventually;
-import io.concordkv.cli.Sockets;
 import io.concordkv.cli.config.ServerOptions;
 import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;
+import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -93,7 +93,7 @@ final class RefusedConnectionsIT {
   }
 
   /// The ports of the members: first all for clients, then all for members.
-  private final List<Integer> ports = Sockets.free(6);
+  private final List<Integer> ports = LoopbackPorts.free(6);
 
   private TestAuthority files;
 
@@ -259,7 +259,7 @@ final class RefusedConnectionsIT {
   void a_connection_with_tls_to_a_port_without_it_is_named() throws IOException {
     files.issue("plain", "member", HOSTS);
     for (var wire : List.of("tcp", "grpc")) {
-      var free = Sockets.free(2);
+      var free = LoopbackPorts.free(2);
       servers.add(
           open(
               List.of(

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.Ran;
 import io.concordkv.cli.ServerUnderTest;
-import io.concordkv.cli.Sockets;
+import io.concordkv.transport.LoopbackPorts;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -33,7 +33,7 @@ final class SystemdIT {
 
   private static Process server(Path directory, String notifySocket, String... before)
       throws IOException {
-    var ports = Sockets.free(2);
+    var ports = LoopbackPorts.free(2);
     var command = new ArrayList<>(List.of(before));
     command.addAll(
         ServerUnderTest.command(

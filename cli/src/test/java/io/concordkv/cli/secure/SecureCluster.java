@@ -1,12 +1,12 @@
 package io.concordkv.cli.secure;
 
 import io.concordkv.cli.ServerUnderTest;
-import io.concordkv.cli.Sockets;
 import io.concordkv.cli.command.GlobalOptions;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.tls.IssuedCertificate;
 import io.concordkv.tls.TlsSettings;
+import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -38,7 +38,7 @@ final class SecureCluster implements AutoCloseable {
     this.directory = directory;
     this.plain = plain;
     this.flags = List.of(flags);
-    ports = Sockets.free(2 * size);
+    ports = LoopbackPorts.free(2 * size);
     write("authority", authority);
     write("client", issue("client", authority));
     write("server", issue("server", authority));

@@ -1,7 +1,7 @@
 package io.concordkv.cli.secure;
 
 import io.concordkv.cli.ServerUnderTest;
-import io.concordkv.cli.Sockets;
+import io.concordkv.transport.LoopbackPorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ final class SecureDiscoveryIT {
       try (var client = registry.client(0)) {
         var _ = client.kv().put("/_etcd/registry/t1/_config/size", "1");
       }
-      var ports = Sockets.free(2);
+      var ports = LoopbackPorts.free(2);
       var flags =
           new ArrayList<>(
               List.of(
