@@ -23,6 +23,9 @@ final class LeaderContact {
   /// Whether the leader was heard since the last tick.
   private boolean heard;
 
+  /// The number of ticks since the last message of a leader, up to an election timeout.
+  private int silentTicks;
+
   LeaderContact(
       Env env, RaftConfig config, RaftNode raft, Quiescence quiescence, Transport transport) {
     this.env = env;
@@ -46,7 +49,14 @@ final class LeaderContact {
       }
     }
     note(role, leader);
+    silentTicks =
+        heard || role == Role.LEADER ? 0 : Math.min(silentTicks + 1, config.electionTicks());
     heard = false;
+  }
+
+  /// Whether no leader has sent anything for an election timeout, and one may have quiesced.
+  boolean missesQuiescedLeader() {
+    return quiescence.isEnabled() && silentTicks == config.electionTicks();
   }
 
   /// Reports the members without a connection. Only on the leader.
@@ -57,6 +67,11 @@ final class LeaderContact {
         raft.reportUnreachable(member);
       }
     }
+  }
+
+  /// Reacts to the silence of the leader's node.
+  void leaderSilent(long leader) {
+    raft.leaderLost(leader);
   }
 
   /// A message has arrived.

@@ -71,6 +71,11 @@ final class QuiescedGroups {
     return peerNodes;
   }
 
+  /// Whether an active member waits for a leader that may have quiesced without it.
+  boolean missesLeader() {
+    return active.values().stream().anyMatch(each -> each.contact().missesQuiescedLeader());
+  }
+
   /// The quiesced groups that match `concerns`.
   List<Replica> matching(Predicate<Replica> concerns) {
     return quiesced.values().stream().filter(concerns).toList();

@@ -34,6 +34,10 @@ final class Quiescence {
     return quiesced;
   }
 
+  boolean isEnabled() {
+    return config.quiesceTicks() > 0;
+  }
+
   void unquiesce() {
     if (quiesced) {
       env.reached("replica/woken");
@@ -48,7 +52,7 @@ final class Quiescence {
   /// each, so that they start without split votes and each node leads some of them. If it fails,
   /// the others campaign after their full timeout.
   FirstElection firstElection(SortedSet<Long> voters) {
-    if (config.quiesceTicks() == 0 || voters.isEmpty()) {
+    if (!isEnabled() || voters.isEmpty()) {
       return FirstElection.JOIN;
     }
     var first = voters.iterator();
@@ -73,7 +77,7 @@ final class Quiescence {
 
   /// Whether a leader may quiesce or stay quiesced.
   boolean possible() {
-    return config.quiesceTicks() > 0 && raft.canQuiesce(lives);
+    return isEnabled() && raft.canQuiesce(lives);
   }
 
   /// Counts ticks of a leader; `quiet`: without activity here. Returns whether the member is now
@@ -99,8 +103,7 @@ final class Quiescence {
   /// Handles the leader's request to quiesce. False if this member has work to do and must stay
   /// active.
   boolean told(long from, QuiesceFrame.Quiesce quiesce, boolean quiet) {
-    boolean agrees =
-        quiet && config.quiesceTicks() > 0 && raft.follows(from, quiesce.term(), quiesce.index());
+    boolean agrees = quiet && isEnabled() && raft.follows(from, quiesce.term(), quiesce.index());
     quiesced |= agrees;
     env.reached(agrees ? "replica/follower-asleep" : "replica/stays-awake");
     return agrees;

@@ -335,9 +335,8 @@ public final class Replica {
     quiescence.unquiesce();
   }
 
-  /// Reacts to the silence of the leader's node.
-  void leaderSilent() {
-    raft.leaderLost(leader);
+  LeaderContact contact() {
+    return contact;
   }
 
   /// Trims the log up to the durable state. Returns whether more may follow soon.

@@ -417,7 +417,7 @@ public final class ReplicaHost implements AutoCloseable {
     for (long dead : liveness.tick(count, transport::connected)) {
       for (var replica : quiescedGroups.matching(replica -> replica.leader() == dead)) {
         wake(replica);
-        replica.leaderSilent();
+        replica.contact().leaderSilent(dead);
       }
       wakeAll(replica -> replica.leads() && !replica.mayQuiesce());
     }
@@ -432,12 +432,19 @@ public final class ReplicaHost implements AutoCloseable {
     beatTicks += count;
     if (beatTicks >= Math.min(BEATS, config.silentTicks() / BEATS)) {
       beatTicks = 0;
-      for (long node : quiescedGroups.peerNodes()) {
-        if (node != config.node()) {
-          transport.send(node, beat.encode(0));
-        }
-      }
+      sendBeats();
     }
+  }
+
+  /// A leader quiesces without the members on silent nodes. A learner, or a member with an empty
+  /// log, sends nothing by itself. So its node answers heartbeats, which wakes that leader.
+  private void sendBeats() {
+    var nodes = new TreeSet<>(quiescedGroups.peerNodes());
+    if (quiescedGroups.missesLeader()) {
+      nodes.addAll(liveness.beating());
+    }
+    nodes.remove(config.node());
+    nodes.forEach(node -> transport.send(node, beat.encode(0)));
   }
 
   /// The log has a new segment: quiesced groups may be the only ones that need the oldest.

@@ -2,6 +2,7 @@ package io.concordkv.replica;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
@@ -51,6 +52,14 @@ final class StoreLiveness {
     boolean restarted = peer.life != 0;
     peer.life = life;
     return restarted;
+  }
+
+  /// The live nodes that have sent heartbeats. They have or had a quiesced group with this node.
+  List<Long> beating() {
+    return known.entrySet().stream()
+        .filter(each -> each.getValue().lives && each.getValue().life != 0)
+        .map(Map.Entry::getKey)
+        .toList();
   }
 
   /// Counts ticks. Returns the nodes that have just died: silent for too long, or disconnected and

@@ -2,6 +2,7 @@ package io.concordkv.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.raft.ConfigChange.AddLearner;
 import io.concordkv.raft.ConfigChange.AddVoter;
 import io.concordkv.raft.ConfigChange.Remove;
 import io.concordkv.replica.wire.HeartbeatBatchCodec;
@@ -136,6 +137,17 @@ final class QuiescenceTest {
     awaitRest(cluster);
     cluster.start(follower);
     cluster.awaitEverywhere("b");
+    awaitRest(cluster);
+  }
+
+  @Test
+  void a_new_member_that_starts_after_the_group_has_quiesced_wakes_it() {
+    var cluster = cluster(7);
+    cluster.propose("a");
+    cluster.change(new AddLearner(4));
+    awaitRest(cluster);
+    cluster.join(4);
+    cluster.awaitEverywhere("a");
     awaitRest(cluster);
   }
 
