@@ -37,9 +37,11 @@ record ForcedReplicas(Env env, NodeConfig config, ReplicaHost host, long self, S
     host.force(replica(Node.GROUP, first), applied(first, stored), alone(Node.GROUP), then);
   }
 
-  /// Returns the action that forces the shard of a keyspace; null if its replica here is unusable.
+  /// Returns the action that forces the shard of a keyspace; null if no replica has arrived, or if
+  /// it has left the shard.
   ///
   /// @param defaultState lends its caches
+  /// @throws CorruptionError if the state or the log of the replica is damaged
   @Nullable Runnable prepare(long shard, LsmEngine defaultState) {
     if (shard == Node.GROUP || !host.has(shard)) {
       return null;
@@ -49,8 +51,6 @@ record ForcedReplicas(Env env, NodeConfig config, ReplicaHost host, long self, S
     try (var state =
         LsmDirectory.prepare(env, ShardSite.state(shard), config.lsm(), caches).get()) {
       stored = ShardStateMachine.stored(state);
-    } catch (CorruptionError _) {
-      return null;
     }
     return host.prepareForce(
         replica(shard, ShardSite.JOINS),

@@ -1,6 +1,7 @@
 package io.concordkv.node;
 
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.NodeConfig;
@@ -46,6 +47,9 @@ public final class UnsafeRecovery {
     }
   }
 
+  /// @param only the shards to recover; null: the default shard and all others
+  private record Order(long cluster, @Nullable List<Long> only, String by) {}
+
   private UnsafeRecovery() {}
 
   /// Reports the id of the cluster to which the data belongs. On the loop.
@@ -58,24 +62,17 @@ public final class UnsafeRecovery {
   ///
   /// @param by the operator, for the record
   public static void run(Env env, NodeConfig config, long cluster, String by, Consumer<Done> then) {
-    locked(env, config, cluster, null, by, then);
+    locked(env, config, new Order(cluster, null, by), then);
   }
 
   /// As [#run], but only for these shards of keyspaces, in a cluster that has kept its quorum.
   /// Changes nothing unless the node has a usable replica of each.
   public static void shards(
       Env env, NodeConfig config, long cluster, List<Long> shards, String by, Consumer<Done> then) {
-    locked(env, config, cluster, shards, by, then);
+    locked(env, config, new Order(cluster, shards, by), then);
   }
 
-  /// @param only null: the default shard and all others
-  private static void locked(
-      Env env,
-      NodeConfig config,
-      long cluster,
-      @Nullable List<Long> only,
-      String by,
-      Consumer<Done> then) {
+  private static void locked(Env env, NodeConfig config, Order order, Consumer<Done> then) {
     if (!MemberIdentity.isSettled(env.files())) {
       throw new ConcordException(
           ErrorCode.MEMBER_NOT_FOUND,
@@ -87,9 +84,7 @@ public final class UnsafeRecovery {
       begin(
           env,
           config,
-          cluster,
-          only,
-          by,
+          order,
           done -> {
             lock.close();
             then.accept(done);
@@ -102,13 +97,9 @@ public final class UnsafeRecovery {
     }
   }
 
-  private static void begin(
-      Env env,
-      NodeConfig config,
-      long cluster,
-      @Nullable List<Long> only,
-      String by,
-      Consumer<Done> then) {
+  private static void begin(Env env, NodeConfig config, Order order, Consumer<Done> then) {
+    long cluster = order.cluster;
+    var only = order.only;
     var identity = MemberIdentity.read(env.files());
     if (identity.cluster() != cluster) {
       throw new ConcordException(
@@ -118,7 +109,7 @@ public final class UnsafeRecovery {
     }
     var host =
         ReplicaHost.open(env, new SilentTransport(), config.host(identity.member()), (_, _) -> {});
-    var replicas = new ForcedReplicas(env, config, host, identity.member(), by);
+    var replicas = new ForcedReplicas(env, config, host, identity.member(), order.by);
     boolean begun = false;
     try (var engine = LsmEngine.openDeterministic(env, "state", config.lsm())) {
       var stored = ShardStateMachine.stored(engine);
@@ -132,11 +123,17 @@ public final class UnsafeRecovery {
       var actions = new TreeMap<Long, Runnable>();
       var unusable = new ArrayList<Long>();
       for (long shard : new TreeSet<>(only == null ? host.unstarted() : only)) {
-        var action = replicas.prepare(shard, engine);
+        Runnable action = null;
+        String damage = "";
+        try {
+          action = replicas.prepare(shard, engine);
+        } catch (CorruptionError damaged) {
+          damage = " (" + damaged.getMessage() + ")";
+        }
         if (action != null) {
           actions.put(shard, action);
         } else if (only != null) {
-          throw noReplica(env, shard);
+          throw noReplica(env, shard, damage);
         } else if (shard != Node.GROUP) {
           unusable.add(shard);
         }
@@ -161,11 +158,11 @@ public final class UnsafeRecovery {
     }
   }
 
-  private static ConcordException noReplica(Env env, long shard) {
+  private static ConcordException noReplica(Env env, long shard, String damage) {
     return new ConcordException(
         ErrorCode.SHARD_NOT_FOUND,
-        "%s has no usable replica of shard %s: nothing was changed. Choose a member that has one;"
-                .formatted(env.files().describe(""), Long.toUnsignedString(shard))
+        "%s has no usable replica of shard %s%s: nothing was changed. Choose a member that has one;"
+                .formatted(env.files().describe(""), Long.toUnsignedString(shard), damage)
             + " `concord shard list` prints them");
   }
 

@@ -218,6 +218,23 @@ class UnsafeRecoveryTest {
   }
 
   @Test
+  void the_refusal_of_a_damaged_replica_names_the_file() {
+    long shard = create("a", "n0", "n1", "n2");
+    long cluster = nodes.one("n0").node().cluster();
+    replica("n0", shard).stateMachine().flush();
+    nodes.simulation.runFor(Duration.ofSeconds(2));
+    nodes.kill("n0");
+    var disk = nodes.simulation.disk("n0");
+    disk.paths().stream()
+        .filter(path -> path.startsWith(ShardSite.state(shard)) && disk.content(path).length > 0)
+        .forEach(path -> disk.flipBit(path, 0, 1));
+
+    assertThatThrownBy(() -> recoverShards("n0", cluster, shard))
+        .hasMessageContaining("no usable replica of shard " + shard)
+        .hasMessageContaining(ShardSite.state(shard));
+  }
+
+  @Test
   void a_replica_that_has_not_arrived_yet_does_not_become_an_empty_keyspace() {
     long shard = create("a", "n1");
     long cluster = nodes.one("n0").node().cluster();
