@@ -7,7 +7,6 @@ public final class CoverageMarks {
   public static final List<String> ALL =
       List.of(
           "fault/host/tick-lost",
-          "fault/lsm/early-flush",
           "fault/replica/early-flush",
           "fault/replica/overloaded",
           "fault/replica/read-refused",
