@@ -12,6 +12,7 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.intent.ReadBarriers;
 import io.concordkv.node.maintenance.SweepRounds;
 import io.concordkv.node.members.FeatureLevels;
+import io.concordkv.node.members.JoiningReplicas;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.requests.NodeFrames;
@@ -360,12 +361,9 @@ final class HostedShards {
     }
   }
 
-  /// Whether no leader has sent anything to the replica yet. It takes part in nothing.
-  ///
-  /// The configuration does not show this: after a restart it is empty until the log is applied.
-  /// The shard map is an old one for that time, so it may lack this node.
-  private static boolean joins(HostedShard shard) {
-    return shard.replica().status().last().index() == 0;
+  /// Only such a replica follows the placement alone. After a restart the map may be an old one.
+  private boolean joins(HostedShard shard) {
+    return JoiningReplicas.waits(shard.replica().status(), host.removedIn(shard.id()));
   }
 
   private void open(ShardDescriptor shard) {
