@@ -33,6 +33,7 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /// The shards with a replica on this node. Replicas start and stop as the shard map changes. On the
@@ -182,12 +183,12 @@ final class HostedShards {
   }
 
   /// The replicas that are here or have to be, for the placement.
-  LoadReport report() {
+  LoadReport report(ToLongFunction<LocalShard> commits) {
     var replicas = new ArrayList<LoadReport.Replica>();
     for (var shard : map.shards()) {
       var hosted = shards.get(shard.id());
       if (hosted != null) {
-        replicas.add(ReplicaLoad.of(hosted));
+        replicas.add(ReplicaLoad.of(hosted, commits.applyAsLong(local(hosted))));
       } else if (belongsHere(shard)) {
         replicas.add(new LoadReport.Replica(shard.id(), 0, false, 0, 0, 0, List.of()));
       }

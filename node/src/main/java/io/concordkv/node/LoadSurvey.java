@@ -6,10 +6,12 @@ import io.concordkv.node.placement.LeaderRequest;
 import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.placement.LoadReports;
 import io.concordkv.node.shard.Member;
+import io.concordkv.node.transaction.LocalShard;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.ToLongFunction;
 
 /// Asks all nodes for their replicas, and answers such questions. On the loop.
 final class LoadSurvey {
@@ -20,11 +22,19 @@ final class LoadSurvey {
 
   private final Env env;
   private final HostedShards shards;
+  private final ToLongFunction<LocalShard> commits;
   private final Transport transport;
   private final long self;
   private final LoadReports reports = new LoadReports();
 
-  LoadSurvey(Env env, HostedShards shards, Transport transport, long self) {
+  /// @param commits counts the committed transactions of a shard that others have still to apply
+  LoadSurvey(
+      Env env,
+      HostedShards shards,
+      ToLongFunction<LocalShard> commits,
+      Transport transport,
+      long self) {
+    this.commits = commits;
     this.env = env;
     this.shards = shards;
     this.transport = transport;
@@ -60,7 +70,7 @@ final class LoadSurvey {
   void ask() {
     long now = env.clock().nanos();
     reports.retain(voters(), now);
-    reports.put(self, shards.report(), now);
+    reports.put(self, shards.report(commits), now);
     for (long node : voters()) {
       if (node != self) {
         transport.send(node, LoadReport.question());
@@ -94,7 +104,7 @@ final class LoadSurvey {
       return false;
     }
     if (frame.payload().isEmpty()) {
-      transport.send(from, shards.report().frame());
+      transport.send(from, shards.report(commits).frame());
     } else {
       reports.put(from, LoadReport.read(frame.payload()), env.clock().nanos());
     }

@@ -99,8 +99,6 @@ public final class Node implements EtcdStore {
     var observed = new FollowingDialer(dialer, () -> memberObservers.forEach(env.loop()::post));
     shards = new HostedShards(env, config, bootstrap, identity, host, transport, observed);
     hosted = shards.defaultShard();
-    survey = new LoadSurvey(env, shards, transport, identity.member());
-    keyspaces = new KeyspaceChanges(env, hosted, shards.levels(), survey);
     transactions =
         new TransactionDriver(
             env,
@@ -110,6 +108,8 @@ public final class Node implements EtcdStore {
             transport,
             config.leaders().deadlocks());
     shards.connect(transactions::barriers);
+    survey = new LoadSurvey(env, shards, transactions::owedCommits, transport, identity.member());
+    keyspaces = new KeyspaceChanges(env, hosted, shards.levels(), survey);
     placement = new ClusterPlacement(env, hosted, keyspaces, survey);
     placementDriver =
         new PlacementDriver(

@@ -9,7 +9,7 @@ import java.util.TreeSet;
 final class ReplicaLoad {
   private ReplicaLoad() {}
 
-  static LoadReport.Replica of(HostedShard shard) {
+  static LoadReport.Replica of(HostedShard shard, long commits) {
     var status = shard.replica().status();
     var configuration = status.configuration();
     var voters = new TreeSet<>(configuration.voters());
@@ -22,7 +22,7 @@ final class ReplicaLoad {
         status.role() == Role.LEADER,
         shard.stateMachine().store().bytes(),
         status.applied(),
-        shard.stateMachine().transactions().records().size(),
+        commits,
         new ArrayList<>(voters));
   }
 }

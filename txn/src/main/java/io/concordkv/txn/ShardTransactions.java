@@ -357,6 +357,11 @@ public class ShardTransactions {
     coordinator.resolved(transaction, participant);
   }
 
+  /// The `participants` of a committed transaction that may still have to apply their parts.
+  public final List<Long> unresolved(TransactionId transaction, List<Long> participants) {
+    return coordinator.unresolved(transaction, participants);
+  }
+
   /// Does what time requires. Call it every 10 ms while this is not idle.
   public void time(long nowNanos) {
     this.nowNanos = nowNanos;

@@ -281,6 +281,12 @@ final class TransactionCoordinator {
     }
   }
 
+  /// The participants of a committed transaction that have not confirmed it in this term.
+  List<Long> unresolved(TransactionId id, List<Long> participants) {
+    var transaction = resolving.get(id);
+    return transaction == null ? participants : List.copyOf(transaction.participants);
+  }
+
   /// A participant has applied its part, or no longer exists.
   void resolved(TransactionId id, long participant) {
     var transaction = resolving.get(id);

@@ -154,6 +154,10 @@ final class LedShard {
     transactions.dropped(transaction, participant);
   }
 
+  List<Long> unresolved(TransactionId transaction, List<Long> participants) {
+    return transactions.unresolved(transaction, participants);
+  }
+
   /// The transactions that hold locks in the shard, at most `limit`.
   List<OpenTransaction> open(int keyspace, int limit) {
     var open = new ArrayList<OpenTransaction>();

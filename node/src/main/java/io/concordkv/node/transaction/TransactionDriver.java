@@ -30,6 +30,7 @@ import io.concordkv.txn.TransactionRank;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
@@ -378,6 +379,30 @@ public final class TransactionDriver implements Transactions {
         startTimer();
       }
     }
+  }
+
+  /// The number of transactions that the shard has committed and others have still to apply. While
+  /// its keyspace is being dropped, shards that are being dropped too do not count: a lost one
+  /// would prevent the removal for ever.
+  public long owedCommits(LocalShard shard) {
+    var state = shard.state();
+    if (!isClosing(shard.id())) {
+      return state.records().size();
+    }
+    var leader = led.get(shard.id());
+    long owed = 0;
+    for (var id : state.records()) {
+      var all = Objects.requireNonNull(state.participants(id));
+      var unresolved = leader == null ? all : leader.unresolved(id, all);
+      owed += unresolved.stream().allMatch(this::isClosing) ? 0 : 1;
+    }
+    return owed;
+  }
+
+  private boolean isClosing(long shard) {
+    var descriptor = map.get().shard(shard);
+    var keyspace = descriptor == null ? null : map.get().keyspace(descriptor.keyspace());
+    return keyspace != null && keyspace.closing();
   }
 
   private static boolean isUsed(LocalShard shard) {
