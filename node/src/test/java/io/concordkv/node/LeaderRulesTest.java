@@ -16,6 +16,8 @@ import io.concordkv.node.shard.Member;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class LeaderRulesTest {
@@ -52,6 +54,29 @@ class LeaderRulesTest {
     nodes.start("n1");
     nodes.until("n1 leads again", () -> nodes.one("n1").leads());
     assertThat(nodes.keys(nodes.one("n1"))).isOne();
+  }
+
+  /// It would hand over again for its removal, which the interim leader may never have time for.
+  @Test
+  void a_member_that_leaves_a_shard_does_not_take_its_leadership_back() {
+    var nodes = TestNodes.found(4, priority(3));
+    var ids = Stream.of("n0", "n1", "n2", "n3").map(name -> nodes.one(name).node().id()).toList();
+    var other = nodes.one("n1").node();
+    TestNodes.create(other, "a", ids.subList(0, 3), Reply.from(_ -> {}, _ -> {}));
+    nodes.simulation.runFor(Duration.ofSeconds(5));
+    other.keyspaces().place("a", ids.subList(1, 4), Reply.from(_ -> {}, _ -> {}));
+    nodes.simulation.runFor(Duration.ofSeconds(1));
+    nodes.kill("n3");
+    nodes.stop("n0");
+    nodes.simulation.runFor(Duration.ofSeconds(5));
+
+    nodes.configs.put("n0", priority(8));
+    var preferred = nodes.start("n0");
+    nodes.until("it leads the default shard", preferred::leads);
+    nodes.simulation.runFor(Duration.ofSeconds(10));
+    var status = Objects.requireNonNull(other.hosted(2)).replica().status();
+    assertThat(status.configuration().voters()).contains(ids.getFirst());
+    assertThat(status.leader()).isIn(ids.subList(1, 3));
   }
 
   @Test

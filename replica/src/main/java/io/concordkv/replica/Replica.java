@@ -181,6 +181,11 @@ public final class Replica {
     return begun;
   }
 
+  /// As [RaftNode#leaving].
+  public void leaving(boolean leaving) {
+    raft.leaving(leaving);
+  }
+
   /// Ends the current term. A leader without another voter leads again in a later one.
   public void beginTerm() {
     raft.step(
@@ -452,8 +457,7 @@ public final class Replica {
     } else if (unsynced.isEmpty()) {
       complete(ready);
     } else {
-      // Its messages must not overtake earlier ones.
-      unsynced.add(ready);
+      unsynced.add(ready); // its messages must not overtake earlier ones
     }
   }
 

@@ -96,6 +96,7 @@ public final class ReplicaReconciler {
     this.departed = departed;
     settled &= placement.equals(nodes);
     placement = nodes;
+    replica.leaving(!nodes.isEmpty() && !nodes.contains(self));
   }
 
   public void lead(KnownLeader now) {

@@ -61,7 +61,7 @@ final class Following {
             message.from(),
             self.term,
             context,
-            self.config.priority(),
+            self.leaving ? 0 : self.config.priority(),
             self.config.leaseNanos()));
   }
 

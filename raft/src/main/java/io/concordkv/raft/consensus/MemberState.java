@@ -5,8 +5,10 @@ import io.concordkv.raft.Entry;
 import io.concordkv.raft.HardState;
 import io.concordkv.raft.RaftBacklog;
 import io.concordkv.raft.RaftConfig;
+import io.concordkv.raft.RaftStatus;
 import io.concordkv.raft.Role;
 import io.concordkv.raft.quorum.Quorum;
+import java.util.SortedMap;
 
 /// The state that all parts of a member share: identity, term, vote, leader and log.
 final class MemberState {
@@ -28,6 +30,9 @@ final class MemberState {
   /// Entries up to this index are accepted even if [#full].
   long neededIndex;
 
+  /// See [RaftNode#leaving].
+  boolean leaving;
+
   MemberState(RaftConfig config, RaftLog log, Configuration configuration, HardState hardState) {
     this.config = config;
     this.log = log;
@@ -40,6 +45,20 @@ final class MemberState {
 
   long id() {
     return config.id();
+  }
+
+  RaftStatus status(boolean suspect, SortedMap<Long, RaftStatus.Follower> followers) {
+    return new RaftStatus(
+        id(),
+        role,
+        leader,
+        new HardState(term, vote, log.committed()),
+        log.startIndex() + 1,
+        log.last(),
+        log.applied(),
+        suspect,
+        configuration,
+        followers);
   }
 
   void reconfigure(Configuration next) {

@@ -217,6 +217,12 @@ public final class RaftNode {
     return leadership != null && leadership.transfer(to);
   }
 
+  /// Sets whether this member is about to leave the group. Then it reports the lowest priority, so
+  /// that no leader hands over to it by itself.
+  public void leaving(boolean leaving) {
+    self.leaving = leaving;
+  }
+
   public boolean hasReady() {
     settle();
     return readies.any();
@@ -307,17 +313,8 @@ public final class RaftNode {
   }
 
   public RaftStatus status() {
-    return new RaftStatus(
-        self.id(),
-        self.role,
-        self.leader,
-        new HardState(self.term, self.vote, log.committed()),
-        log.startIndex() + 1,
-        log.last(),
-        log.applied(),
-        suspicion.suspect(),
-        self.configuration,
-        leadership == null ? RaftStatus.NO_FOLLOWERS : leadership.followers());
+    var followers = leadership == null ? RaftStatus.NO_FOLLOWERS : leadership.followers();
+    return self.status(suspicion.suspect(), followers);
   }
 
   /// For the simulator's invariants.
