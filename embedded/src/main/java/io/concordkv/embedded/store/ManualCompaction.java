@@ -30,6 +30,7 @@ public final class ManualCompaction {
   private final OpenEngine current;
   private final Engine engine;
   private final LogTrimmer trimmer;
+  private final ViewRenewal views;
   private final long commit;
   private final BooleanSupplier isClosing;
   private final Request request;
@@ -42,6 +43,7 @@ public final class ManualCompaction {
       Env env,
       OpenEngine current,
       LogTrimmer trimmer,
+      ViewRenewal views,
       long commit,
       BooleanSupplier isClosing,
       Request request) {
@@ -50,6 +52,7 @@ public final class ManualCompaction {
     this.engine = current.engine;
     diskFullBefore = current.env.lastDiskFull();
     this.trimmer = trimmer;
+    this.views = views;
     this.commit = commit;
     this.isClosing = isClosing;
     this.request = request;
@@ -60,7 +63,16 @@ public final class ManualCompaction {
     poll();
   }
 
+  /// The end of the old view can cause more work, in a task that the renewal posts. So the engine
+  /// must be idle before the renewal and after that task.
   private void poll() {
+    boolean wasIdle =
+        !isClosing.getAsBoolean() && trimmer.flushUpTo(commit) && engine.metrics().debtBytes() == 0;
+    views.renew();
+    env.loop().post(() -> check(wasIdle));
+  }
+
+  private void check(boolean wasIdle) {
     var damage = engine.damage();
     if (damage != null) {
       request.failed().accept(damage);
@@ -73,7 +85,7 @@ public final class ManualCompaction {
       return;
     }
     long left = engine.metrics().debtBytes();
-    if (trimmer.flushUpTo(commit) && left == 0) {
+    if (wasIdle && left == 0) {
       request.done().run();
       return;
     }

@@ -70,6 +70,7 @@ public final class Store {
   private final ArrayDeque<StoreLocks.Participant> admitted = new ArrayDeque<>();
 
   private final LogTrimmer trimmer;
+  private final ViewRenewal views;
   private OpenEngine current;
   private final ExclusiveTask exclusive = new ExclusiveTask();
   private long sequence;
@@ -118,6 +119,7 @@ public final class Store {
     delayedSync = new DelayedSync(env, wal, log, this::trimLog);
     recent = new RecentWrites(config.recentKeys(), sequence);
     locks = new StoreLocks(env, config.locks(), recent, sequence, this::resume);
+    views = new ViewRenewal(env, () -> this.current, this::republish);
   }
 
   /// Opens the store in the directory of `env`, or creates it. Blocks. Throws a [CorruptionError]
@@ -147,6 +149,7 @@ public final class Store {
                 + " is damaged although it was acknowledged: restore a checkpoint");
       }
       store.publish();
+      store.views.start();
       opened = true;
       return store;
     } finally {
@@ -282,10 +285,7 @@ public final class Store {
   /// The reason to reject `commit`, whatever locks it holds; null if there is none.
   private @Nullable Outcome rejection(PendingCommit commit) {
     var tooLarge = commit.rejectionIfLarger(config.batchBytes());
-    if (tooLarge != null) {
-      return tooLarge;
-    }
-    var refused = trimmer.rejection(commit);
+    var refused = tooLarge != null ? tooLarge : trimmer.rejection(commit);
     if (refused != null) {
       return refused;
     }
@@ -374,7 +374,7 @@ public final class Store {
 
   /// Frees the space of overwritten and deleted data. Not during a migration.
   public void compact(ManualCompaction.Request request) {
-    new ManualCompaction(env, current, trimmer, sequence, () -> closing, request).begin();
+    new ManualCompaction(env, current, trimmer, views, sequence, () -> closing, request).begin();
   }
 
   /// Moves to another engine while commits continue. One at a time.

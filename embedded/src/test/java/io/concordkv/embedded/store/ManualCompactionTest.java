@@ -10,6 +10,8 @@ import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Options;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.WriteBatch;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,15 +34,20 @@ final class ManualCompactionTest {
   private final List<Throwable> failures = new ArrayList<>();
   private boolean done;
 
+  /// 4 KiB that cannot be compressed.
+  private static Bytes noise(long seed) {
+    var noise = new byte[4 << 10];
+    new SplittableRandom(seed).nextBytes(noise);
+    return Bytes.wrap(noise);
+  }
+
   private StoreWorld filled(Options options) {
     var world = new StoreWorld(5, options);
     world.simulation.withoutFaultSites();
     world.open(_ -> {});
     for (int round = 0; round < 20; round++) {
       for (int i = 0; i < 8; i++) {
-        var noise = new byte[4 << 10];
-        new SplittableRandom(100 * round + i).nextBytes(noise);
-        world.submit(new WriteBatch().put(Bytes.of("key-" + i), Bytes.wrap(noise)));
+        world.submit(new WriteBatch().put(Bytes.of("key-" + i), noise(100 * round + i)));
       }
       world.runFor(Duration.ofMillis(200));
     }
@@ -76,6 +83,50 @@ final class ManualCompactionTest {
     world.simulation.powerCut("n");
     world.open(_ -> {});
     assertThat(world.content()).isEqualTo(world.contents.getLast());
+  }
+
+  /// A store with data in its engine's files, which the last commit has deleted. The published view
+  /// refers to these files.
+  private StoreWorld emptied(String engine) {
+    var world = new StoreWorld(5, SMALL.withEngine(engine));
+    world.simulation.withoutFaultSites();
+    world.open(_ -> {});
+    for (int i = 0; i < 100; i++) {
+      world.submit(new WriteBatch().put(Bytes.of("key-" + i), noise(i)));
+      world.runFor(Duration.ofMillis(200));
+    }
+    compact(world);
+    world.runFor(LONG);
+    done = false;
+    world.submit(new WriteBatch().deleteRange(KeyRange.ALL));
+    world.runFor(LONG);
+    assertThat(bytes(world)).isGreaterThan(400 << 10);
+    return world;
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lsm", "bplustree", "hash"})
+  void the_replaced_files_are_deleted_before_the_end_is_reported(String engine) {
+    var world = emptied(engine);
+    // Longer than the interval between two checks of the compaction.
+    world.slowWork(Duration.ofMillis(50));
+
+    compact(world);
+    world.simulation.runUntil(() -> done, LONG);
+
+    assertThat(done).isTrue();
+    assertThat(bytes(world)).isLessThan(100 << 10);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lsm", "bplustree"})
+  void a_compaction_in_the_background_frees_space_without_a_further_write(String engine) {
+    var world = emptied(engine);
+
+    world.after(Duration.ZERO, () -> world.store().engine().reclaim());
+    world.runFor(LONG);
+
+    assertThat(bytes(world)).isLessThan(100 << 10);
   }
 
   @Test
@@ -127,6 +178,27 @@ final class ManualCompactionTest {
 
       assertThat(db.metrics().sizes().disk()).isBetween(512L << 10, 1L << 20);
       assertThat(db.count(KeyRange.prefix(Bytes.of("key-")))).isEqualTo(64);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"lsm", "bplustree"})
+  void the_space_is_free_while_the_store_is_still_open(String engine) throws IOException {
+    var options = SMALL.withEngine(engine);
+    try (var db = ConcordDb.open(directory, options)) {
+      for (int i = 0; i < 100; i++) {
+        db.put(Bytes.of("key-" + i), noise(i));
+      }
+      db.compact(_ -> {});
+      db.deleteRange(KeyRange.ALL);
+    }
+    try (var db = ConcordDb.open(directory, options)) {
+      db.compact(_ -> {});
+
+      try (var paths = Files.walk(directory)) {
+        var files = paths.filter(path -> Files.isRegularFile(path) && !path.endsWith("reserve"));
+        assertThat(files.mapToLong(path -> path.toFile().length()).sum()).isLessThan(100 << 10);
+      }
     }
   }
 

@@ -231,6 +231,11 @@ public final class StoreWorld implements ViewPublisher {
     var _ = Objects.requireNonNull(env).loop().after(delay, task);
   }
 
+  /// From now on, each task of a worker takes `time`.
+  public void slowWork(Duration time) {
+    Objects.requireNonNull(env).slowWork(time.toNanos());
+  }
+
   public void runFor(Duration duration) {
     simulation.runFor(duration);
   }

@@ -61,8 +61,6 @@ public final class BPlusTreeEngine implements Engine {
   private @Nullable CorruptionError damage;
   private WriteAhead log = WriteAhead.NONE;
   private boolean flushWanted;
-  private boolean moveWanted;
-  private boolean shrinkWanted;
   private boolean replacing;
   private final ShrinkPolicy shrinkPolicy = new ShrinkPolicy();
   private final TreeCounters counters = new TreeCounters();
@@ -158,7 +156,7 @@ public final class BPlusTreeEngine implements Engine {
 
   @Override
   public void reclaim() {
-    moveWanted = true;
+    shrinkPolicy.request();
     flush();
   }
 
@@ -266,7 +264,7 @@ public final class BPlusTreeEngine implements Engine {
   public EngineMetrics metrics() {
     long debt = Arrays.stream(deltas).skip(1).mapToLong(Memtable::bytes).sum();
     var sizes = sizes();
-    if (moveWanted || shrinkWanted || checkpoint != null) {
+    if (shrinkPolicy.isDue() || checkpoint != null) {
       debt += 1 + sizes.disk() - sizes.live();
     }
     return counters.metrics(this, tree.file, debt);
@@ -321,13 +319,12 @@ public final class BPlusTreeEngine implements Engine {
     if (deltas.length > 1) {
       var job = begin(TreeCheckpoint.NO_MOVE);
       log.await(() -> run(job));
-    } else if (moveWanted || shrinkPolicy.shouldMove(tree.file.space)) {
-      moveWanted = false;
-      shrinkWanted = true;
-      run(begin(tree.file.space.takenUnits()));
-    } else if (shrinkWanted) {
-      shrinkWanted = false;
-      run(begin(TreeCheckpoint.NO_MOVE));
+      return;
+    }
+    switch (shrinkPolicy.next(tree.file.space)) {
+      case MOVE -> run(begin(tree.file.space.takenUnits()));
+      case CUT -> run(begin(TreeCheckpoint.NO_MOVE));
+      case NONE -> {}
     }
   }
 
@@ -461,7 +458,14 @@ public final class BPlusTreeEngine implements Engine {
 
   private void releaseFromAnyThread(CheckpointTree held) {
     if (held.release()) {
-      env.loop().post(() -> retire(held));
+      env.loop().post(() -> retireAndResume(held));
+    }
+  }
+
+  private void retireAndResume(CheckpointTree gone) {
+    retire(gone);
+    if (checkpoint == null && shrinkPolicy.resume(tree.file.space)) {
+      schedule();
     }
   }
 
@@ -477,18 +481,15 @@ public final class BPlusTreeEngine implements Engine {
     if (file.space.end(gone.head.generation())) {
       file.close();
       if (!closed.get()) {
-        env.workers()
-            .run(
-                Workers.Lane.BACKGROUND,
-                () -> {
-                  if (!closed.get()) {
-                    file.delete();
-                  }
-                  return true;
-                },
-                env.loop(),
-                _ -> {});
+        env.workers().run(Workers.Lane.BACKGROUND, () -> delete(file), env.loop(), _ -> {});
       }
     }
+  }
+
+  private boolean delete(TreeFile file) {
+    if (!closed.get()) {
+      file.delete();
+    }
+    return true;
   }
 }

@@ -110,6 +110,16 @@ final class UnitAllocator {
     }
   }
 
+  /// Whether a tree before the newest one still has readers.
+  boolean hasOlderTrees() {
+    lock.lock();
+    try {
+      return waiting.size() > 1;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /// Frees pages that never became part of a tree.
   void freeAll(FreedPages pages) {
     lock.lock();
