@@ -317,7 +317,7 @@ public final class ReplicaHost implements AutoCloseable {
     }
     if (liveness.heard(from)) {
       // Leaders may have quiesced while the node was dead. If it restarts, its member is active.
-      wakeAll(replica -> replica.leads() && replica.members().contains(from));
+      wakeAll(replica -> leadsMember(replica, from));
     }
     if (frame.kind() >= FIRST_NODE_KIND) {
       others.receive(from, frame);
@@ -329,11 +329,16 @@ public final class ReplicaHost implements AutoCloseable {
       case QuiesceFrame.BEAT -> {
         var told = (QuiesceFrame.Beat) QuiesceFrame.decode(frame);
         if (liveness.beat(from, told.life())) {
-          wakeAll(replica -> replica.leader() == from);
+          // A member there may have lost entries, and only a message of its leader shows that.
+          wakeAll(replica -> replica.leader() == from || leadsMember(replica, from));
         }
       }
       default -> toReplica(from, frame);
     }
+  }
+
+  private static boolean leadsMember(Replica replica, long node) {
+    return replica.leads() && replica.members().contains(node);
   }
 
   private void toReplica(long from, Frame frame) {

@@ -3,6 +3,7 @@ package io.concordkv.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.raft.ConfigChange.AddLearner;
 import io.concordkv.base.CorruptionError;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -131,6 +132,26 @@ final class LogRepairTest {
     for (var member : cluster.alive()) {
       assertThat(member.machine().leader).as("no leader, so no wrong answer").isZero();
     }
+  }
+
+  @Test
+  void a_learner_that_restarts_at_once_is_repaired_although_its_leader_has_quiesced() {
+    var cluster = new TestCluster(7, 3);
+    cluster.quiesceTicks = 10;
+    cluster.startAll().join(4);
+    cluster.change(new AddLearner(4));
+    cluster.proposeMany("a", 40);
+    cluster.propose("last");
+    cluster.awaitEverywhere("last");
+    cluster.simulation.runFor(Duration.ofSeconds(5));
+    assertThat(cluster.leader().replica().quiesced()).isTrue();
+
+    damageMuch(cluster, 4);
+    var learner = cluster.join(4).replica();
+    assertThat(learner.status().suspect()).isTrue();
+
+    cluster.await("the repair", () -> !learner.status().suspect());
+    cluster.awaitEverywhere("last");
   }
 
   @Test
