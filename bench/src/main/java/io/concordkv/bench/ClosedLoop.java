@@ -35,6 +35,13 @@ record ClosedLoop(List<Long> nanos, double seconds) {
     return new ClosedLoop(nanos.stream().sorted().toList(), (System.nanoTime() - start) / 1e9);
   }
 
+  /// The operations of runs that followed each other.
+  static ClosedLoop joined(List<ClosedLoop> runs) {
+    return new ClosedLoop(
+        runs.stream().flatMap(run -> run.nanos.stream()).sorted().toList(),
+        runs.stream().mapToDouble(ClosedLoop::seconds).sum());
+  }
+
   /// Operations a second.
   double rate() {
     return nanos.size() / seconds;

@@ -2,6 +2,7 @@ package io.concordkv.bench;
 
 import io.concordkv.proto.v1.Priority;
 import io.grpc.StatusRuntimeException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Queue;
@@ -15,6 +16,9 @@ public final class TransactionsBench {
   private static final String[] ONE = {"orders", "orders"};
   private static final String[] TWO = TransactionCalls.KEYSPACES.toArray(String[]::new);
   private static final int DEADLOCKS = 20;
+
+  /// A multiple of the number of members.
+  private static final int IDLE_ROUNDS = 9;
 
   private final TransactionCalls calls;
   private final double seconds;
@@ -55,9 +59,19 @@ public final class TransactionsBench {
     overload();
   }
 
+  /// One client asks each member in turn, since both times depend on which shards that member
+  /// leads.
   private void idle() {
-    var put = ClosedLoop.run(1, seconds, calls::put);
-    var commit = ClosedLoop.run(1, seconds, client -> calls.commit(client, Priority.NORMAL, TWO));
+    var puts = new ArrayList<ClosedLoop>();
+    var commits = new ArrayList<ClosedLoop>();
+    for (int round = 0; round < IDLE_ROUNDS; round++) {
+      int client = round;
+      double time = seconds / IDLE_ROUNDS;
+      puts.add(ClosedLoop.run(1, time, _ -> calls.put(client)));
+      commits.add(ClosedLoop.run(1, time, _ -> calls.commit(client, Priority.NORMAL, TWO)));
+    }
+    var put = ClosedLoop.joined(puts);
+    var commit = ClosedLoop.joined(commits);
     print(
         "two idle shards",
         "at most 2.5 times a put",
