@@ -3,8 +3,8 @@ package io.concordkv.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.raft.ConfigChange.AddLearner;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.raft.ConfigChange.AddLearner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
