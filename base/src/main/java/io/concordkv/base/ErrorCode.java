@@ -208,7 +208,8 @@ public enum ErrorCode {
   TOO_MANY_INTENTS(
       Kind.RESOURCE_EXHAUSTED,
       "concordkv: the keyspace has 100,000 unfinished transactions, or 64 MiB of their writes,"
-          + " which is the limit: try again later");
+          + " which is the limit: try again later"),
+  MEMORY_LIMIT(Kind.RESOURCE_EXHAUSTED, "concordkv: the member has no memory for this call");
 
   /// The category that determines the gRPC status, with gRPC's names.
   public enum Kind {

@@ -1,5 +1,6 @@
 package io.concordkv.node;
 
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.mvcc.Mutation;
@@ -116,6 +117,11 @@ public final class Node implements EtcdStore {
             env.clock(), config.members(), hosted, survey, placement, keyspaces.removal());
     lossHorizon = new LogLossHorizon(host, hosted.replica(), hosted.stateMachine());
     env.loop().post(this::sweep);
+  }
+
+  /// The budget that this node shares with its server.
+  public MemoryBudget memory() {
+    return env.memory();
   }
 
   /// The shard of the default keyspace.

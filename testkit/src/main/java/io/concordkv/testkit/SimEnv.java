@@ -1,5 +1,6 @@
 package io.concordkv.testkit;
 
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
@@ -22,6 +23,7 @@ import java.util.random.RandomGenerator;
 public final class SimEnv implements Env {
   private static final long MAX_START_NANOS = Duration.ofHours(1).toNanos();
 
+  private MemoryBudget memory = MemoryBudget.unlimited();
   private final Simulation simulation;
   private final String node;
   private final String life;
@@ -113,6 +115,16 @@ public final class SimEnv implements Env {
   @Override
   public FileSystem files() {
     return files;
+  }
+
+  /// Gives this environment the budget of a heap of `heapBytes`. Without it, memory is unlimited.
+  public void limitMemory(long heapBytes) {
+    memory = MemoryBudget.ofHeap(heapBytes);
+  }
+
+  @Override
+  public MemoryBudget memory() {
+    return memory;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.concordkv.base.env;
 
+import io.concordkv.base.budget.MemoryBudget;
 import java.util.random.RandomGenerator;
 
 /// The environment of one event loop: time, files, threads and random numbers.
@@ -12,6 +13,11 @@ public interface Env {
   Workers workers();
 
   FileSystem files();
+
+  /// The memory of this node, from which its holders reserve.
+  default MemoryBudget memory() {
+    return MemoryBudget.unlimited();
+  }
 
   /// An independent stream of random numbers for each `name`, so that a new user does not change
   /// the numbers of the others.

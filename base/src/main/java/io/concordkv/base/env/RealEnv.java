@@ -2,6 +2,7 @@ package io.concordkv.base.env;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Crc32c;
+import io.concordkv.base.budget.MemoryBudget;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Objects;
@@ -21,6 +22,7 @@ public final class RealEnv implements Env, AutoCloseable {
   private static final SecureRandom SHARED = new SecureRandom();
 
   private final Clock clock = new RealClock();
+  private final MemoryBudget memory = MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory());
   private final SecureRandom secure = new SecureRandom();
   private final long seed = secure.nextLong();
   private final AtomicLong streams = new AtomicLong();
@@ -111,6 +113,11 @@ public final class RealEnv implements Env, AutoCloseable {
   @Override
   public FileSystem files() {
     return files;
+  }
+
+  @Override
+  public MemoryBudget memory() {
+    return memory;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.concordkv.server.metrics;
 
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
@@ -38,6 +39,11 @@ public final class MeasuredEnv implements Env {
   @Override
   public FileSystem files() {
     return files;
+  }
+
+  @Override
+  public MemoryBudget memory() {
+    return env.memory();
   }
 
   @Override

@@ -1,0 +1,47 @@
+package io.concordkv.base.budget;
+
+/// A purpose for which a member holds memory, with its part of the heap.
+///
+/// The guarantees add up to less than the whole budget. The rest is a pool, from which each use may
+/// borrow up to its limit.
+public enum MemoryUse {
+  /// Writes of all shards that are not yet in tables.
+  MEMTABLES("memtables", 10, 20),
+  /// Blocks of tables, recent pairs and log entries.
+  CACHES("caches", 8, 12),
+  /// Replicas, users, roles, leases and the index of live keys.
+  STATE("keys, leases, users and replicas", 12, 55),
+  /// Requests from their first byte until their answer.
+  REQUESTS("requests", 6, 25),
+  /// Answers from the read until the client has them.
+  ANSWERS("answers", 8, 50),
+  /// Watches and other streams, with their unsent events.
+  WATCHES("watches", 4, 30),
+  /// Connections of clients.
+  CONNECTIONS("connections", 2, 15);
+
+  private final String label;
+  private final int guaranteedPercent;
+  private final int limitPercent;
+
+  MemoryUse(String label, int guaranteedPercent, int limitPercent) {
+    this.label = label;
+    this.guaranteedPercent = guaranteedPercent;
+    this.limitPercent = limitPercent;
+  }
+
+  /// The name of the limit in errors.
+  public String label() {
+    return label;
+  }
+
+  /// The part of the budget that no other use can reserve.
+  int guaranteedPercent() {
+    return guaranteedPercent;
+  }
+
+  /// The largest part of the budget, if the other uses leave it.
+  int limitPercent() {
+    return limitPercent;
+  }
+}

@@ -1,0 +1,6 @@
+/// The budgets of a process. Each holder of memory reserves from [MemoryBudget] before it grows, so
+/// no client can exhaust the heap.
+@NullMarked
+package io.concordkv.base.budget;
+
+import org.jspecify.annotations.NullMarked;
