@@ -1,5 +1,6 @@
 package io.concordkv.node;
 
+import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
@@ -122,6 +123,11 @@ public final class Node implements EtcdStore {
   /// The budget that this node shares with its server.
   public MemoryBudget memory() {
     return env.memory();
+  }
+
+  /// The open files that this node shares with its server.
+  public FileBudget fileBudget() {
+    return env.fileBudget();
   }
 
   /// The shard of the default keyspace.

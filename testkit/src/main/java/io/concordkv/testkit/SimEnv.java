@@ -1,5 +1,6 @@
 package io.concordkv.testkit;
 
+import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
@@ -23,6 +24,7 @@ import java.util.random.RandomGenerator;
 public final class SimEnv implements Env {
   private static final long MAX_START_NANOS = Duration.ofHours(1).toNanos();
 
+  private FileBudget fileBudget = FileBudget.unlimited();
   private MemoryBudget memory = MemoryBudget.unlimited();
   private final Simulation simulation;
   private final String node;
@@ -120,6 +122,16 @@ public final class SimEnv implements Env {
   /// Gives this environment the budget of a heap of `heapBytes`. Without it, memory is unlimited.
   public void limitMemory(long heapBytes) {
     memory = MemoryBudget.ofHeap(heapBytes);
+  }
+
+  /// Gives this environment the budget of a process with `processFiles` open files.
+  public void limitFiles(int processFiles) {
+    fileBudget = FileBudget.of(processFiles);
+  }
+
+  @Override
+  public FileBudget fileBudget() {
+    return fileBudget;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.concordkv.base.env;
 
+import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.budget.MemoryBudget;
 import java.util.random.RandomGenerator;
 
@@ -17,6 +18,12 @@ public interface Env {
   /// The memory of this node, from which its holders reserve.
   default MemoryBudget memory() {
     return MemoryBudget.unlimited();
+  }
+
+  /// The files and sockets that this node may keep open. A real environment always returns the same
+  /// budget; the default is a new one without a limit.
+  default FileBudget fileBudget() {
+    return FileBudget.unlimited();
   }
 
   /// An independent stream of random numbers for each `name`, so that a new user does not change

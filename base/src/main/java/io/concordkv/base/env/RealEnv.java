@@ -2,6 +2,7 @@ package io.concordkv.base.env;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Crc32c;
+import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.budget.MemoryBudget;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -23,6 +24,7 @@ public final class RealEnv implements Env, AutoCloseable {
 
   private final Clock clock = new RealClock();
   private final MemoryBudget memory = MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory());
+  private final FileBudget fileBudget = FileBudget.of(RealFileLimit.FILES);
   private final SecureRandom secure = new SecureRandom();
   private final long seed = secure.nextLong();
   private final AtomicLong streams = new AtomicLong();
@@ -113,6 +115,11 @@ public final class RealEnv implements Env, AutoCloseable {
   @Override
   public FileSystem files() {
     return files;
+  }
+
+  @Override
+  public FileBudget fileBudget() {
+    return fileBudget;
   }
 
   @Override

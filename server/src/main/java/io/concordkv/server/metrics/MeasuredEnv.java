@@ -1,5 +1,6 @@
 package io.concordkv.server.metrics;
 
+import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
@@ -39,6 +40,11 @@ public final class MeasuredEnv implements Env {
   @Override
   public FileSystem files() {
     return files;
+  }
+
+  @Override
+  public FileBudget fileBudget() {
+    return env.fileBudget();
   }
 
   @Override
