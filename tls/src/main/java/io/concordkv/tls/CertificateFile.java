@@ -6,6 +6,7 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /// Reads the certificates of a PEM file. It may have a chain or several authorities.
 final class CertificateFile {
@@ -15,30 +16,40 @@ final class CertificateFile {
   ///
   /// @throws TlsException if the file has none or a damaged one
   static List<X509Certificate> parse(PemFile file) {
+    return usable(
+        file,
+        damaged -> {
+          throw new TlsException(damaged);
+        });
+  }
+
+  /// As [#parse], but skips damaged certificates as long as another one remains.
+  ///
+  /// @param problems receives a message about each damaged one
+  static List<X509Certificate> usable(PemFile file, Consumer<String> problems) {
+    LenientParsers.acceptMoreCertificates();
     var certificates = new ArrayList<X509Certificate>();
-    for (var block : file.blocks()) {
-      if (block.isCertificate()) {
-        certificates.add(parse(file, block.der()));
+    var damaged = new ArrayList<String>();
+    for (var block : file.blocks().stream().filter(PemFile.Block::isCertificate).toList()) {
+      try {
+        certificates.add(
+            (X509Certificate)
+                CertificateFactory.getInstance("X.509")
+                    .generateCertificate(new ByteArrayInputStream(block.der())));
+      } catch (CertificateException e) {
+        damaged.add(
+            "%s has a certificate that is damaged or of an unknown kind, number %d (%s): replace or remove it"
+                .formatted(file.path(), certificates.size() + damaged.size() + 1, e.getMessage()));
       }
     }
     if (certificates.isEmpty()) {
       throw new TlsException(
-          "%s has no certificate (-----BEGIN CERTIFICATE-----): %s"
-              .formatted(file.path(), file.found()));
+          damaged.isEmpty()
+              ? "%s has no certificate (-----BEGIN CERTIFICATE-----): %s"
+                  .formatted(file.path(), file.found())
+              : damaged.getFirst());
     }
+    damaged.forEach(problems);
     return certificates;
-  }
-
-  private static X509Certificate parse(PemFile file, byte[] der) {
-    try {
-      return (X509Certificate)
-          CertificateFactory.getInstance("X.509")
-              .generateCertificate(new ByteArrayInputStream(der));
-    } catch (CertificateException e) {
-      throw new TlsException(
-          "%s has a certificate that is damaged or of an unknown kind: %s"
-              .formatted(file.path(), e.getMessage()),
-          e);
-    }
   }
 }

@@ -1,15 +1,21 @@
 package io.concordkv.tls;
 
 import java.net.InetAddress;
-import java.security.cert.CertificateParsingException;
+import java.net.UnknownHostException;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.ASN1OctetString;
 import org.bouncycastle.asn1.ASN1String;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.style.BCStyle;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
 
 /// The names in a certificate, compared as Go does: a host must be among the alternative names, the
 /// common name is none of them.
@@ -17,9 +23,6 @@ import org.bouncycastle.asn1.x500.style.BCStyle;
 /// @param dns host names, possibly with `*` as the first label
 /// @param addresses IP addresses
 public record CertificateNames(List<String> dns, List<InetAddress> addresses) {
-  private static final int DNS = 2;
-  private static final int ADDRESS = 7;
-
   public CertificateNames {
     dns = List.copyOf(dns);
     addresses = List.copyOf(addresses);
@@ -27,24 +30,41 @@ public record CertificateNames(List<String> dns, List<InetAddress> addresses) {
 
   /// Returns the alternative names of `certificate`.
   static CertificateNames of(X509Certificate certificate) {
-    var dns = new ArrayList<String>();
-    var addresses = new ArrayList<InetAddress>();
-    try {
-      var names = certificate.getSubjectAlternativeNames();
-      for (var name : names == null ? List.<List<?>>of() : names) {
-        if (name.getFirst().equals(DNS)) {
-          dns.add((String) name.get(1));
-        } else if (name.getFirst().equals(ADDRESS)) {
-          literal((String) name.get(1)).ifPresent(addresses::add);
-        }
-      }
-    } catch (CertificateParsingException e) {
-      // A certificate with unreadable names is valid for no host.
-    }
-    return new CertificateNames(dns, addresses);
+    var names = alternative(certificate);
+    return new CertificateNames(
+        names.stream()
+            .filter(name -> name.getTagNo() == GeneralName.dNSName)
+            .map(name -> name.getName().toString())
+            .toList(),
+        names.stream().flatMap(name -> address(name).stream()).toList());
   }
 
-  private static Optional<InetAddress> literal(String host) {
+  /// Returns the alternative names of all kinds. The JDK returns none if it refuses one of them.
+  static List<GeneralName> alternative(X509Certificate certificate) {
+    try {
+      var names =
+          CertificateRules.extension(
+              certificate, Extension.subjectAlternativeName, GeneralNames::getInstance);
+      return names == null ? List.of() : List.of(names.getNames());
+    } catch (CertificateException e) {
+      // A certificate with unreadable names is valid for no host.
+      return List.of();
+    }
+  }
+
+  /// Returns nothing for a name of another kind.
+  static Optional<InetAddress> address(GeneralName name) {
+    try {
+      return name.getTagNo() == GeneralName.iPAddress
+          ? Optional.of(
+              InetAddress.getByAddress(ASN1OctetString.getInstance(name.getName()).getOctets()))
+          : Optional.empty();
+    } catch (UnknownHostException wrongLength) {
+      return Optional.empty();
+    }
+  }
+
+  static Optional<InetAddress> literal(String host) {
     int zone = host.indexOf('%');
     try {
       return Optional.of(InetAddress.ofLiteral(zone < 0 ? host : host.substring(0, zone)));
@@ -67,7 +87,7 @@ public record CertificateNames(List<String> dns, List<InetAddress> addresses) {
     return dns.stream().anyMatch(name -> matches(plain(name), wanted));
   }
 
-  private static String plain(String host) {
+  static String plain(String host) {
     var lower = host.toLowerCase(Locale.ROOT);
     return lower.endsWith(".") ? lower.substring(0, lower.length() - 1) : lower;
   }
@@ -96,7 +116,11 @@ public record CertificateNames(List<String> dns, List<InetAddress> addresses) {
   /// Names a certificate in messages.
   static String describe(X509Certificate certificate) {
     var name = common(certificate);
-    return name.isEmpty() ? certificate.getSubjectX500Principal().getName() : "CN=" + name;
+    return name.isEmpty() ? describe(certificate.getSubjectX500Principal()) : "CN=" + name;
+  }
+
+  static String describe(X500Principal subject) {
+    return subject.getName().isEmpty() ? "without a subject" : subject.toString();
   }
 
   @Override

@@ -14,30 +14,36 @@ final class ClientAddress {
   /// to the address.
   static boolean matches(X509Certificate certificate, String address) {
     var names = CertificateNames.of(certificate);
-    return names.isEmpty() || names.match(address) || isNamed(names.dns(), address);
+    if (names.isEmpty() || names.match(address)) {
+      return true;
+    }
+    var from = CertificateNames.literal(address);
+    return from.isPresent() && !names.dns().isEmpty() && isNamed(names.dns(), from.get());
   }
 
-  private static boolean isNamed(List<String> dns, String address) {
-    try {
-      var from = InetAddress.getByName(address);
-      for (var name : dns) {
-        if (!name.startsWith("*.") && List.of(addresses(name)).contains(from)) {
+  private static boolean isNamed(List<String> dns, InetAddress from) {
+    return dns.stream().anyMatch(name -> !name.startsWith("*.") && addresses(name).contains(from))
+        || coversAny(dns, ReverseNames.of(from));
+  }
+
+  /// Here, and nowhere else, a wildcard stands for any number of labels.
+  static boolean coversAny(List<String> dns, List<String> hosts) {
+    for (var name : dns.stream().map(CertificateNames::plain).toList()) {
+      for (var host : hosts.stream().map(CertificateNames::plain).toList()) {
+        if (name.startsWith("*.") ? host.endsWith(name.substring(1)) : host.equals(name)) {
           return true;
         }
       }
-      var reverse = from.getCanonicalHostName();
-      return !reverse.equals(from.getHostAddress())
-          && new CertificateNames(dns, List.of()).match(reverse);
-    } catch (UnknownHostException e) {
-      return false;
     }
+    return false;
   }
 
-  private static InetAddress[] addresses(String name) {
+  private static List<InetAddress> addresses(String name) {
     try {
-      return InetAddress.getAllByName(name);
+      // The JDK would resolve the empty name to the loopback address.
+      return name.isEmpty() ? List.of() : List.of(InetAddress.getAllByName(name));
     } catch (UnknownHostException e) {
-      return new InetAddress[0];
+      return List.of();
     }
   }
 }

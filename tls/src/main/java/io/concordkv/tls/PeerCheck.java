@@ -1,9 +1,9 @@
 package io.concordkv.tls;
 
+import io.concordkv.tls.CertificateRules.Use;
 import java.net.Socket;
 import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import javax.net.ssl.SSLEngine;
@@ -14,10 +14,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @see TlsSettings for the rules
 final class PeerCheck extends X509ExtendedTrustManager {
-  private static final String ANY_USE = "2.5.29.37.0";
-  private static final String SERVER = "1.3.6.1.5.5.7.3.1";
-  private static final String CLIENT = "1.3.6.1.5.5.7.3.2";
-
   private final TrustedAuthorities authorities;
   private final RevocationList revoked;
   private final TlsSettings settings;
@@ -32,15 +28,12 @@ final class PeerCheck extends X509ExtendedTrustManager {
     this.host = host;
   }
 
-  private void check(X509Certificate[] chain, String use) throws CertificateException {
-    authorities.check(chain);
-    checkUse(chain[0], use);
+  private void check(X509Certificate[] chain, Use use) throws CertificateException {
+    ChainSearch.check(authorities, List.of(chain), use);
     for (var each : chain) {
       if (revoked.contains(each)) {
-        throw refused(
-            "the certificate %s (serial %x) is revoked"
-                .formatted(CertificateNames.describe(each), each.getSerialNumber()),
-            BasicReason.REVOKED);
+        throw CertificateRules.refused(
+            each, "(serial %x) is revoked".formatted(each.getSerialNumber()), BasicReason.REVOKED);
       }
     }
     var names = settings.allowedNames();
@@ -60,42 +53,19 @@ final class PeerCheck extends X509ExtendedTrustManager {
     }
   }
 
-  /// A certificate without a list of uses is valid for all of them.
-  private static void checkUse(X509Certificate certificate, String use)
-      throws CertificateException {
-    List<String> uses;
-    try {
-      uses = certificate.getExtendedKeyUsage();
-    } catch (CertificateParsingException e) {
-      throw TrustedAuthorities.refused("its uses are unreadable", BasicReason.UNSPECIFIED, e);
-    }
-    if (uses != null && !uses.contains(use) && !uses.contains(ANY_USE)) {
-      throw refused(
-          "the certificate %s is not valid for a %s: it needs the extended key usage %s"
-              .formatted(
-                  CertificateNames.describe(certificate),
-                  use.equals(CLIENT) ? "client" : "server",
-                  use.equals(CLIENT) ? "clientAuth" : "serverAuth"));
-    }
-  }
-
   private static CertificateException refused(String why) {
-    return refused(why, BasicReason.UNSPECIFIED);
-  }
-
-  private static CertificateException refused(String why, BasicReason reason) {
-    return TrustedAuthorities.refused(why, reason, new CertificateException(why));
+    return CertificateRules.refused(why, BasicReason.UNSPECIFIED);
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    check(chain, CLIENT);
+    check(chain, Use.CLIENT);
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, @Nullable SSLEngine engine)
       throws CertificateException {
-    check(chain, CLIENT);
+    check(chain, Use.CLIENT);
     var address = engine == null ? null : engine.getPeerHost();
     if (settings.addressChecked() && address != null && !ClientAddress.matches(chain[0], address)) {
       throw refused(
@@ -108,7 +78,7 @@ final class PeerCheck extends X509ExtendedTrustManager {
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type, @Nullable Socket socket)
       throws CertificateException {
-    check(chain, CLIENT);
+    check(chain, Use.CLIENT);
   }
 
   @Override
@@ -116,7 +86,7 @@ final class PeerCheck extends X509ExtendedTrustManager {
     if (!settings.verified()) {
       return;
     }
-    check(chain, SERVER);
+    check(chain, Use.SERVER);
     if (!host.isEmpty() && !CertificateNames.of(chain[0]).match(host)) {
       throw refused(
           "the certificate of the server is for %s, not for %s"

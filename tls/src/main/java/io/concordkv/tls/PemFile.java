@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// The content of a PEM file. Text outside of the blocks is ignored.
@@ -22,6 +23,9 @@ record PemFile(String path, byte[] bytes) {
 
   private static final String BEGIN = "-----BEGIN ";
   private static final String END = "-----END ";
+
+  /// The next block follows in the same line if files without a final line end were joined.
+  private static final Pattern END_LINE = Pattern.compile(END + "[A-Z0-9 ]+-----");
 
   /// One block of a PEM file.
   ///
@@ -75,7 +79,8 @@ record PemFile(String path, byte[] bytes) {
     String type = null;
     boolean encrypted = false;
     var body = new StringBuilder();
-    for (var line : new String(bytes, StandardCharsets.ISO_8859_1).lines().toList()) {
+    var content = new String(bytes, StandardCharsets.ISO_8859_1);
+    for (var line : END_LINE.matcher(content).replaceAll("$0\n").lines().toList()) {
       var text = line.strip();
       if (type == null) {
         type = typeOf(text);

@@ -78,7 +78,8 @@ final class PrivateKeyFile {
         new AlgorithmIdentifier(X9ObjectIdentifiers.id_ecPublicKey, curve), key);
   }
 
-  private static String algorithm(ASN1ObjectIdentifier id) {
+  /// Returns the name of the `KeyFactory` for a kind of keys.
+  static String algorithm(ASN1ObjectIdentifier id) {
     if (id.equals(X9ObjectIdentifiers.id_ecPublicKey)) {
       return "EC";
     } else if (id.equals(PKCSObjectIdentifiers.id_RSASSA_PSS)) {

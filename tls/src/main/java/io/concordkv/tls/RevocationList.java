@@ -1,16 +1,12 @@
 package io.concordkv.tls;
 
-import java.io.ByteArrayInputStream;
 import java.math.BigInteger;
-import java.security.cert.CRLException;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
-import java.security.cert.X509CRL;
-import java.security.cert.X509CRLEntry;
 import java.security.cert.X509Certificate;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.bouncycastle.asn1.x509.CertificateList;
 
 /// The serial numbers of revoked certificates. As in etcd, neither the issuer nor the date of the
 /// list is compared.
@@ -35,17 +31,16 @@ record RevocationList(Set<BigInteger> serials) {
               .formatted(file.path(), file.found()));
     }
     return new RevocationList(
-        lists.stream().flatMap(der -> serials(file, der)).collect(Collectors.toSet()));
+        lists.stream().flatMap(der -> serials(file, der).stream()).collect(Collectors.toSet()));
   }
 
-  private static Stream<BigInteger> serials(PemFile file, byte[] der) {
+  private static List<BigInteger> serials(PemFile file, byte[] der) {
     try {
-      var list =
-          (X509CRL)
-              CertificateFactory.getInstance("X.509").generateCRL(new ByteArrayInputStream(der));
-      var revoked = list.getRevokedCertificates();
-      return revoked == null ? Stream.empty() : revoked.stream().map(X509CRLEntry::getSerialNumber);
-    } catch (CertificateException | CRLException e) {
+      // The JDK refuses the list of an authority without a subject.
+      return Stream.of(CertificateList.getInstance(der).getRevokedCertificates())
+          .map(entry -> entry.getUserCertificate().getValue())
+          .toList();
+    } catch (RuntimeException e) {
       throw new TlsException(
           "the revocation list in %s is damaged: %s".formatted(file.path(), e.getMessage()), e);
     }

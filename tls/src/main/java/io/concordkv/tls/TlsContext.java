@@ -90,6 +90,10 @@ public final class TlsContext extends SslContext {
               ? "the key %s needs its certificate, too".formatted(settings.keyFile())
               : "the certificate %s needs its key, too".formatted(settings.certFile()));
     }
+    LenientParsers.acceptMoreCertificates();
+    if (side != Side.CLIENT) {
+      LenientParsers.ignoreServerNames();
+    }
     current = load(read());
     var own = current.identity;
     if (own != null && own.certificate().getNotAfter().toInstant().isBefore(Instant.now())) {
@@ -144,10 +148,10 @@ public final class TlsContext extends SslContext {
         settings.certFile().isEmpty() ? null : TlsIdentity.of(files.getFirst(), files.get(1));
     var authorities =
         !settings.authoritiesFile().isEmpty()
-            ? new TrustedAuthorities(CertificateFile.parse(files.get(2)))
+            ? new TrustedAuthorities(CertificateFile.usable(files.get(2), problems))
             : side == Side.OPEN_SERVER || !settings.verified()
                 ? new TrustedAuthorities(List.of())
-                : TrustedAuthorities.ofSystem();
+                : TrustedAuthorities.ofSystem(problems);
     var revoked =
         settings.revocationFile().isEmpty()
             ? RevocationList.EMPTY

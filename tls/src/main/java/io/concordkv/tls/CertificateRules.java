@@ -1,0 +1,201 @@
+package io.concordkv.tls;
+
+import static io.concordkv.tls.CertificateNames.describe;
+
+import java.security.GeneralSecurityException;
+import java.security.cert.CertPathValidator;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertPathValidatorException.BasicReason;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.PKIXParameters;
+import java.security.cert.TrustAnchor;
+import java.security.cert.X509Certificate;
+import java.security.interfaces.DSAPublicKey;
+import java.security.interfaces.RSAPublicKey;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.NameConstraints;
+import org.jspecify.annotations.Nullable;
+
+/// The rules for the certificates of a path.
+///
+/// As in Go, the key usage of the first certificate is ignored: many instructions for own
+/// authorities set it too narrowly.
+final class CertificateRules {
+  private static final int MIN_KEY_BITS = 1024;
+
+  /// The extensions that may be critical.
+  private static final Set<String> KNOWN =
+      Stream.of(
+              Extension.authorityInfoAccess,
+              Extension.authorityKeyIdentifier,
+              Extension.basicConstraints,
+              Extension.certificatePolicies,
+              Extension.cRLDistributionPoints,
+              Extension.extendedKeyUsage,
+              Extension.inhibitAnyPolicy,
+              Extension.keyUsage,
+              Extension.nameConstraints,
+              Extension.policyConstraints,
+              Extension.policyMappings,
+              Extension.subjectAlternativeName,
+              Extension.subjectKeyIdentifier)
+          .map(ASN1ObjectIdentifier::getId)
+          .collect(Collectors.toSet());
+
+  /// The role of the side that presents a certificate.
+  enum Use {
+    CLIENT,
+    SERVER
+  }
+
+  private CertificateRules() {}
+
+  /// Checks the dates and the extensions of any certificate of a path.
+  static void checkAlone(X509Certificate certificate, Use use) throws CertificateException {
+    var now = Instant.now();
+    var from = certificate.getNotBefore().toInstant();
+    var to = certificate.getNotAfter().toInstant();
+    if (now.isAfter(to)) {
+      throw refused(certificate, "expired on " + to, BasicReason.EXPIRED);
+    } else if (now.isBefore(from)) {
+      throw refused(
+          certificate,
+          "is valid only from " + from + ": check the clocks",
+          BasicReason.NOT_YET_VALID);
+    }
+    var critical = certificate.getCriticalExtensionOIDs();
+    for (var id : critical == null ? Set.<String>of() : critical) {
+      if (!KNOWN.contains(id)) {
+        throw refused(certificate, "has the unknown critical extension " + id);
+      }
+    }
+    // Unreadable names would pass the checks that only compare present ones.
+    var _ = extension(certificate, Extension.subjectAlternativeName, GeneralNames::getInstance);
+    var uses = extension(certificate, Extension.extendedKeyUsage, ExtendedKeyUsage::getInstance);
+    var needed = use == Use.CLIENT ? KeyPurposeId.id_kp_clientAuth : KeyPurposeId.id_kp_serverAuth;
+    if (uses != null
+        && uses.size() > 0
+        && !uses.hasKeyPurposeId(needed)
+        && !uses.hasKeyPurposeId(KeyPurposeId.anyExtendedKeyUsage)) {
+      throw refused(
+          certificate,
+          "is not valid for a %1$s: it needs the extended key usage %1$sAuth"
+              .formatted(use.name().toLowerCase(Locale.ROOT)));
+    }
+  }
+
+  /// Checks that `issuer` may sign the last certificate of `path`, and thereby all of them.
+  ///
+  /// @param trusted whether the path ends at `issuer`
+  static void checkIssuer(X509Certificate issuer, boolean trusted, List<X509Certificate> path)
+      throws CertificateException {
+    var basic = extension(issuer, Extension.basicConstraints, BasicConstraints::getInstance);
+    // Version 1 has no extensions. Such a certificate is an authority only if it is a root.
+    boolean oldRoot =
+        trusted
+            && issuer.getVersion() < 3
+            && issuer.getSubjectX500Principal().equals(issuer.getIssuerX500Principal());
+    if (basic == null ? !oldRoot : !basic.isCA()) {
+      throw refused(issuer, "may not sign others: an authority needs the basic constraint CA:TRUE");
+    }
+    var usage = extension(issuer, Extension.keyUsage, KeyUsage::getInstance);
+    if (usage != null && !usage.hasUsages(KeyUsage.keyCertSign)) {
+      throw refused(issuer, "may not sign others: an authority needs the key usage keyCertSign");
+    }
+    var length = basic == null ? null : basic.getPathLenConstraint();
+    if (length != null && path.size() - 1 > length.longValue()) {
+      throw refused(issuer, "has more authorities below it than its path length, " + length);
+    }
+    var child = path.getLast();
+    if (child.getSigAlgName().startsWith("MD") || hasWeakKey(child) || hasWeakKey(issuer)) {
+      throw refused(
+          child,
+          "is too weak: keys need at least %d bits, and signatures a better hash than MD5"
+              .formatted(MIN_KEY_BITS));
+    }
+    var names = extension(issuer, Extension.nameConstraints, NameConstraints::getInstance);
+    if (names != null) {
+      for (var each : path) {
+        var name = PermittedNames.firstViolation(names, each);
+        if (name != null) {
+          throw refused(
+              each,
+              "is for %s, which the name constraints of %s forbid"
+                  .formatted(name, describe(issuer)));
+        }
+      }
+    }
+    if (trusted) {
+      checkPolicies(issuer, path);
+    }
+  }
+
+  private static boolean hasWeakKey(X509Certificate certificate) {
+    return switch (certificate.getPublicKey()) {
+      case RSAPublicKey key -> key.getModulus().bitLength() < MIN_KEY_BITS;
+      case DSAPublicKey key -> key.getY().bitLength() < MIN_KEY_BITS;
+      default -> false;
+    };
+  }
+
+  /// Policies matter only below an authority with policy constraints. The JDK evaluates them.
+  private static void checkPolicies(X509Certificate root, List<X509Certificate> path)
+      throws CertificateException {
+    var id = Extension.policyConstraints.getId();
+    if (path.stream().allMatch(each -> each.getExtensionValue(id) == null)) {
+      return;
+    }
+    try {
+      var parameters = new PKIXParameters(Set.of(new TrustAnchor(root, null)));
+      parameters.setRevocationEnabled(false);
+      parameters.setPolicyQualifiersRejected(false);
+      CertPathValidator.getInstance("PKIX")
+          .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), parameters);
+    } catch (GeneralSecurityException e) {
+      throw refused(path.getFirst(), "breaks the policy of its authorities: " + e.getMessage());
+    }
+  }
+
+  /// Returns null if the certificate lacks the extension. The getters of the JDK also do so for an
+  /// unreadable one, which would lift its limits.
+  static <T> @Nullable T extension(
+      X509Certificate certificate, ASN1ObjectIdentifier id, Function<byte[], T> parser)
+      throws CertificateException {
+    var value = certificate.getExtensionValue(id.getId());
+    try {
+      return value == null ? null : parser.apply(ASN1OctetString.getInstance(value).getOctets());
+    } catch (RuntimeException e) {
+      throw refused(certificate, "has the unreadable extension " + id);
+    }
+  }
+
+  /// @param why continues a sentence that begins with the certificate
+  static CertificateException refused(X509Certificate certificate, String why) {
+    return refused(certificate, why, BasicReason.UNSPECIFIED);
+  }
+
+  static CertificateException refused(X509Certificate certificate, String why, BasicReason reason) {
+    return refused("the certificate " + describe(certificate) + " " + why, reason);
+  }
+
+  /// Returns an exception for which the other side gets the alert that fits the reason.
+  static CertificateException refused(String why, BasicReason reason) {
+    return new CertificateException(
+        why, new CertPathValidatorException(why, null, null, -1, reason));
+  }
+}

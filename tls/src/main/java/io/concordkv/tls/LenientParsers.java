@@ -1,0 +1,163 @@
+package io.concordkv.tls;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.Provider;
+import java.security.PublicKey;
+import java.security.Security;
+import java.security.cert.CRL;
+import java.security.cert.CRLException;
+import java.security.cert.CertPath;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.CertificateFactorySpi;
+import java.security.spec.X509EncodedKeySpec;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import org.bouncycastle.asn1.ASN1InputStream;
+
+/// Makes the handshake of the JDK accept input that Go accepts. The JDK has no setting for a single
+/// context, so both changes hold for the whole process.
+final class LenientParsers {
+  private static final String X509 = "X.509";
+  private static final String PROVIDER = "ConcordCertificates";
+  private static final String IGNORED_EXTENSIONS = "jdk.tls.server.disableExtensions";
+  private static final String SERVER_NAME = "server_name";
+
+  private LenientParsers() {}
+
+  /// Makes servers ignore the name that a client indicates (SNI). The JDK would end the handshake
+  /// at an underscore or a port. It reads the property once, at the first handshake of a server.
+  static synchronized void ignoreServerNames() {
+    var others = System.getProperty(IGNORED_EXTENSIONS, "").replace("\"", "");
+    if (!others.contains(SERVER_NAME)) {
+      System.setProperty(
+          IGNORED_EXTENSIONS, others.isEmpty() ? SERVER_NAME : others + "," + SERVER_NAME);
+    }
+  }
+
+  /// Makes the `CertificateFactory`, which the handshake uses, ask Bouncy Castle for certificates
+  /// that the JDK refuses, such as one without a subject. Parsing trusts no certificate.
+  static synchronized void acceptMoreCertificates() {
+    if (Security.getProvider(PROVIDER) == null) {
+      var strict = Security.getProviders("CertificateFactory." + X509)[0];
+      Security.insertProviderAt(new FactoryProvider(strict), 1);
+    }
+  }
+
+  private static final class FactoryProvider extends Provider {
+    private static final long serialVersionUID = 1;
+
+    @SuppressWarnings("this-escape") // A service refers to its provider.
+    FactoryProvider(Provider strict) {
+      super(PROVIDER, "1", "X.509 certificates that Go accepts");
+      putService(
+          new Service(this, "CertificateFactory", X509, Factory.class.getName(), null, null) {
+            @Override
+            public Object newInstance(Object parameter) {
+              try {
+                return new Factory(CertificateFactory.getInstance(X509, strict));
+              } catch (CertificateException e) {
+                throw new IllegalStateException(e);
+              }
+            }
+          });
+    }
+  }
+
+  private static final class Factory extends CertificateFactorySpi {
+    private final CertificateFactory strict;
+
+    Factory(CertificateFactory strict) {
+      this.strict = strict;
+    }
+
+    @Override
+    public Certificate engineGenerateCertificate(InputStream in) throws CertificateException {
+      if (!(in instanceof ByteArrayInputStream bytes)) {
+        return strict.generateCertificate(in);
+      }
+      bytes.mark(0);
+      try {
+        return strict.generateCertificate(bytes);
+      } catch (CertificateException refused) {
+        bytes.reset();
+        try (var der = new ASN1InputStream(bytes)) {
+          return new LenientCertificate(
+              org.bouncycastle.asn1.x509.Certificate.getInstance(der.readObject()));
+        } catch (GeneralSecurityException | IOException | RuntimeException e) {
+          refused.addSuppressed(e);
+          throw refused;
+        }
+      }
+    }
+
+    @Override
+    public Collection<? extends Certificate> engineGenerateCertificates(InputStream in)
+        throws CertificateException {
+      return strict.generateCertificates(in);
+    }
+
+    @Override
+    public CRL engineGenerateCRL(InputStream in) throws CRLException {
+      return strict.generateCRL(in);
+    }
+
+    @Override
+    public Collection<? extends CRL> engineGenerateCRLs(InputStream in) throws CRLException {
+      return strict.generateCRLs(in);
+    }
+
+    @Override
+    public CertPath engineGenerateCertPath(InputStream in) throws CertificateException {
+      return strict.generateCertPath(in);
+    }
+
+    @Override
+    public CertPath engineGenerateCertPath(InputStream in, String encoding)
+        throws CertificateException {
+      return strict.generateCertPath(in, encoding);
+    }
+
+    @Override
+    public CertPath engineGenerateCertPath(List<? extends Certificate> certificates)
+        throws CertificateException {
+      return strict.generateCertPath(certificates);
+    }
+
+    @Override
+    public Iterator<String> engineGetCertPathEncodings() {
+      return strict.getCertPathEncodings();
+    }
+  }
+
+  /// A certificate of Bouncy Castle with a key of the JDK, which the handshake needs.
+  @SuppressWarnings({"deprecation", "serial", "unchecked"}) // Its successor is not public.
+  private static final class LenientCertificate
+      extends org.bouncycastle.jce.provider.X509CertificateObject {
+    private final PublicKey key;
+
+    LenientCertificate(org.bouncycastle.asn1.x509.Certificate parsed)
+        throws GeneralSecurityException, IOException {
+      super(parsed);
+      var info = parsed.getSubjectPublicKeyInfo();
+      key =
+          KeyFactory.getInstance(PrivateKeyFile.algorithm(info.getAlgorithm().getAlgorithm()))
+              .generatePublic(new X509EncodedKeySpec(info.getEncoded()));
+      // These fields are parsed at their first use. A damaged one must fail here.
+      var _ =
+          List.of(
+              getSubjectX500Principal(), getIssuerX500Principal(), getNotBefore(), getNotAfter());
+    }
+
+    @Override
+    public PublicKey getPublicKey() {
+      return key;
+    }
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.tls;
+
+import org.jspecify.annotations.NullMarked;
