@@ -171,6 +171,9 @@ public enum ErrorCode {
       Kind.FAILED_PRECONDITION,
       "concordkv: the member is being drained: choose another one, or let it have replicas again"
           + " with `concord node accept ID`"),
+  DRAIN_LOSES_COPIES(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: no connected member can take the replicas, so these keyspaces would lose a copy"),
   SHARD_MAP_CHANGED(
       Kind.UNAVAILABLE, "concordkv: the keyspaces changed in the meantime: try again"),
   BAD_SHARD_MAP(Kind.INVALID_ARGUMENT, "concordkv: the change of the shard map is impossible"),

@@ -186,7 +186,19 @@ final class KeyspaceProcessesIT {
             .findFirst()
             .orElseThrow();
     run(endpoints, "node", "label", name, "zone=a");
-    run(endpoints, "node", "drain", name);
+    var tooMany = LocalCommand.run(endpoints, "keyspace", "create", "five", "--replicas=5");
+    assertThat(tooMany.exit()).isZero();
+    assertThat(tooMany.err()).contains("too few copies: five has 3 of 5");
+    assertThat(LocalCommand.run(endpoints, "keyspace", "list").err()).contains("five has 3 of 5");
+    assertThat(LocalCommand.run(endpoints, "node", "list").err()).contains("too few copies");
+    assertThat(run(endpoints, "shard", "list")).contains("3 of 5", name);
+    assertThat(run(endpoints, "keyspace", "describe", "five")).contains(name);
+    var refused = LocalCommand.run(endpoints, "node", "drain", name);
+    assertThat(refused.exit()).isNotZero();
+    assertThat(refused.err()).contains("would lose a copy", "five", "--force");
+    run(endpoints, "keyspace", "alter", "placed", "--members=" + name);
+    run(endpoints, "keyspace", "drop", "five");
+    run(endpoints, "node", "drain", name, "--force");
     assertThat(run(endpoints, "node", "list")).contains("draining").contains("zone=a");
     assertThat(run(endpoints, "node", "accept", name)).isEqualTo(name + " accepts replicas\n");
     assertThat(run(endpoints, "node", "list")).doesNotContain("draining");

@@ -38,9 +38,15 @@ public final class PlacementClient {
     alter(request);
   }
 
-  /// Moves all replicas of keyspaces away from a member, or lets it have replicas again.
+  /// Moves all replicas of keyspaces away from a member, or lets it have replicas again. A drain is
+  /// refused if no connected member can take one of the replicas.
   public void drain(long member, boolean draining) {
     alter(AlterNodeRequest.newBuilder().setId(member).setDraining(draining));
+  }
+
+  /// Drains a member even if shards then have fewer copies. The last copy of a shard stays.
+  public void drainByForce(long member) {
+    alter(AlterNodeRequest.newBuilder().setId(member).setDraining(true).setForce(true));
   }
 
   private void alter(AlterNodeRequest.Builder request) {

@@ -4,6 +4,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.NodeDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
@@ -11,13 +12,18 @@ import io.concordkv.node.command.Command;
 import io.concordkv.node.placement.BalancingStrategy;
 import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.placement.PlacementNode;
+import io.concordkv.node.placement.PlacementRules;
 import io.concordkv.node.placement.ShardBalancer;
+import io.concordkv.node.placement.ShardCopies;
 import io.concordkv.node.placement.ShardLoad;
 import io.concordkv.node.shard.Member;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /// The nodes and shards of the cluster as a user sees them, and changes of their placement. Any
@@ -29,10 +35,15 @@ public final class ClusterPlacement {
   /// Time between two attempts to publish the labels of this node.
   private static final Duration PUBLICATION = Duration.ofSeconds(10);
 
+  /// Limit of the keyspaces that a refusal names.
+  private static final int MAX_NAMED = 10;
+
   private final Env env;
   private final HostedShard defaultShard;
   private final KeyspaceChanges keyspaces;
   private final LoadSurvey survey;
+  private Consumer<SortedMap<String, ShardCopies>> shortageObserver = _ -> {};
+  private SortedMap<String, ShardCopies> shortages = new TreeMap<>();
 
   /// A node that can have replicas.
   ///
@@ -60,9 +71,20 @@ public final class ClusterPlacement {
       long leader,
       boolean leaderless,
       long bytes,
-      List<Long> members) {
+      List<Long> members,
+      ShardCopies copies) {
     public ShardState {
       members = List.copyOf(members);
+    }
+
+    public ShardState(
+        ShardDescriptor shard,
+        String keyspace,
+        long leader,
+        boolean leaderless,
+        long bytes,
+        List<Long> members) {
+      this(shard, keyspace, leader, leaderless, bytes, members, ShardCopies.UNKNOWN);
     }
   }
 
@@ -122,19 +144,102 @@ public final class ClusterPlacement {
         leader,
         leader == 0 && survey.isComplete(),
         known == null ? 0 : known.bytes(),
-        known == null ? List.of() : known.voters());
+        survey.reports().voters(shard.id()),
+        keyspace == null ? ShardCopies.UNKNOWN : copies(keyspace, shard));
   }
 
-  /// Changes the labels or the state of a node.
+  private ShardCopies copies(KeyspaceDescriptor keyspace, ShardDescriptor shard) {
+    var reported = survey.reports().voters(shard.id());
+    return copies(keyspace, reported.isEmpty() ? placed(shard) : reported);
+  }
+
+  private List<Long> placed(ShardDescriptor shard) {
+    return shard.id() == ShardMap.DEFAULT_SHARD ? survey.voters() : shard.placement();
+  }
+
+  private ShardCopies copies(KeyspaceDescriptor keyspace, List<Long> holders) {
+    var voters = survey.voters();
+    int wanted = keyspace.settings().replicas();
+    return new ShardCopies(
+        (int) holders.stream().filter(voters::contains).filter(survey::isAlive).count(),
+        wanted == 0 ? voters.size() : wanted);
+  }
+
+  /// The fewest copies that a shard of a keyspace has once its replicas have moved. On the loop.
+  public ShardCopies plannedCopies(ShardMap map, KeyspaceDescriptor keyspace) {
+    return map.shardsOf(keyspace.id()).stream()
+        .map(shard -> copies(keyspace, placed(shard)))
+        .reduce(ShardCopies::fewer)
+        .orElse(ShardCopies.UNKNOWN);
+  }
+
+  /// Reports the keyspaces with too few copies by name, whenever they change while this node leads
+  /// the default shard. `observer` runs on the loop.
+  public void observeShortages(Consumer<SortedMap<String, ShardCopies>> observer) {
+    env.loop().post(() -> shortageObserver = observer);
+  }
+
+  /// Searches the known reports for shards with too few copies. On the loop.
+  void countCopies(ShardMap map) {
+    var found = new TreeMap<String, ShardCopies>();
+    for (var keyspace : map.keyspaces()) {
+      map.shardsOf(keyspace.id()).stream()
+          .map(shard -> copies(keyspace, shard))
+          .filter(copies -> copies.tooFew() && !keyspace.closing())
+          .forEach(copies -> found.merge(keyspace.name(), copies, ShardCopies::fewer));
+    }
+    if (!found.equals(shortages)) {
+      shortages = found;
+      shortageObserver.accept(Collections.unmodifiableSortedMap(found));
+    }
+  }
+
+  /// Changes the labels or the state of a node. A drain without force fails with
+  /// `DRAIN_LOSES_COPIES` unless connected nodes can take the replicas of all drained nodes.
   public void alter(long id, UnaryOperator<NodeDescriptor> change, Reply<ShardMap> reply) {
     keyspaces.change(
         map -> {
           if (!survey.voters().contains(id)) {
             throw new ConcordException(ErrorCode.MEMBER_NOT_FOUND);
           }
-          return map.put(change.apply(map.node(id)));
+          var node = change.apply(map.node(id));
+          var update = map.put(node);
+          if (node.draining() && !node.forced() && !map.node(id).draining()) {
+            requireSuccessors(map, map.with(update));
+          }
+          return update;
         },
         reply);
+  }
+
+  private void requireSuccessors(ShardMap map, ShardMap drained) {
+    var before = new PlacementRules(map, nodes(map));
+    var after = new PlacementRules(drained, nodes(drained));
+    var names = new ArrayList<String>();
+    for (var keyspace : map.keyspaces()) {
+      boolean loses =
+          map.shardsOf(keyspace.id()).stream()
+              .anyMatch(shard ->
+                  after.withoutSuccessor(keyspace, shard)
+                      > before.withoutSuccessor(keyspace, shard));
+      if (loses && !keyspace.closing()) {
+        names.add(keyspace.name());
+      }
+    }
+    if (!names.isEmpty()) {
+      var named = String.join(", ", names.subList(0, Math.min(names.size(), MAX_NAMED)));
+      var others = names.size() > MAX_NAMED ? " and " + (names.size() - MAX_NAMED) + " more" : "";
+      throw new ConcordException(
+          ErrorCode.DRAIN_LOSES_COPIES,
+          "%s: %s%s. Add a member first, or accept fewer copies with `concord node drain --force`. A restart needs no drain"
+              .formatted(ErrorCode.DRAIN_LOSES_COPIES.message(), named, others));
+    }
+  }
+
+  private List<PlacementNode> nodes(ShardMap map) {
+    return survey.voters().stream()
+        .map(node -> PlacementNode.of(map, node, false, survey.isAlive(node)))
+        .toList();
   }
 
   /// Sets labels of this node, as soon as it can have replicas and all members know labels.
@@ -194,11 +299,7 @@ public final class ClusterPlacement {
 
   private void balanceNow(BalancingStrategy strategy, Reply<ShardBalancer.Plan> reply) {
     var map = defaultShard.stateMachine().shardMap();
-    var nodes =
-        survey.voters().stream()
-            .map(node -> PlacementNode.of(map, node, false, survey.isAlive(node)))
-            .toList();
-    balance(map, nodes, strategy, false, reply);
+    balance(map, nodes(map), strategy, false, reply);
   }
 
   /// As [#balance(BalancingStrategy, Reply)], with the known reports. On the loop.

@@ -41,6 +41,9 @@ final class PlacementDriver {
   /// Time between two questions for the replicas while nothing moves.
   private static final Duration REPORT_PERIOD = Duration.ofSeconds(10);
 
+  /// Time between two searches for shards with too few copies.
+  private static final Duration COUNT_PERIOD = Duration.ofSeconds(5);
+
   private static final Duration BALANCE_PERIOD = Duration.ofMinutes(1);
 
   /// The number of shards that get another placement in one period.
@@ -57,6 +60,7 @@ final class PlacementDriver {
   private long nextNanos;
   private long askedNanos;
   private long balancedNanos;
+  private long countedNanos;
 
   /// The shards whose replicas the last run of the balancer has moved.
   private List<Long> rebalanced = List.of();
@@ -114,6 +118,10 @@ final class PlacementDriver {
       askedNanos = now;
       survey.ask();
     }
+    if (now - countedNanos >= COUNT_PERIOD.toNanos()) {
+      countedNanos = now;
+      placement.countCopies(map);
+    }
     if (!changing) {
       adjust(map, now);
     }
@@ -126,6 +134,7 @@ final class PlacementDriver {
       departures.lead(now);
       askedNanos = now - REPORT_PERIOD.toNanos();
       balancedNanos = now;
+      countedNanos = now;
       rebalanced = List.of();
     }
     silent.observe(survey.members().stream().map(Member::id).toList(), survey::isAlive, now);
@@ -176,7 +185,7 @@ final class PlacementDriver {
     var leaving = departures.wanted();
     if (!leaving.isEmpty()) {
       long node = leaving.getFirst();
-      return map.put(map.node(node).drained(true));
+      return map.put(map.node(node).drainedByForce());
     }
     for (var node : map.nodes()) {
       if (defaultShard.stateMachine().member(node.id()) == null) {
@@ -192,7 +201,9 @@ final class PlacementDriver {
       return map.place(Collections.emptySortedMap());
     }
     leaderless = false;
-    var changes = new PlacementRules(map, nodes).changes(map, MAX_CHANGES, this::isMovable);
+    var changes =
+        new PlacementRules(map, nodes, survey.reports()::voters)
+            .changes(map, MAX_CHANGES, this::isMovable);
     settledMap = changes.isEmpty() && !leaderless ? map : null;
     settledNodes = nodes;
     return map.place(changes);

@@ -408,8 +408,9 @@ final class PlacementDriverTest {
 
   private void drain(String name, boolean draining) {
     long id = nodes.one(name).node().id();
+    var placement = nodes.one("n1").node().placement();
     change(reply ->
-        nodes.one("n1").node().placement().alter(id, node -> node.drained(draining), reply));
+        placement.alter(id, node -> draining ? node.drainedByForce() : node.drained(false), reply));
   }
 
   private List<ClusterPlacement.NodeState> states() {

@@ -219,7 +219,7 @@ public final class TestNodes {
         .getKey();
   }
 
-  One leader() {
+  public One leader() {
     until("somebody leads", () -> nodes.values().stream().anyMatch(One::leads));
     return nodes.values().stream().filter(One::leads).findFirst().orElseThrow();
   }

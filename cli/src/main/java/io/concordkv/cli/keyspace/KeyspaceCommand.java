@@ -2,6 +2,7 @@ package io.concordkv.cli.keyspace;
 
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.client.ConcordClient;
 import io.concordkv.client.KeyspaceClient;
 import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.KeyspaceSettings;
@@ -30,11 +31,29 @@ public final class KeyspaceCommand {
 
   abstract static class OfKeyspaces extends ClientCommand {
     KeyspaceClient keyspaces() {
-      return session().client(options().client(session()).withKeyspace(DEFAULT)).keyspaces();
+      return ofDefault().keyspaces();
+    }
+
+    private ConcordClient ofDefault() {
+      return session().client(options().client(session()).withKeyspace(DEFAULT));
+    }
+
+    MemberNames memberNames() {
+      return new MemberNames(ofDefault().placement().nodes());
+    }
+
+    void warnOfTooFewCopies(Keyspace keyspace) {
+      if (keyspace.getCopies() < keyspace.getWantedCopies() && !keyspace.getClosing()) {
+        session()
+            .err()
+            .printf(
+                "too few copies: %s has %d of %d; concord node list shows the members that can have one%n",
+                keyspace.getName(), keyspace.getCopies(), keyspace.getWantedCopies());
+      }
     }
 
     KeyspacePrinter keyspacePrinter() {
-      return new KeyspacePrinter(out(), format());
+      return new KeyspacePrinter(out(), format(), this::memberNames);
     }
   }
 
@@ -134,6 +153,7 @@ public final class KeyspaceCommand {
       } else {
         keyspacePrinter().details(List.of(created));
       }
+      warnOfTooFewCopies(created);
     }
   }
 
@@ -146,6 +166,7 @@ public final class KeyspaceCommand {
       all.stream()
           .filter(Keyspace::getLeaderless)
           .forEach(each -> session().err().println("no leader: " + each.getName()));
+      all.forEach(this::warnOfTooFewCopies);
     }
   }
 
@@ -155,7 +176,9 @@ public final class KeyspaceCommand {
   static final class Describe extends OfOne {
     @Override
     public void run() {
-      keyspacePrinter().details(List.of(keyspaces().describe(name())));
+      var keyspace = keyspaces().describe(name());
+      keyspacePrinter().details(List.of(keyspace));
+      warnOfTooFewCopies(keyspace);
     }
   }
 
@@ -164,8 +187,8 @@ public final class KeyspaceCommand {
     @Option(
         names = "--members",
         split = ",",
-        paramLabel = "ID",
-        description = "move the replicas to these members, by hexadecimal id")
+        paramLabel = "MEMBER",
+        description = "move the replicas to these members, by name or hexadecimal id")
     private List<String> members = List.of();
 
     @Override
@@ -178,21 +201,13 @@ public final class KeyspaceCommand {
       var altered =
           changes
               ? keyspaces().alter(name(), settings)
-              : keyspaces().place(name(), members.stream().map(Alter::id).toList());
+              : keyspaces().place(name(), members.stream().map(memberNames()::id).toList());
       if (format() == OutputFormat.SIMPLE) {
         out().line("Keyspace " + altered.getName() + " altered");
       } else {
         keyspacePrinter().details(List.of(altered));
       }
-    }
-
-    private static long id(String text) {
-      try {
-        return Long.parseUnsignedLong(text.strip(), 16);
-      } catch (NumberFormatException _) {
-        throw badArguments(
-            "\"" + text + "\" is no id of a member: concord member list prints the ids");
-      }
+      warnOfTooFewCopies(altered);
     }
   }
 

@@ -10,10 +10,13 @@ import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.ListKeyspacesResponse;
 import io.concordkv.proto.v1.Shard;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /// Prints keyspaces.
-record KeyspacePrinter(ResultOutput out, OutputFormat format) {
+///
+/// @param names asks the cluster for the names of its members
+record KeyspacePrinter(ResultOutput out, OutputFormat format, Supplier<MemberNames> names) {
   /// One line for each keyspace.
   void list(List<Keyspace> keyspaces) {
     if (format == OutputFormat.SIMPLE) {
@@ -25,7 +28,10 @@ record KeyspacePrinter(ResultOutput out, OutputFormat format) {
 
   void details(List<Keyspace> keyspaces) {
     switch (format) {
-      case SIMPLE, FIELDS -> keyspaces.forEach(this::fields);
+      case SIMPLE, FIELDS -> {
+        var members = names.get();
+        keyspaces.forEach(keyspace -> fields(keyspace, members));
+      }
       case JSON -> out.line(JsonText.of(message(keyspaces)));
       case PROTOBUF -> out.bytes(message(keyspaces).toByteString());
       case TABLE -> table(keyspaces);
@@ -36,13 +42,15 @@ record KeyspacePrinter(ResultOutput out, OutputFormat format) {
     return ListKeyspacesResponse.newBuilder().addAllKeyspaces(keyspaces).build();
   }
 
-  private void fields(Keyspace keyspace) {
+  private void fields(Keyspace keyspace, MemberNames members) {
     var settings = keyspace.getSettings();
     var fields =
         new FieldsText(out, false)
             .quoted("Name", keyspace.getName())
             .unsigned("ID", keyspace.getId())
             .raw("Replicas", replicas(keyspace))
+            .raw("Copies", keyspace.getCopies())
+            .raw("WantedCopies", keyspace.getWantedCopies())
             .raw("QuotaBytes", settings.getQuotaBytes())
             .raw("Transactions", settings.getTransactions())
             .raw("Closing", keyspace.getClosing())
@@ -51,12 +59,16 @@ record KeyspacePrinter(ResultOutput out, OutputFormat format) {
       fields.quoted("By", HashedKeys.text(keyspace.getPartitioning()));
     }
     for (var shard : keyspace.getShardsList()) {
-      fields.unsigned("Shard", shard.getId()).quoted("Members", members(shard));
+      fields
+          .unsigned("Shard", shard.getId())
+          .quoted("Members", members(shard))
+          .quoted("MemberNames", members.names(shard.getPlacementList()));
     }
   }
 
   private void table(List<Keyspace> keyspaces) {
-    var table = new TextTable("name", "id", "shards", "replicas", "quota bytes", "leaderless");
+    var table =
+        new TextTable("name", "id", "shards", "replicas", "quota bytes", "leaderless", "copies");
     for (var keyspace : keyspaces) {
       table.row(
           keyspace.getName(),
@@ -64,7 +76,8 @@ record KeyspacePrinter(ResultOutput out, OutputFormat format) {
           keyspace.getShardsCount(),
           replicas(keyspace),
           keyspace.getSettings().getQuotaBytes(),
-          keyspace.getLeaderless());
+          keyspace.getLeaderless(),
+          PlacementPrinter.copies(keyspace.getCopies(), keyspace.getWantedCopies()));
     }
     table.print(out);
   }

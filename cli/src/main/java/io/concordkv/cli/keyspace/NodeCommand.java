@@ -2,6 +2,7 @@ package io.concordkv.cli.keyspace;
 
 import java.util.TreeMap;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /// Labels and drains the members that have replicas of keyspaces.
 @Command(
@@ -30,6 +31,7 @@ public final class NodeCommand {
     public void run() {
       requireNoArguments();
       placementPrinter().nodes(placement().nodes());
+      warnOfTooFewCopies(placement().shards());
     }
   }
 
@@ -62,12 +64,22 @@ public final class NodeCommand {
 
   @Command(
       name = "drain",
-      description = "Move all replicas of keyspaces away from a member: MEMBER")
+      description = {
+        "Move all replicas of keyspaces away from a member: MEMBER",
+        "It is refused if a keyspace would lose a copy. A restart needs no drain."
+      })
   static final class Drain extends OfOne {
+    @Option(names = "--force", description = "also delete replicas that no other member can take")
+    private boolean force;
+
     @Override
     public void run() {
       var name = name();
-      placement().drain(member(name), true);
+      if (force) {
+        placement().drainByForce(member(name));
+      } else {
+        placement().drain(member(name), true);
+      }
       tell("Replicas leave " + name + "; concord node list shows how many are left");
     }
   }

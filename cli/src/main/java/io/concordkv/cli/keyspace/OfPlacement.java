@@ -3,7 +3,7 @@ package io.concordkv.cli.keyspace;
 import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.client.PlacementClient;
-import io.concordkv.proto.v1.Node;
+import io.concordkv.proto.v1.ShardState;
 import java.util.List;
 import picocli.CommandLine.Parameters;
 
@@ -32,20 +32,22 @@ abstract class OfPlacement extends ClientCommand {
 
   /// The id of a member that is given by its hexadecimal id or by its name.
   long member(String text) {
-    var nodes = placement().nodes();
-    for (var node : nodes) {
-      if (node.getName().equals(text)) {
-        return node.getId();
-      }
-    }
-    try {
-      return Long.parseUnsignedLong(text.strip(), 16);
-    } catch (NumberFormatException _) {
-      throw badArguments(
-          "there is no member \""
-              + text
-              + "\": use one of "
-              + String.join(", ", nodes.stream().map(Node::getName).toList()));
+    return names().id(text);
+  }
+
+  MemberNames names() {
+    return new MemberNames(placement().nodes());
+  }
+
+  /// Reports the shards with too few copies in one line of the error output.
+  void warnOfTooFewCopies(List<ShardState> shards) {
+    long count = shards.stream().filter(each -> each.getCopies() < each.getWantedCopies()).count();
+    if (count > 0) {
+      session()
+          .err()
+          .printf(
+              "too few copies: %d of %d shards; concord keyspace list names their keyspaces%n",
+              count, shards.size());
     }
   }
 

@@ -61,20 +61,22 @@ record PlacementPrinter(ResultOutput out, OutputFormat format) {
         .collect(Collectors.joining(","));
   }
 
-  void shards(List<ShardState> shards) {
+  void shards(List<ShardState> shards, MemberNames names) {
     switch (format) {
       case JSON, PROTOBUF -> message(ListShardsResponse.newBuilder().addAllShards(shards).build());
       case FIELDS -> shards.forEach(this::fields);
       case SIMPLE, TABLE -> {
-        var table = new TextTable("id", "keyspace", "leader", "members", "moves to", "bytes");
+        var table =
+            new TextTable("id", "keyspace", "leader", "members", "moves to", "bytes", "copies");
         for (var shard : shards) {
           table.row(
               Long.toUnsignedString(shard.getId()),
               shard.getKeyspace(),
-              shard.getLeader() == 0 ? "none" : GoText.hexId(shard.getLeader()),
-              ids(shard.getMembersList()),
-              target(shard),
-              shard.getBytes());
+              shard.getLeader() == 0 ? "none" : names.name(shard.getLeader()),
+              names.names(shard.getMembersList()),
+              names.names(target(shard)),
+              shard.getBytes(),
+              copies(shard.getCopies(), shard.getWantedCopies()));
         }
         table.print(out);
       }
@@ -87,33 +89,41 @@ record PlacementPrinter(ResultOutput out, OutputFormat format) {
         .quoted("Keyspace", shard.getKeyspace())
         .unsigned("Leader", shard.getLeader())
         .quoted("Members", ids(shard.getMembersList()))
-        .quoted("MovesTo", target(shard))
-        .raw("Bytes", shard.getBytes());
+        .quoted("MovesTo", ids(target(shard)))
+        .raw("Bytes", shard.getBytes())
+        .raw("Copies", shard.getCopies())
+        .raw("WantedCopies", shard.getWantedCopies());
+  }
+
+  /// Empty if the member that answered runs an older release, which does not count.
+  static String copies(int present, int wanted) {
+    return wanted == 0 ? "" : present + " of " + wanted;
   }
 
   /// The wanted members, if they differ from the present ones.
-  private static String target(ShardState shard) {
+  private static List<Long> target(ShardState shard) {
     var wanted = shard.getPlacementList();
     boolean same =
         wanted.isEmpty()
             || (wanted.size() == shard.getMembersCount()
                 && wanted.containsAll(shard.getMembersList()));
-    return same ? "" : ids(wanted);
+    return same ? List.of() : wanted;
   }
 
   private static String ids(List<Long> members) {
     return members.stream().map(GoText::hexId).collect(Collectors.joining(","));
   }
 
-  void moves(List<Move> moves) {
+  void moves(List<Move> moves, MemberNames names) {
     switch (format) {
       case JSON, PROTOBUF -> message(BalanceResponse.newBuilder().addAllMoves(moves).build());
       case SIMPLE, FIELDS, TABLE -> {
+        var shown = format == OutputFormat.FIELDS ? new MemberNames(List.of()) : names;
         for (var move : moves) {
           var to =
               move.getLeader() == 0
-                  ? "moves to " + ids(move.getPlacementList())
-                  : "gets the leader " + GoText.hexId(move.getLeader());
+                  ? "moves to " + shown.names(move.getPlacementList())
+                  : "gets the leader " + shown.name(move.getLeader());
           out.line("Shard " + Long.toUnsignedString(move.getShard()) + " " + to);
         }
       }

@@ -20,7 +20,9 @@ public final class ShardCommand {
     @Override
     public void run() {
       requireNoArguments();
-      placementPrinter().shards(placement().shards());
+      var shards = placement().shards();
+      placementPrinter().shards(shards, names());
+      warnOfTooFewCopies(shards);
     }
   }
 
@@ -62,7 +64,7 @@ public final class ShardCommand {
       if (moves.isEmpty() && format() == OutputFormat.SIMPLE) {
         out().line("All members are balanced");
       } else {
-        placementPrinter().moves(moves);
+        placementPrinter().moves(moves, names());
       }
     }
   }

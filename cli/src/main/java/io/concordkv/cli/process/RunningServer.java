@@ -92,6 +92,7 @@ final class RunningServer implements AutoCloseable {
     var measured = new MeasuredEnv(env, options.http().metrics());
     var node = onLoop(measured, config, bootstrap, new PeerDialer(env, options, peerTls, expelled));
     node.observeDamage(problem -> LOG.error("data {}", problem));
+    node.placement().observeShortages(ShortageLog::write);
     node.whenReady(() -> node.placement().publish(options.keyspaces().placement().labels()));
     var whole = new CompletableFuture<Boolean>();
     node.whenStatePresent(() -> whole.complete(true));

@@ -7,12 +7,18 @@ import java.util.TreeMap;
 /// What the balancer knows about a node.
 ///
 /// @param labels such as its zone and its machine
-/// @param draining whether all replicas are to leave the node
-public record NodeDescriptor(long id, List<Label> labels, boolean draining) {
+/// @param draining whether the replicas of the node are to move to other nodes
+/// @param forced whether they also leave if no other node can take them; only while draining
+public record NodeDescriptor(long id, List<Label> labels, boolean draining, boolean forced) {
   public record Label(String name, String value) {}
 
   public NodeDescriptor {
     labels = List.copyOf(labels);
+    forced &= draining;
+  }
+
+  public NodeDescriptor(long id, List<Label> labels, boolean draining) {
+    this(id, labels, draining, false);
   }
 
   /// Sets labels by name. An empty value removes one; others stay.
@@ -24,11 +30,17 @@ public record NodeDescriptor(long id, List<Label> labels, boolean draining) {
     return new NodeDescriptor(
         id,
         next.entrySet().stream().map(each -> new Label(each.getKey(), each.getValue())).toList(),
-        draining);
+        draining,
+        forced);
   }
 
-  /// Sets whether all replicas are to leave the node.
+  /// Sets whether the replicas are to move to other nodes. A forced drain stays forced.
   public NodeDescriptor drained(boolean drained) {
-    return new NodeDescriptor(id, labels, drained);
+    return new NodeDescriptor(id, labels, drained, forced);
+  }
+
+  /// Lets all replicas leave, even if their shards then have fewer copies.
+  public NodeDescriptor drainedByForce() {
+    return new NodeDescriptor(id, labels, true, true);
   }
 }

@@ -8,6 +8,7 @@ import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Kind;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.cluster.ShardMapUpdate.Row;
+import java.util.ArrayList;
 
 /// Encodes and decodes the rows of the shard map. The format is docs/formats/shard-map.md.
 final class ShardMapFormat {
@@ -27,6 +28,9 @@ final class ShardMapFormat {
 
   /// Added to the number of path parts in a sharded keyspace.
   private static final int PINNED_SHARDS = 0x80;
+
+  /// Marks a forced drain. No user can set a label without a name, and older releases keep it.
+  private static final NodeDescriptor.Label FORCED = new NodeDescriptor.Label("", "forced");
 
   private ShardMapFormat() {}
 
@@ -212,17 +216,23 @@ final class ShardMapFormat {
   }
 
   static Row row(NodeDescriptor node) {
+    var labels = new ArrayList<>(node.labels());
+    if (node.forced()) {
+      labels.addFirst(FORCED);
+    }
     var out =
         new ByteWriter()
-            .list(node.labels(), (w, label) -> w.text(label.name()).text(label.value()))
+            .list(labels, (w, label) -> w.text(label.name()).text(label.value()))
             .flag(node.draining());
     return new Row(nodeKey(node.id()), out.finish());
   }
 
   static NodeDescriptor node(long id, Bytes value) {
     var in = new ByteReader(value);
-    var labels = in.list(each -> new NodeDescriptor.Label(each.text(), each.text()));
-    var node = new NodeDescriptor(id, labels, in.flag());
+    var labels =
+        new ArrayList<>(in.list(each -> new NodeDescriptor.Label(each.text(), each.text())));
+    boolean forced = labels.remove(FORCED);
+    var node = new NodeDescriptor(id, labels, in.flag(), forced);
     in.end();
     return node;
   }

@@ -109,6 +109,12 @@ public final class LoadReports {
     return known == null ? null : known.replica;
   }
 
+  /// The nodes that vote in a shard; empty: unknown.
+  public List<Long> voters(long shard) {
+    var known = replica(shard);
+    return known == null ? List.of() : known.voters();
+  }
+
   /// The node that leads a shard; 0: unknown.
   public long leader(long shard) {
     var known = byShard.get(shard);

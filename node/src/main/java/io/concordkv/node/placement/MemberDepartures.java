@@ -73,7 +73,7 @@ public final class MemberDepartures {
     this.map = map;
     this.members = members;
     this.alive = alive;
-    wanted.removeIf(node -> map.node(node).draining() || !members.contains(node));
+    wanted.removeIf(node -> map.node(node).forced() || !members.contains(node));
     if (map.nodes().stream().noneMatch(NodeDescriptor::draining)) {
       unplacedSince.clear();
       return;
@@ -93,12 +93,12 @@ public final class MemberDepartures {
     return Collections.unmodifiableSortedSet(wanted);
   }
 
-  /// Whether new reports are needed soon: a node is being drained, or has not reported yet.
+  /// Whether new reports are needed soon: a node is drained by force, or has not reported yet.
   public boolean isWaiting(long nowNanos) {
     return !wanted.isEmpty()
         || isIncomplete(nowNanos)
         || map.nodes().stream()
-            .anyMatch(node -> node.draining() && alive.test(node.id()) && !isEmpty(node.id()));
+            .anyMatch(node -> node.forced() && alive.test(node.id()) && !isEmpty(node.id()));
   }
 
   private boolean isIncomplete(long nowNanos) {

@@ -7,22 +7,54 @@ import io.concordkv.node.cluster.ShardMap;
 ///
 /// @param zone the label `zone`; empty: none
 /// @param machine the label `machine`; empty: none
-/// @param keeps whether replicas may stay: the node is neither drained nor lost
 /// @param ready whether new replicas may be added
-public record PlacementNode(long id, String zone, String machine, boolean keeps, boolean ready) {
+public record PlacementNode(long id, String zone, String machine, State state, boolean ready) {
   public static final String ZONE = "zone";
   public static final String MACHINE = "machine";
 
   /// Weighs more than a common machine with all other nodes.
   private static final int SAME_ZONE = 1 << 16;
 
+  /// Whether replicas stay on a node, from the best place for them to the worst.
+  public enum State {
+    ACCEPTING,
+    /// A replica leaves if another node takes its place.
+    DRAINING,
+    /// Silent for a long time. A replica leaves if another node takes its place.
+    LOST,
+    /// All replicas leave.
+    FORCED
+  }
+
+  public PlacementNode(long id, String zone, String machine, boolean keeps, boolean ready) {
+    this(id, zone, machine, keeps ? State.ACCEPTING : State.FORCED, ready);
+  }
+
   /// @param lost whether other nodes are to replace the node
   /// @param connected whether the node can receive a replica
   public static PlacementNode of(ShardMap map, long id, boolean lost, boolean connected) {
     var known = map.node(id);
-    boolean keeps = !known.draining() && !lost;
+    var state = state(known, lost);
     return new PlacementNode(
-        id, label(known, ZONE), label(known, MACHINE), keeps, keeps && connected);
+        id,
+        label(known, ZONE),
+        label(known, MACHINE),
+        state,
+        state == State.ACCEPTING && connected);
+  }
+
+  private static State state(NodeDescriptor node, boolean lost) {
+    if (node.forced()) {
+      return State.FORCED;
+    } else if (lost) {
+      return State.LOST;
+    }
+    return node.draining() ? State.DRAINING : State.ACCEPTING;
+  }
+
+  /// Whether replicas may stay: the node is neither drained nor lost.
+  public boolean keeps() {
+    return state == State.ACCEPTING;
   }
 
   private static String label(NodeDescriptor node, String name) {

@@ -9,19 +9,23 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
+import java.util.stream.Stream;
 
 /// Computes the placement of each shard from the settings of its keyspace and the present nodes.
 ///
 /// | nodes | decision |
 /// |---|---|
-/// | drained, lost or removed | their replicas leave |
+/// | removed, or drained by force | their replicas leave |
+/// | drained or lost | a replica leaves if another node takes its place |
 /// | too few replicas | add the nodes that share the fewest zones, then machines, then replicas |
 /// | too many replicas | remove those that share the most |
 /// | all others | keep their replicas |
 ///
 /// Invariants:
 /// - A placement is never empty. Without another node, the replicas stay.
+/// - A placement shrinks only by a setting of its keyspace, a removal or a forced drain.
 /// - The result is a fixed point: a second run with the new placement changes nothing.
 public final class PlacementRules {
   private final TreeMap<Long, PlacementNode> nodes = new TreeMap<>();
@@ -29,8 +33,17 @@ public final class PlacementRules {
   /// The number of replicas on each node, with the changes made so far.
   private final TreeMap<Long, Integer> replicas = new TreeMap<>();
 
+  private final LongFunction<List<Long>> voters;
+
   /// @param nodes the nodes of the cluster that can have replicas
   public PlacementRules(ShardMap map, Collection<PlacementNode> nodes) {
+    this(map, nodes, _ -> List.of());
+  }
+
+  /// @param voters the present members of a shard. During a move they differ from its placement
+  public PlacementRules(
+      ShardMap map, Collection<PlacementNode> nodes, LongFunction<List<Long>> voters) {
+    this.voters = voters;
     nodes.forEach(node -> this.nodes.put(node.id(), node));
     for (var shard : map.shards()) {
       shard.placement().forEach(node -> replicas.merge(node, 1, Integer::sum));
@@ -67,7 +80,7 @@ public final class PlacementRules {
     if (keyspace.settings().pinned() && present.stream().allMatch(this::keeps)) {
       return present;
     }
-    var next = choose(keyspace.settings().replicas(), present);
+    var next = choose(keyspace.settings().replicas(), present, voters.apply(shard.id()));
     count(present, -1);
     count(next, 1);
     return next;
@@ -88,6 +101,10 @@ public final class PlacementRules {
   /// Chooses `count` nodes, or all for 0, beginning with those of `present`. Returns `present` if
   /// there is nothing to change.
   public List<Long> choose(int count, List<Long> present) {
+    return choose(count, present, List.of());
+  }
+
+  private List<Long> choose(int count, List<Long> present, List<Long> members) {
     var next = new ArrayList<>(present.stream().filter(this::keeps).toList());
     int possible =
         next.size() + (int) nodes.values().stream().filter(node -> isNew(node, next)).count();
@@ -101,6 +118,16 @@ public final class PlacementRules {
     while (next.size() < wanted) {
       next.add(best(next));
     }
+    int copies = count == 0 ? present.size() : Math.min(count, present.size());
+    Stream.concat(present.stream(), members.stream())
+        .distinct()
+        .filter(this::awaitsSuccessor)
+        .map(nodes::get)
+        .sorted(
+            Comparator.comparing((PlacementNode node) -> !present.contains(node.id()))
+                .thenComparing(PlacementNode::state))
+        .limit(Math.max(0, copies - next.size()))
+        .forEach(node -> next.add(node.id()));
     boolean same = next.size() == present.size() && present.containsAll(next);
     return same ? present : next.stream().sorted().toList();
   }
@@ -112,6 +139,18 @@ public final class PlacementRules {
   private boolean keeps(long id) {
     var node = nodes.get(id);
     return node != null && node.keeps();
+  }
+
+  private boolean awaitsSuccessor(long id) {
+    var node = nodes.get(id);
+    return node != null && !node.keeps() && node.state() != PlacementNode.State.FORCED;
+  }
+
+  /// The number of replicas of a shard that cannot leave their drained or lost nodes.
+  public long withoutSuccessor(KeyspaceDescriptor keyspace, ShardDescriptor shard) {
+    return choose(keyspace.settings().replicas(), shard.placement()).stream()
+        .filter(this::awaitsSuccessor)
+        .count();
   }
 
   private static boolean isNew(PlacementNode node, List<Long> placement) {

@@ -53,8 +53,9 @@ final class PlacementRulesProperty {
     }
     for (int round = 0; round < 10; round++) {
       disturb();
+      var before = map;
       settle();
-      map.shards().forEach(this::check);
+      map.shards().forEach(shard -> check(shard, Objects.requireNonNull(before.shard(shard.id()))));
     }
   }
 
@@ -81,7 +82,9 @@ final class PlacementRulesProperty {
       case 0 -> join();
       case 1 -> {
         var known = map.node(node);
-        map = map.with(map.put(new NodeDescriptor(node, known.labels(), !known.draining())));
+        map =
+            map.with(
+                map.put(new NodeDescriptor(node, known.labels(), !known.draining(), gen.flag())));
       }
       case 2 -> {
         if (members.size() > 1) {
@@ -119,7 +122,7 @@ final class PlacementRulesProperty {
     assertThat(steps).isLessThanOrEqualTo(SHARDS);
   }
 
-  private void check(ShardDescriptor shard) {
+  private void check(ShardDescriptor shard, ShardDescriptor before) {
     if (shard.id() == ShardMap.DEFAULT_SHARD) {
       return;
     }
@@ -131,8 +134,17 @@ final class PlacementRulesProperty {
     }
     var keyspace = Objects.requireNonNull(map.keyspace(shard.keyspace()));
     int wanted = keyspace.settings().replicas();
-    assertThat(able).containsAll(placement);
-    assertThat(placement).hasSize(wanted == 0 ? able.size() : Math.min(wanted, able.size()));
+    var staying =
+        before.placement().stream()
+            .filter(id -> members.contains(id) && !map.node(id).forced())
+            .toList();
+    assertThat(placement).allMatch(id -> able.contains(id) || staying.contains(id));
+    int most = wanted == 0 ? Integer.MAX_VALUE : wanted;
+    assertThat(placement).filteredOn(able::contains).hasSize(Math.min(most, able.size()));
+    assertThat(placement.size())
+        .isBetween(
+            Math.min(most, staying.size()),
+            Math.min(most, Math.max(able.size(), before.placement().size())));
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.placement.ShardCopies;
 import io.concordkv.proto.v1.AlterKeyspaceRequest;
 import io.concordkv.proto.v1.CompactKeyspaceRequest;
 import io.concordkv.proto.v1.CompactKeyspaceResponse;
@@ -152,7 +153,9 @@ final class KeyspaceService {
       ShardMap map, Collection<KeyspaceDescriptor> all, List<ClusterPlacement.ShardState> shards) {
     var leaderless = new TreeSet<String>();
     var leaders = new TreeMap<Long, Long>();
+    var copies = new TreeMap<String, ShardCopies>();
     for (var shard : shards) {
+      copies.merge(shard.keyspace(), shard.copies(), ShardCopies::fewer);
       leaders.put(shard.shard().id(), shard.leader());
       if (shard.leaderless()) {
         leaderless.add(shard.keyspace());
@@ -160,8 +163,11 @@ final class KeyspaceService {
     }
     var response = ListKeyspacesResponse.newBuilder();
     for (var each : all) {
+      var fewest = copies.getOrDefault(each.name(), ShardCopies.UNKNOWN);
       response.addKeyspaces(
           KeyspaceMessages.keyspace(map, each, shard -> leaders.getOrDefault(shard, 0L)).toBuilder()
+              .setCopies(fewest.present())
+              .setWantedCopies(fewest.wanted())
               .setLeaderless(leaderless.contains(each.name())));
     }
     return response.build();
@@ -181,7 +187,10 @@ final class KeyspaceService {
   }
 
   private Keyspace message(ShardMap map, KeyspaceDescriptor keyspace) {
+    var planned = placement.plannedCopies(map, keyspace);
     return KeyspaceMessages.keyspace(map, keyspace, _ -> 0).toBuilder()
+        .setCopies(planned.present())
+        .setWantedCopies(planned.wanted())
         .setLeaderless(hosted.isLeaderless(keyspace.name()))
         .build();
   }

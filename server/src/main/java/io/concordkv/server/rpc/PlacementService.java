@@ -93,6 +93,9 @@ final class PlacementService {
     if (labelled.labels().size() > MAX_LABELS) {
       throw new ConcordException(ErrorCode.BAD_SETTING);
     }
+    if (request.getDraining() && request.getForce()) {
+      return labelled.drainedByForce();
+    }
     return request.hasDraining() ? labelled.drained(request.getDraining()) : labelled;
   }
 
@@ -112,6 +115,8 @@ final class PlacementService {
         .setLeader(state.leader())
         .addAllPlacement(state.shard().placement())
         .addAllMembers(state.members())
+        .setCopies(state.copies().present())
+        .setWantedCopies(state.copies().wanted())
         .setBytes(state.bytes())
         .build();
   }
