@@ -16,6 +16,7 @@ import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.KeyspaceSettings;
+import io.concordkv.transport.LoopbackPorts;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -217,6 +218,73 @@ final class EtcdMigrationIT {
       assertThat(run.text()).contains("compacted", "compared again", "safe to switch");
     }
     assertEqual();
+  }
+
+  @Test
+  void a_target_without_authentication_is_not_called_safe_if_the_source_has_it() {
+    var _ = from.kv().put("a/1", "1");
+    var _ = from.kv().put("b/1", "1");
+    var secret = PutRequest.newBuilder().setKey(key(1)).setLease(from.lease().grant(600).getID());
+    var _ = from.kv().put(secret.build());
+    var _ = from.auth().addUser("root", "secret");
+    var _ = from.auth().grantRole("root", "root");
+    var _ = from.auth().addRole("a");
+    var readA =
+        Permission.newBuilder()
+            .setKey(ByteString.copyFromUtf8("a/"))
+            .setRangeEnd(ByteString.copyFromUtf8("a0"));
+    var _ = from.auth().grantPermission("a", readA.build());
+    var _ = from.auth().addUser("ann", "secret");
+    var _ = from.auth().grantRole("ann", "a");
+    var _ = from.auth().enable();
+    var _ = into.keyspaces().create("team-a", KeyspaceSettings.getDefaultInstance());
+
+    try (var run = new Run("--user=ann:secret", "--prefix=a/", "--dry-run")) {
+      assertThat(run.end()).as(run.text()).isZero();
+    }
+    try (var run = new Run("--user=ann:secret", "--prefix=a/", "--finish")) {
+      assertThat(run.end()).as(run.text()).isZero();
+      assertThat(run.text()).contains("concord auth enable").doesNotContain("safe to switch");
+    }
+    assertThat(content(into)).hasSize(1);
+    try (var run = new Run("--user=root:secret", "--to-keyspace=team-a", "--finish")) {
+      assertThat(run.end()).as(run.text()).isZero();
+      var selection = "--endpoints=" + target.endpoints() + " --keyspace=team-a";
+      assertThat(run.text())
+          .contains("concord auth enable " + selection, "clients with " + selection, "ann, root")
+          .doesNotContain("safe to switch");
+    }
+  }
+
+  @Tag("long")
+  @Test
+  void clusters_with_equal_ids_are_told_apart() {
+    var _ = from.kv().put("a", "1");
+    var port = LoopbackPorts.free(2);
+    var arguments =
+        List.of(
+            "server",
+            "--name=n1",
+            "--data-dir=" + target.dataDirectory(1),
+            "--listen-client-urls=http://127.0.0.1:" + port.get(0),
+            "--listen-peer-urls=http://127.0.0.1:" + port.get(1),
+            "--initial-advertise-peer-urls=" + source.peerUrl(0));
+    var log = target.dataDirectory(1).resolveSibling("twin.log");
+    var twin = ServerUnderTest.start(ServerUnderTest.LAUNCHER, log, arguments);
+    try (var client = ConcordClient.open("127.0.0.1:" + port.get(0))) {
+      twin.awaitReady(LIMIT);
+      assertThat(client.lease().list().getHeader().getClusterId())
+          .isEqualTo(from.lease().list().getHeader().getClusterId());
+
+      try (var run = new Run("--to=127.0.0.1:" + port.get(0), "--finish")) {
+        assertThat(run.end()).as(run.text()).isZero();
+      }
+
+      assertThat(content(client)).isEqualTo(content(from));
+      assertThat(client.lease().list().getLeasesList()).isEmpty();
+    } finally {
+      twin.kill();
+    }
   }
 
   @Tag("long")

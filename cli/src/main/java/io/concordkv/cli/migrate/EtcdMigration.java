@@ -103,14 +103,7 @@ final class EtcdMigration implements AutoCloseable {
   }
 
   private ResponseHeader header() throws InterruptedException {
-    return headerOf(source);
-  }
-
-  /// Returns the id of a cluster and its revision, without reading a key.
-  static ResponseHeader headerOf(PatientClient cluster) throws InterruptedException {
-    var request =
-        RangeRequest.newBuilder().setKey(MigrationTarget.RECORD).setCountOnly(true).build();
-    return cluster.call(client -> client.kv().range(request)).getHeader();
+    return source.header(span.start());
   }
 
   /// Makes the stored state usable for this run. Keys that an interrupted [#finish] attached to

@@ -11,7 +11,6 @@ import io.concordkv.client.ClientOptions;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.tls.TlsSettings;
 import java.time.Duration;
-import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -168,8 +167,9 @@ final class FromEtcdCommand implements Callable<Integer> {
       CommandSession session, MigrationLog log, PatientClient source, PatientClient target)
       throws InterruptedException {
     var span = KeySpan.of(ByteText.encode(prefix));
-    var header = EtcdMigration.headerOf(source);
-    if (EtcdMigration.headerOf(target).getClusterId() == header.getClusterId()) {
+    var header = source.header(span.start());
+    var report = new MigrationReport(session.out(), source, target);
+    if (target.isSameStore(source, span.start())) {
       throw new CommandFailure(
           ExitCode.BAD_ARGUMENTS, "--endpoints and --to name the same cluster");
     }
@@ -181,7 +181,7 @@ final class FromEtcdCommand implements Callable<Integer> {
       requireEmpty(writer, target, span);
     }
     if (dryRun) {
-      printPlan(session, source, target, span, stored.isPresent());
+      report.plan(span, stored.isPresent());
       return;
     }
     var state = writer.takeOver(MigrationState.first(header, span));
@@ -199,8 +199,17 @@ final class FromEtcdCommand implements Callable<Integer> {
       migration.resume();
       if (finish) {
         long revision = migration.finish();
+        boolean secured = target.requiresLogin();
+        boolean exposed = !secured && source.requiresLogin();
         if (span.prefix().isEmpty()) {
-          copyUsers(session, source, target);
+          try {
+            report.users(new UserTransfer(source, target).copy(secured));
+          } catch (ClientException.Rejected e) {
+            session
+                .err()
+                .println(
+                    "warning: users and roles are not copied, or only in part: " + e.getMessage());
+          }
         }
         var raise = new RevisionRaise(target, log);
         if (raiseRevision || raise.missing(revision) <= RevisionRaise.SMALL) {
@@ -208,41 +217,14 @@ final class FromEtcdCommand implements Callable<Integer> {
         }
         leases.renewAll();
         writer.end();
-        printResult(session, target, span, revision, leases.count());
+        long reached = target.header(MigrationTarget.RECORD).getRevision();
+        if (span.prefix().isEmpty()) {
+          compact(session, target, reached);
+        }
+        report.result(revision, reached, leases.count(), exposed);
       } else {
         migration.follow();
       }
-    }
-  }
-
-  private static void copyUsers(CommandSession session, PatientClient source, PatientClient target)
-      throws InterruptedException {
-    UserTransfer.Result result;
-    try {
-      result = new UserTransfer(source, target).copy();
-    } catch (ClientException.Rejected e) {
-      session
-          .err()
-          .println("warning: users and roles are not copied, or only in part: " + e.getMessage());
-      return;
-    }
-    if (!result.newUsers().isEmpty()) {
-      session
-          .out()
-          .line("Copied " + result.newUsers().size() + " users and " + result.roles() + " roles.");
-      session
-          .out()
-          .line(
-              "etcd does not give out passwords. Set them before these users log in, with "
-                  + " concord user passwd NAME:  "
-                  + String.join(", ", result.newUsers()));
-    }
-    if (result.enabled()) {
-      session
-          .out()
-          .line(
-              "etcd requires a login. For the same in the new cluster, set the password of root,"
-                  + " then run:  concord auth enable");
     }
   }
 
@@ -280,55 +262,6 @@ final class FromEtcdCommand implements Callable<Integer> {
           ExitCode.ERROR,
           "the target has " + leases + " leases, so clients use it already: it must be empty");
     }
-  }
-
-  private static void printPlan(
-      CommandSession session,
-      PatientClient source,
-      PatientClient target,
-      KeySpan span,
-      boolean resumes)
-      throws InterruptedException {
-    var out = session.out();
-    long keys = new MigrationTarget(source).countKeys(span);
-    int leases = source.call(client -> client.lease().list()).getLeasesCount();
-    var status =
-        source.call(
-            client -> client.maintenance().status(client.maintenance().endpoints().getFirst()));
-    out.line("source    etcd " + status.getVersion() + " at " + source.endpoints());
-    out.line(
-        "target    " + target.endpoints() + (resumes ? ", with a part of the keys" : ", empty"));
-    out.line(String.format(Locale.ROOT, "keys      %,d", keys));
-    out.line(String.format(Locale.ROOT, "leases    %,d", leases));
-    out.line(
-        String.format(
-            Locale.ROOT, "data      %,d MiB with the history", status.getDbSizeInUse() / MIB));
-    out.line("revision  " + status.getHeader().getRevision());
-    out.line("Nothing was written. Repeat the command without --dry-run to start.");
-  }
-
-  private static void printResult(
-      CommandSession session, PatientClient target, KeySpan span, long revision, long leases)
-      throws InterruptedException {
-    var header = EtcdMigration.headerOf(target);
-    if (span.prefix().isEmpty()) {
-      compact(session, target, header.getRevision());
-    }
-    var out = session.out();
-    out.line("Every key is equal at revision " + revision + " of etcd. Leases: " + leases + ".");
-    out.line("It is safe to switch: start all clients with --endpoints=" + target.endpoints());
-    out.line("Do not write to etcd any more: its changes are no longer copied.");
-    long reached = header.getRevision();
-    out.line(
-        reached > revision
-            ? "The new cluster is at revision "
-                + reached
-                + ", above etcd's. Programs that continue a watch of etcd are told to read their"
-                + " keys again."
-            : "Warning: the new cluster is at revision "
-                + reached
-                + ", below etcd's. A program that continues a watch of etcd would miss changes:"
-                + " restart all programs that store revisions, such as all of Kubernetes.");
   }
 
   /// Deletes the history of the migration. A client that continues a watch at an old revision then

@@ -4,6 +4,7 @@ import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.client.ClientException;
 import io.concordkv.proto.etcdserverpb.LeaseStatus;
+import io.concordkv.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -16,14 +17,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// [#SESSION_SECONDS] gets the full time again, as after a change of the leader: its client renews
 /// it. A longer lease gets the time that remains. Short leases are renewed here until the migration
 /// ends.
+///
+/// A key with a lease never becomes permanent. A lease that has ended at the source is granted for
+/// [#LEAST_SECONDS]; the deletion of its keys then arrives as a change of the source.
 final class LeaseTransfer implements AutoCloseable {
   static final long SESSION_SECONDS = 300;
+  private static final long LEAST_SECONDS = 5;
   private static final long PERIOD_MILLIS = 500;
 
   private final PatientClient source;
   private final PatientClient target;
 
-  /// Granted time in seconds by lease; 0: the lease has expired at the source.
+  /// Granted time in seconds by lease.
   private final Map<Long, Long> granted = new ConcurrentHashMap<>();
 
   private final Map<Long, Long> renewedNanos = new ConcurrentHashMap<>();
@@ -49,30 +54,28 @@ final class LeaseTransfer implements AutoCloseable {
 
   /// Number of leases in the target.
   long count() {
-    return granted.values().stream().filter(seconds -> seconds > 0).count();
+    return granted.size();
   }
 
-  /// Returns the lease of a key in the target, which is 0 if it has expired at the source. Then the
-  /// source deletes the key, too.
+  /// Grants `lease` in the target unless that is done, and returns it.
   long inTarget(long lease) throws InterruptedException {
-    if (lease == 0) {
-      return 0;
-    }
-    var known = granted.get(lease);
-    if (known != null) {
-      return known > 0 ? lease : 0;
-    }
-    var state = source.call(client -> client.lease().timeToLive(lease, false));
-    long seconds = 0;
-    if (state.getTTL() > 0) {
-      boolean session = state.getGrantedTTL() <= SESSION_SECONDS;
-      seconds = grant(lease, session ? state.getGrantedTTL() : state.getTTL());
-      if (session) {
+    if (lease != 0 && !granted.containsKey(lease)) {
+      long seconds = seconds(source.call(client -> client.lease().timeToLive(lease, false)));
+      granted.put(lease, grant(lease, seconds));
+      if (seconds <= SESSION_SECONDS) {
         renewedNanos.put(lease, System.nanoTime());
       }
     }
-    granted.put(lease, seconds);
-    return seconds > 0 ? lease : 0;
+    return lease;
+  }
+
+  /// etcd cuts the remaining time to whole seconds, so 0 means up to one second. A revoked lease
+  /// has no granted time.
+  private static long seconds(LeaseTimeToLiveResponse state) {
+    long full = state.getGrantedTTL();
+    return full > 0 && full <= SESSION_SECONDS
+        ? full
+        : Math.max(LEAST_SECONDS, Math.min(full, state.getTTL() + 1));
   }
 
   private long grant(long lease, long seconds) throws InterruptedException {
@@ -82,7 +85,7 @@ final class LeaseTransfer implements AutoCloseable {
       } catch (ClientException.OutcomeUnknown e) {
         // The next attempt shows whether the lease exists.
       } catch (ClientException.Rejected e) {
-        if (!String.valueOf(e.getMessage()).contains("lease already exists")) {
+        if (!PatientClient.says(e, "lease already exists")) {
           throw e;
         }
         revokeEmpty(lease);

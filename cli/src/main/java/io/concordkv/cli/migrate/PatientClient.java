@@ -1,11 +1,15 @@
 package io.concordkv.cli.migrate;
 
+import com.google.protobuf.ByteString;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.etcdserverpb.ResponseHeader;
+import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.List;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -15,9 +19,10 @@ import java.util.stream.Collectors;
 final class PatientClient implements AutoCloseable {
   private static final Duration GIVE_UP = Duration.ofMinutes(10);
   private static final Duration PAUSE = Duration.ofSeconds(1);
+  private static final long PROBE_SECONDS = 60;
 
   private final String name;
-  private final List<Endpoint> endpoints;
+  private final ClientOptions options;
   private final ConcordClient client;
   private final MigrationLog log;
   private volatile boolean reached;
@@ -25,7 +30,7 @@ final class PatientClient implements AutoCloseable {
   /// @param name name of the cluster in messages
   PatientClient(String name, ClientOptions options, MigrationLog log) {
     this.name = name;
-    this.endpoints = options.endpoints();
+    this.options = options;
     this.client = ConcordClient.open(options);
     this.log = log;
   }
@@ -40,7 +45,61 @@ final class PatientClient implements AutoCloseable {
 
   /// The endpoints as a list for `--endpoints`.
   String endpoints() {
-    return endpoints.stream().map(Endpoint::toString).collect(Collectors.joining(","));
+    return options.endpoints().stream().map(Endpoint::toString).collect(Collectors.joining(","));
+  }
+
+  /// The selected keyspace; empty: that of the endpoints.
+  String keyspace() {
+    return options.keyspace();
+  }
+
+  /// The options that lead a command to this store.
+  String selection() {
+    return "--endpoints=" + endpoints() + (keyspace().isEmpty() ? "" : " --keyspace=" + keyspace());
+  }
+
+  /// Returns the id of the cluster and its revision, without reading a value.
+  ///
+  /// @param key any key that the user may read
+  ResponseHeader header(ByteString key) throws InterruptedException {
+    var request = RangeRequest.newBuilder().setKey(key).setCountOnly(true).build();
+    return call(client -> client.kv().range(request)).getHeader();
+  }
+
+  /// Whether authentication is enabled. `AuthStatus` needs the role root, and etcd 3.4 lacks it.
+  /// But every release refuses the login of an unknown user exactly if authentication is enabled.
+  boolean requiresLogin() {
+    var nobody = options.withUser("concord-migrate-" + UUID.randomUUID(), "none");
+    try (var stranger = ConcordClient.open(nobody)) {
+      var _ = stranger.lease().timeToLive(1, false);
+      return false;
+    } catch (ClientException.Rejected e) {
+      if (e.isTemporary()) {
+        throw e;
+      }
+      return true;
+    }
+  }
+
+  /// Whether `other` reaches the same store. The id of a cluster is a hash of its first peer URLs
+  /// and its token, so different clusters can have equal ids. Then a lease, which is revoked at
+  /// once, shows the difference.
+  boolean isSameStore(PatientClient other, ByteString key) throws InterruptedException {
+    if (header(MigrationTarget.RECORD).getClusterId() != other.header(key).getClusterId()) {
+      return false;
+    }
+    long id = new SecureRandom().nextLong(1, Long.MAX_VALUE);
+    var _ = call(client -> client.lease().grant(PROBE_SECONDS, id));
+    try {
+      return other.call(client -> client.lease().timeToLive(id, false)).getGrantedTTL() > 0;
+    } finally {
+      var _ = call(client -> client.lease().revoke(id));
+    }
+  }
+
+  /// Whether the text of `refusal` contains `text`.
+  static boolean says(ClientException.Rejected refusal, String text) {
+    return String.valueOf(refusal.getMessage()).contains(text);
   }
 
   /// Executes a call. The outcome of a write can still be unknown, which is never repeated here.

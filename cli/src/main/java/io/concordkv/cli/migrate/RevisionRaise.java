@@ -64,6 +64,6 @@ final class RevisionRaise {
 
   /// Returns the number of revisions that the target lacks.
   long missing(long revision) throws InterruptedException {
-    return revision - EtcdMigration.headerOf(target).getRevision();
+    return revision - target.header(KEY).getRevision();
   }
 }

@@ -18,10 +18,9 @@ final class UserTransfer {
   private static final String ROOT = "root";
   private static final int PASSWORD_BYTES = 24;
 
-  /// @param newUsers users who need a password
+  /// @param withoutPassword users who need a password
   /// @param roles number of roles
-  /// @param enabled whether the source requires a login
-  record Result(List<String> newUsers, int roles, boolean enabled) {}
+  record Result(List<String> withoutPassword, int roles) {}
 
   private final PatientClient source;
   private final PatientClient target;
@@ -32,7 +31,10 @@ final class UserTransfer {
   }
 
   /// Adds what the target lacks. It never removes a user, role or permission there.
-  Result copy() throws InterruptedException {
+  ///
+  /// @param secured whether the target requires a login. If not, its users may be those of an
+  ///   interrupted run, so all of them need a password
+  Result copy(boolean secured) throws InterruptedException {
     var roles = source.call(client -> client.auth().roles()).getRolesList();
     var knownRoles = new HashSet<>(target.call(client -> client.auth().roles()).getRolesList());
     for (var role : roles) {
@@ -47,12 +49,13 @@ final class UserTransfer {
     for (var user : users) {
       if (!known.contains(user)) {
         change(() -> target.call(client -> client.auth().addUser(user, unknownPassword())));
+      }
+      if (!secured || !known.contains(user)) {
         added.add(user);
       }
       copyRoles(user);
     }
-    boolean enabled = source.call(client -> client.auth().status()).getEnabled();
-    return new Result(added, roles.size(), enabled);
+    return new Result(added, roles.size());
   }
 
   private void copyPermissions(String role) throws InterruptedException {
