@@ -3,6 +3,7 @@ package io.concordkv.node.etcdfile;
 import io.concordkv.base.Bytes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
@@ -46,9 +47,11 @@ final class BoltBucket {
     this.source = source;
   }
 
+  /// A bucket of `rows`, which may have any order.
   static BoltBucket of(List<? extends Row> rows) {
+    var sorted = rows.stream().sorted(Comparator.comparing(Row::key)).toList();
     return new BoltBucket(() -> {
-      var left = rows.iterator();
+      var left = sorted.iterator();
       return () -> left.hasNext() ? left.next() : null;
     });
   }
@@ -86,7 +89,9 @@ final class BoltBucket {
       for (int from = 0; from < level.size(); ) {
         int bytes = BoltPage.HEADER_BYTES;
         int to = from;
-        while (to < level.size() && (to < from + 2 || bytes < LEAF_BYTES)) {
+        // bbolt requires two children of each branch, so no single child may remain.
+        while (to < level.size()
+            && (to < from + 2 || bytes < LEAF_BYTES || to == level.size() - 1)) {
           bytes += BoltPage.ELEMENT_BYTES + level.get(to).key().length();
           to++;
         }

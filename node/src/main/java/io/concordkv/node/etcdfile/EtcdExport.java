@@ -2,7 +2,6 @@ package io.concordkv.node.etcdfile;
 
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
-import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.mvcc.store.KeyspaceExport;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.command.Alarm;
@@ -10,7 +9,6 @@ import io.concordkv.raft.LogPosition;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -63,16 +61,12 @@ public final class EtcdExport implements AutoCloseable {
         EtcdRows.LEASE,
         BoltBucket.of(
             keyspace.leases().stream()
-                .sorted(Comparator.comparing(StoredLease::id, Long::compareUnsigned))
                 .map(lease -> new Pair(EtcdRows.number(lease.id()), EtcdRows.lease(lease)))
                 .toList()));
     buckets.put(
         EtcdRows.ALARM,
         BoltBucket.of(
-            alarms.stream()
-                .map(alarm -> new Pair(EtcdRows.alarm(alarm), Bytes.EMPTY))
-                .sorted(Comparator.comparing(Pair::key))
-                .toList()));
+            alarms.stream().map(alarm -> new Pair(EtcdRows.alarm(alarm), Bytes.EMPTY)).toList()));
     buckets.put(EtcdRows.META, BoltBucket.of(meta()));
     var enabled = Bytes.wrap(new byte[] {(byte) (auth.enabled() ? 1 : 0)});
     buckets.put(

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.node.etcdfile;
+
+import org.jspecify.annotations.NullMarked;
