@@ -39,7 +39,7 @@ final class DumpSnapshotCommand extends DumpCommand.Part {
     if (!Files.exists(path)) {
       throw new CommandFailure(ExitCode.IO, "there is no " + path);
     }
-    if (!Files.exists(path.resolve("state").resolve("CURRENT"))) {
+    if (!EncryptedPaths.isFile(path.resolve("state").resolve("CURRENT"))) {
       throw notOne(path, "a data directory: it has no state/CURRENT");
     }
     try (var state = StoredState.open(path)) {

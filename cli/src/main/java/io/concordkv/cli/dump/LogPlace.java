@@ -26,8 +26,8 @@ record LogPlace(Path data, String directory, @Nullable String segment) {
     if (Files.isDirectory(path) && hasSegments(path)) {
       return of(path, null);
     }
-    if (Files.isRegularFile(path) && path.toString().endsWith(SUFFIX)) {
-      return of(parent(path), path.getFileName().toString());
+    if (EncryptedPaths.isFile(path) && EncryptedPaths.name(path).endsWith(SUFFIX)) {
+      return of(parent(path), EncryptedPaths.name(path));
     }
     if (!Files.exists(path)) {
       throw new CommandFailure(ExitCode.IO, "there is no " + path);
@@ -51,14 +51,14 @@ record LogPlace(Path data, String directory, @Nullable String segment) {
 
   private static boolean hasSegments(Path directory) {
     try (var files = Files.list(directory)) {
-      return files.anyMatch(file -> file.toString().endsWith(SUFFIX));
+      return files.anyMatch(file -> EncryptedPaths.name(file).endsWith(SUFFIX));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot list " + directory, e);
     }
   }
 
   boolean hasState() {
-    return Files.exists(data.resolve("state").resolve("CURRENT"));
+    return EncryptedPaths.isFile(data.resolve("state").resolve("CURRENT"));
   }
 
   /// Returns the present list of segments.

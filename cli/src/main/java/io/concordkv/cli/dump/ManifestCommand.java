@@ -32,9 +32,10 @@ final class ManifestCommand extends DumpCommand.Part {
       throw new CommandFailure(ExitCode.IO, "there is no " + path);
     }
     var absolute = path.toAbsolutePath().normalize();
-    var state = Files.exists(absolute.resolve("CURRENT")) ? absolute : absolute.resolve("state");
+    var state =
+        EncryptedPaths.isFile(absolute.resolve("CURRENT")) ? absolute : absolute.resolve("state");
     var data = state.getParent();
-    if (data == null || !Files.exists(state.resolve("CURRENT"))) {
+    if (data == null || !EncryptedPaths.isFile(state.resolve("CURRENT"))) {
       throw notOne(path, "a data or state directory: there is no CURRENT in it");
     }
     try (var env = OfflineEnv.over(data);

@@ -87,7 +87,7 @@ final class SstCommand extends DumpCommand.Part {
     var directory = Files.isDirectory(state) ? state : path;
     try (Stream<Path> all = Files.list(directory)) {
       var tables = all.filter(file -> id(file) >= 0).sorted().toList();
-      if (tables.isEmpty() && !Files.exists(directory.resolve("CURRENT"))) {
+      if (tables.isEmpty() && !EncryptedPaths.isFile(directory.resolve("CURRENT"))) {
         throw notOne(directory, "a directory of tables: it contains neither a table nor CURRENT");
       }
       return tables;
@@ -101,21 +101,21 @@ final class SstCommand extends DumpCommand.Part {
   private static boolean belongs(Path file) {
     var state = file.toAbsolutePath().normalize().getParent();
     var data = state == null ? null : state.getParent();
-    if (state == null || data == null || !Files.exists(state.resolve("CURRENT"))) {
+    if (state == null || data == null || !EncryptedPaths.isFile(state.resolve("CURRENT"))) {
       return true;
     }
     try (var env = OfflineEnv.over(data);
         var manifest = Manifest.open(env.files(), state.getFileName().toString())) {
       return manifest.state(ManifestCommand.TREE).tables().stream()
           .map(placed -> TableFormat.fileName(placed.table()))
-          .anyMatch(file.getFileName().toString()::equals);
+          .anyMatch(EncryptedPaths.name(file)::equals);
     } catch (CorruptionError | FileException _) {
       return true;
     }
   }
 
   private static long id(Path file) {
-    return TableFormat.id(file.getFileName().toString());
+    return TableFormat.id(EncryptedPaths.name(file));
   }
 
   private void table(ResultOutput out, Path file) {
@@ -127,7 +127,7 @@ final class SstCommand extends DumpCommand.Part {
     }
     var name = directory.getFileName().toString();
     var files = OfflineEnv.reading(above);
-    var table = Table.openAlone(files, name, absolute.getFileName().toString());
+    var table = Table.openAlone(files, name, EncryptedPaths.name(absolute));
     var info = table.info();
     try {
       out.line(

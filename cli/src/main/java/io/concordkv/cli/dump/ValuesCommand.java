@@ -46,7 +46,7 @@ final class ValuesCommand extends DumpCommand.Part {
     var absolute = path.toAbsolutePath().normalize();
     var directory = absolute.getParent();
     var above = directory == null ? null : directory.getParent();
-    var name = absolute.getFileName().toString();
+    var name = EncryptedPaths.name(absolute);
     long id = ValueFileFormat.id(name);
     if (id < 0 || directory == null || above == null) {
       throw notOne(path, "a value file: these are named <id in 16 hex digits>.values");

@@ -1,6 +1,7 @@
 package io.concordkv.cli.engine;
 
 import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.dump.EncryptedPaths;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ProgressBar;
@@ -9,7 +10,6 @@ import io.concordkv.embedded.BackupOptions;
 import io.concordkv.embedded.Backups;
 import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Options;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
@@ -70,7 +70,7 @@ final class BackupCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (!Files.isRegularFile(store.resolve("STORE"))) {
+    if (!EncryptedPaths.isFile(store.resolve("STORE"))) {
       throw new CommandFailure(
           ExitCode.INVALID_INPUT, store + " is not the directory of an embedded store");
     }

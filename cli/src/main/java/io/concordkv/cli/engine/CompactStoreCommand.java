@@ -1,6 +1,7 @@
 package io.concordkv.cli.engine;
 
 import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.dump.EncryptedPaths;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ProgressBar;
@@ -52,7 +53,7 @@ final class CompactStoreCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (!Files.isRegularFile(directory.resolve("STORE"))) {
+    if (!EncryptedPaths.isFile(directory.resolve("STORE"))) {
       throw new CommandFailure(
           ExitCode.INVALID_INPUT, directory + " is not the directory of an embedded store");
     }

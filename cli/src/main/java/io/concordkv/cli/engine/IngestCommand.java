@@ -1,12 +1,12 @@
 package io.concordkv.cli.engine;
 
 import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.dump.EncryptedPaths;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.embedded.BackupOptions;
 import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Options;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +48,7 @@ final class IngestCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (!Files.isRegularFile(directory.resolve("STORE"))) {
+    if (!EncryptedPaths.isFile(directory.resolve("STORE"))) {
       throw new CommandFailure(
           ExitCode.INVALID_INPUT, directory + " is not the directory of an embedded store");
     }

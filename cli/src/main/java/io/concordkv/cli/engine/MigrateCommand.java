@@ -1,13 +1,13 @@
 package io.concordkv.cli.engine;
 
 import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.dump.EncryptedPaths;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ProgressBar;
 import io.concordkv.embedded.BackupOptions;
 import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Options;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
@@ -64,7 +64,7 @@ final class MigrateCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (!Files.isRegularFile(directory.resolve("STORE"))) {
+    if (!EncryptedPaths.isFile(directory.resolve("STORE"))) {
       throw new CommandFailure(
           ExitCode.INVALID_INPUT, directory + " is not the directory of an embedded store");
     }

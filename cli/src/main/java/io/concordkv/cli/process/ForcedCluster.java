@@ -1,7 +1,8 @@
 package io.concordkv.cli.process;
 
+import io.concordkv.base.env.RealEnv;
+import io.concordkv.node.Node;
 import io.concordkv.node.UnsafeRecovery;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,7 +15,7 @@ final class ForcedCluster {
   private ForcedCluster() {}
 
   static void make(Path directory) {
-    if (!Files.exists(directory.resolve("identity"))) {
+    if (!Node.isSettled(RealEnv.filesUnder(directory))) {
       return;
     }
     long cluster = OnLoop.await(directory, "recover", UnsafeRecovery::cluster);

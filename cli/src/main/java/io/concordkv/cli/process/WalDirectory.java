@@ -2,6 +2,8 @@ package io.concordkv.cli.process;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.RealEnv;
+import io.concordkv.node.Node;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -36,13 +38,15 @@ final class WalDirectory {
         }
         return;
       }
-      if (Files.exists(dataDir.resolve("identity"))) {
+      if (Node.isSettled(RealEnv.filesUnder(dataDir))) {
         throw refused(
             "the log of this member is missing: there is no " + link + ", but the member has data");
       }
       var _ = Files.createDirectories(target, PRIVATE);
       var _ = Files.createDirectories(dataDir, PRIVATE);
-      var _ = Files.createSymbolicLink(link, target);
+      if (!Files.exists(link)) {
+        var _ = Files.createSymbolicLink(link, target);
+      }
     } catch (IOException e) {
       throw refused("cannot use --wal-dir=" + walDir + ": " + e);
     }

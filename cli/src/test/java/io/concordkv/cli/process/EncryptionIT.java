@@ -46,8 +46,15 @@ final class EncryptionIT {
       var status = ServerUnderTest.run("encryption", "status", data.toString()).succeeded();
       assertThat(status).contains("first");
 
+      for (var part : List.of("manifest", "snapshot", "sst")) {
+        var command = ServerUnderTest.command(List.of("dump", part, data.toString()));
+        assertThat(Ran.program(environment, "", command).succeeded()).as(part).isNotEmpty();
+      }
+
+      cluster.settings(0, "--force-new-cluster");
       cluster.restart(0);
       cluster.server(0).awaitReady(ProcessCluster.READY);
+      assertThat(cluster.server(0).output()).contains("made this member the only one");
       assertThat(client.kv().get("hidden-key-7")).isPresent();
       assertNothingIsRevealed(data);
 
