@@ -17,6 +17,8 @@ RUN bin/start-up-cache
 # Flags take precedence over these variables.
 ENV PATH=/opt/concordkv/bin:$PATH \
   CONCORD_DATA_DIR=/data \
+  CONCORD_CLOSE_NEW_KEYSPACES=true \
+  CONCORD_KEYSPACE_LISTEN_EXCLUSIVE=true \
   CONCORD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379 \
   CONCORD_ADVERTISE_CLIENT_URLS=http://127.0.0.1:2379 \
   CONCORD_LISTEN_METRICS_URLS=http://0.0.0.0:2381

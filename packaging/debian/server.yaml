@@ -5,6 +5,10 @@ data-dir: /var/lib/concordkv/data
 listen-client-urls: http://127.0.0.1:2379
 listen-peer-urls: http://127.0.0.1:2380
 
+# Keyspaces of tenants: a new one admits only the cluster's root, and the port of one serves no other.
+close-new-keyspaces: true
+keyspace-listen-exclusive: true
+
 # A cluster of three members, here as n1:
 # name: n1
 # listen-client-urls: http://10.0.0.1:2379,http://127.0.0.1:2379

@@ -158,6 +158,27 @@ public enum ErrorCode {
           + " the keyspace again"),
   KEYSPACE_IS_SHARDED(
       Kind.FAILED_PRECONDITION, "concordkv: a sharded keyspace does not support this call"),
+  KEYSPACE_CLOSED(
+      Kind.PERMISSION_DENIED,
+      "concordkv: permission denied: the keyspace is closed until it has authentication of its own."
+          + " The cluster's root can use it, and enable that with `concord keyspace alter NAME"
+          + " --root-password`"),
+  KEYSPACE_KEEPS_USERS(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: a closed keyspace keeps its authentication. The cluster's root can open it with"
+          + " `concord keyspace alter NAME --closed=false`"),
+  KEYSPACE_HAS_CLUSTER_USERS(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: the default keyspace and sharded keyspaces have the users of the cluster: use"
+          + " `concord auth` and `concord user` in the default keyspace"),
+  PORT_OF_OTHER_KEYSPACE(
+      Kind.PERMISSION_DENIED,
+      "concordkv: permission denied: this port serves one keyspace only. Name no other keyspace, or"
+          + " use another port"),
+  NO_CLUSTER_ROOT(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: only the cluster's root may reset the root of a keyspace: enable authentication in"
+          + " the default keyspace first"),
   KEYSPACE_NOT_SHARDED(
       Kind.FAILED_PRECONDITION,
       "concordkv: the keyspace is not sharded: use the call of etcd, such as `concord"

@@ -36,6 +36,8 @@ import io.concordkv.proto.etcdserverpb.AuthUserListRequest;
 import io.concordkv.proto.etcdserverpb.AuthUserListResponse;
 import io.concordkv.proto.etcdserverpb.AuthUserRevokeRoleRequest;
 import io.concordkv.proto.etcdserverpb.AuthUserRevokeRoleResponse;
+import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
+import io.grpc.Metadata;
 
 /// Manages users, roles and their permissions, and turns authentication on and off. Changes need
 /// the role `root` as soon as authentication is on.
@@ -50,6 +52,12 @@ public final class AuthClient {
   public AuthStatusResponse status() {
     return CallRouter.await(
         calls.localRead(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.getDefaultInstance()));
+  }
+
+  /// Logs in, and returns the token of the user. The calls of this client keep their own user.
+  public String login(String name, String password) {
+    var request = AuthenticateRequest.newBuilder().setName(name).setPassword(password).build();
+    return CallRouter.await(calls.authenticate(new Metadata(), request)).getToken();
   }
 
   /// Requires a login for all further calls. The user `root` must exist and have the role `root`.

@@ -236,7 +236,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     return Deadline.after(options.callTimeout().toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  private CompletableFuture<AuthenticateResponse> authenticate(
+  CompletableFuture<AuthenticateResponse> authenticate(
       Metadata headers, AuthenticateRequest request) {
     var method = AuthGrpc.getAuthenticateMethod();
     return new CallAttempt<>(this, method, request, CallKind.READ, this, "", headers, deadline())

@@ -9,6 +9,7 @@ import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.ListKeyspacesRequest;
 import io.concordkv.proto.v1.Partitioning;
+import io.concordkv.proto.v1.ResetRootRequest;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -115,6 +116,16 @@ public final class KeyspaceClient {
   public Keyspace place(String name, List<Long> members) {
     var request = AlterKeyspaceRequest.newBuilder().setName(name).addAllMembers(members).build();
     return CallRouter.await(calls.write(KeyspacesGrpc.getAlterMethod(), request)).getKeyspace();
+  }
+
+  /// Sets the password of the user `root` of a keyspace, enables authentication there, and ends all
+  /// its tokens. The keyspace is closed from then on. It takes the root of the cluster.
+  ///
+  /// @return the other users of the keyspace with the role `root`, who keep their passwords
+  public List<String> resetRoot(String name, String password) {
+    var request = ResetRootRequest.newBuilder().setName(name).setPassword(password).build();
+    return CallRouter.await(calls.write(KeyspacesGrpc.getResetRootMethod(), request))
+        .getOtherRootsList();
   }
 
   /// Deletes the history of a sharded keyspace up to now. The keys stay.

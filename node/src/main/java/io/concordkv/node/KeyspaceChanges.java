@@ -69,6 +69,7 @@ public final class KeyspaceChanges {
         map -> {
           var keyspace = find(map, name);
           var altered = keyspace.with(settings.apply(keyspace.settings()));
+          checkClosed(altered);
           int replicas = altered.settings().replicas();
           if (keyspace.id() == KeyspaceDescriptor.DEFAULT.id() && replicas == 0) {
             return map.put(altered);
@@ -81,6 +82,24 @@ public final class KeyspaceChanges {
                   .toList());
         },
         reply);
+  }
+
+  /// Makes a keyspace [closed][KeyspaceSettings#closed]. Its replicas stay where they are.
+  public void markClosed(String name, Reply<ShardMap> reply) {
+    change(
+        map -> {
+          var keyspace = find(map, name);
+          var closed = keyspace.with(keyspace.settings().withClosed(true));
+          checkClosed(closed);
+          return map.put(closed);
+        },
+        reply);
+  }
+
+  private static void checkClosed(KeyspaceDescriptor keyspace) {
+    if (keyspace.settings().closed() && !keyspace.isTenant()) {
+      throw new ConcordException(ErrorCode.KEYSPACE_HAS_CLUSTER_USERS);
+    }
   }
 
   /// The placement on the present members. The leader corrects it if one of them is silent.
@@ -153,7 +172,9 @@ public final class KeyspaceChanges {
           var next = next(edit);
           Runnable last =
               next.hasShardedKeyspaces() ? () -> levels.awaitSharding(task, reply::failed) : task;
-          if (next.hasTransactions()) {
+          if (next.hasClosedKeyspaces()) {
+            levels.awaitClosedKeyspaces(task, reply::failed);
+          } else if (next.hasTransactions()) {
             levels.awaitTransactions(last, reply::failed);
           } else {
             levels.await(last, reply::failed);

@@ -383,6 +383,18 @@ final class KeyspacesTest {
   }
 
   @Test
+  void a_member_without_an_answer_prevents_the_first_closed_keyspace() {
+    create(nodes.one("n0"), "a");
+    nodes.kill("n2");
+    nodes.simulation.runFor(Duration.ofSeconds(3));
+    var keyspaces = nodes.one("n0").node().keyspaces();
+    refused(ErrorCode.MEMBERS_TOO_OLD, reply -> keyspaces.markClosed("a", reply));
+    nodes.start("n2");
+    var map = change(reply -> keyspaces.markClosed("a", reply));
+    assertThat(map.hasClosedKeyspaces()).isTrue();
+  }
+
+  @Test
   void a_member_without_an_answer_prevents_the_first_keyspace() {
     nodes.kill("n2");
     refused(

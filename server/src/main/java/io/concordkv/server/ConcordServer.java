@@ -82,6 +82,7 @@ public final class ConcordServer implements AutoCloseable {
             config.slowCalls(),
             audit,
             connections::close);
+    services.closeNewKeyspaces(config.keyspaces().closeNew());
     var gateway =
         config.httpRules().gateway()
             ? new JsonGateway(services.methods(), config.limits().receiveBytes(), loop::schedule)

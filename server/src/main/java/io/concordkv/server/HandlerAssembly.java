@@ -83,6 +83,7 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
   KeyspaceRoutes routes() {
     return new KeyspaceRoutes(
         new KeyspaceSelector(config.keyspaces().domain(), members::hosts),
+        config.keyspaces().exclusivePorts(),
         keyspaces,
         new KeyspaceHandlers(services.methods(), paths.front(), null, services),
         services.fallback(),
@@ -92,8 +93,8 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
 
   private KeyspaceHandlers create(String name, KeyspaceLocation place) {
     return switch (place) {
-      case KeyspaceLocation.Here(var store) ->
-          hosted(store, services.ofKeyspace(name, store, membersOf(name)));
+      case KeyspaceLocation.Here(var store, var closed) ->
+          hosted(store, services.ofKeyspace(name, store, closed, membersOf(name)));
       case KeyspaceLocation.Part(var store, var range) ->
           hosted(store, services.ofShard(name, store, range, membersOf(name)));
       case KeyspaceLocation.Sharded(var router) -> {
@@ -160,7 +161,12 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
             services.definitions().stream()
                 .map(service -> RefusedCalls.all(service, status))
                 .toList());
-    int http = why == ErrorCode.KEYSPACE_NOT_FOUND ? 404 : 503;
+    int http =
+        switch (why) {
+          case KEYSPACE_NOT_FOUND -> 404;
+          case PORT_OF_OTHER_KEYSPACE -> 403;
+          default -> 503;
+        };
     return new KeyspaceHandlers(
         methods,
         new HttpFront(

@@ -3,6 +3,8 @@ package io.concordkv.server;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.server.call.LateCalls;
+import io.concordkv.server.call.RequestMessages;
+import io.concordkv.server.keyspace.ExclusivePort;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceLocation;
 import io.concordkv.server.keyspace.KeyspaceMethods;
@@ -34,6 +36,8 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
   private static final int TICKS_AFTER_CHANGE = 2;
 
   private final KeyspaceSelector selector;
+  private final boolean exclusivePorts;
+  private final RequestMessages messages;
   private final HostedKeyspaces keyspaces;
   private final KeyspaceHandlers defaults;
   private final HandlerRegistry unknownMethods;
@@ -48,18 +52,22 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
 
   private record Route(KeyspaceLocation place, KeyspaceHandlers handlers) {}
 
+  /// @param exclusivePorts whether the listen address of a keyspace refuses all other keyspaces
   /// @param defaults the handlers of the default keyspace
   /// @param unknownMethods answers calls of methods that no service has
   /// @param create makes the handlers of a keyspace
   /// @param refuse makes handlers that fail every call
   KeyspaceRoutes(
       KeyspaceSelector selector,
+      boolean exclusivePorts,
       HostedKeyspaces keyspaces,
       KeyspaceHandlers defaults,
       HandlerRegistry unknownMethods,
       BiFunction<String, KeyspaceLocation, KeyspaceHandlers> create,
       Function<ErrorCode, KeyspaceHandlers> refuse) {
     this.selector = selector;
+    this.exclusivePorts = exclusivePorts;
+    messages = new RequestMessages(defaults.methods());
     this.keyspaces = keyspaces;
     this.defaults = defaults;
     this.unknownMethods = unknownMethods;
@@ -80,19 +88,33 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
       @Override
       public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
           String method, @Nullable String authority) {
+        var header = SelectedKeyspace.ofCurrentCall();
+        if (refuses(header, listen, authority)) {
+          return refusal(ErrorCode.PORT_OF_OTHER_KEYSPACE).methods().find(method);
+        }
         var name =
             keyspaces.name(
-                selector.select(SelectedKeyspace.ofCurrentCall(), listen, authority),
-                SelectedKeyspace.shardOfCurrentCall());
+                selector.select(header, listen, authority), SelectedKeyspace.shardOfCurrentCall());
         var found = handlers(name).methods().find(method);
         if (found == null) {
           return unknownMethods.lookupMethod(method, authority);
         }
-        return name.equals(KeyspaceSelector.DEFAULT) || keyspaces.find(name) != null
-            ? found
-            : LateCalls.of(found, late -> search(name, method, late));
+        ServerMethodDefinition<?, ?> served =
+            name.equals(KeyspaceSelector.DEFAULT) || keyspaces.find(name) != null
+                ? found
+                : LateCalls.of(found, late -> search(name, method, late));
+        return isExclusive(listen) ? ExclusivePort.guard(served, listen, messages) : served;
       }
     };
+  }
+
+  private boolean isExclusive(String listen) {
+    return exclusivePorts && !listen.isEmpty();
+  }
+
+  /// Whether a call names a keyspace that its listen address does not serve.
+  private boolean refuses(@Nullable String header, String listen, @Nullable String authority) {
+    return isExclusive(listen) && selector.namesOther(header, listen, authority);
   }
 
   /// Finds the method of a keyspace that another node may just have created.
@@ -145,7 +167,14 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
   ///
   /// @param listen the keyspace of the address; empty if it has none
   void serve(HttpExchange exchange, String listen) {
-    var name = name(exchange.request(), listen);
+    var headers = exchange.request().headers();
+    var header = header(exchange.request());
+    var host = headers.get(HttpHeaderNames.HOST);
+    if (refuses(header, listen, host)) {
+      refusal(ErrorCode.PORT_OF_OTHER_KEYSPACE).http().serve(exchange);
+      return;
+    }
+    var name = keyspaces.name(selector.select(header, listen, host), headers.get(ShardName.HEADER));
     if (name.equals(KeyspaceSelector.DEFAULT) || keyspaces.find(name) != null) {
       handlers(name).http().serve(exchange);
     } else {
@@ -156,16 +185,13 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
     }
   }
 
-  private String name(HttpMessage request, String listen) {
+  private static @Nullable String header(HttpMessage request) {
     var headers = request.headers();
     var named = headers.getAll(KeyspaceSelector.HEADER);
     if (named.isEmpty()) {
       named = headers.getAll(METADATA_HEADER);
     }
-    var header = named.isEmpty() ? null : String.join(",", named);
-    return keyspaces.name(
-        selector.select(header, listen, headers.get(HttpHeaderNames.HOST)),
-        headers.get(ShardName.HEADER));
+    return named.isEmpty() ? null : String.join(",", named);
   }
 
   private KeyspaceHandlers handlers(String name) {

@@ -326,8 +326,15 @@ public record ServerOptions(
   /// @param listen addresses that select a keyspace
   /// @param placement which members have the replicas
   /// @param deadlocks what happens to transactions that wait for each other's locks
+  /// @param closeNew whether new keyspaces are closed while the default one has authentication
+  /// @param exclusivePorts whether each address in `listen` refuses all other keyspaces
   public record KeyspaceOptions(
-      String domain, List<Address> listen, PlacementOptions placement, DeadlockRule deadlocks) {
+      String domain,
+      List<Address> listen,
+      PlacementOptions placement,
+      DeadlockRule deadlocks,
+      boolean closeNew,
+      boolean exclusivePorts) {
     private static final Pattern DOMAIN =
         Pattern.compile("[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*");
 
@@ -336,6 +343,11 @@ public record ServerOptions(
 
     public KeyspaceOptions {
       listen = List.copyOf(listen);
+    }
+
+    public KeyspaceOptions(
+        String domain, List<Address> listen, PlacementOptions placement, DeadlockRule deadlocks) {
+      this(domain, listen, placement, deadlocks, false, false);
     }
 
     static KeyspaceOptions of(ServerSettings settings) {
@@ -360,7 +372,12 @@ public record ServerOptions(
         listen.add(new Address(name, ListenUrl.parse(part.substring(equals + 1), origin)));
       }
       return new KeyspaceOptions(
-          domain, listen, PlacementOptions.of(settings), deadlocks(settings));
+          domain,
+          listen,
+          PlacementOptions.of(settings),
+          deadlocks(settings),
+          settings.flag(ServerSetting.CLOSE_NEW_KEYSPACES),
+          settings.flag(ServerSetting.KEYSPACE_LISTEN_EXCLUSIVE));
     }
 
     private static DeadlockRule deadlocks(ServerSettings settings) {

@@ -14,6 +14,9 @@ public enum ServerSetting {
   ADVERTISE_CLIENT_URLS("", "addresses that clients connect to, if different"),
   KEYSPACE_DOMAIN("", "host names NAME.DOMAIN select the keyspace NAME"),
   KEYSPACE_LISTEN("", "listen addresses that select a keyspace: name=url,name=url"),
+  KEYSPACE_LISTEN_EXCLUSIVE(
+      "false", "each address of --keyspace-listen refuses all other keyspaces"),
+  CLOSE_NEW_KEYSPACES("false", "only the cluster's root may use a new keyspace until it has users"),
   LISTEN_PEER_URLS("http://127.0.0.1:2380", "listen addresses for other members"),
   PEER_TRANSPORT("tcp", "protocol between members, the same on all: tcp or grpc"),
   INITIAL_ADVERTISE_PEER_URLS("", "addresses that other members connect to, if different"),

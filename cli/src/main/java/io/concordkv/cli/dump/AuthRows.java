@@ -32,6 +32,7 @@ final class AuthRows {
               .text("role", role)
               .bytes("key", span.key())
               .bytes("rangeEnd", span.end());
+      case AuthChange.ResetRoot _ -> row.text("change", "reset root");
       case AuthChange.Login(var user, _) -> row.text("change", "login").text("user", user);
     }
   }

@@ -9,6 +9,7 @@ import io.concordkv.proto.v1.KeyspaceSettings;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -34,7 +35,7 @@ public final class KeyspaceCommand {
       return ofDefault().keyspaces();
     }
 
-    private ConcordClient ofDefault() {
+    ConcordClient ofDefault() {
       return session().client(options().client(session()).withKeyspace(DEFAULT));
     }
 
@@ -93,6 +94,8 @@ public final class KeyspaceCommand {
         description = "permit transactions over several keyspaces or shards")
     private @Nullable Boolean transactions;
 
+    @Mixin final TenantOptions tenant = new TenantOptions();
+
     KeyspaceSettings settings() {
       var settings = KeyspaceSettings.newBuilder();
       if (replicas != null) {
@@ -104,7 +107,7 @@ public final class KeyspaceCommand {
       if (transactions != null) {
         settings.setTransactions(transactions);
       }
-      return settings.build();
+      return tenant.addTo(settings).build();
     }
   }
 
@@ -128,12 +131,12 @@ public final class KeyspaceCommand {
         })
     private @Nullable String by;
 
-    private Keyspace create() {
+    private Keyspace create(KeyspaceSettings settings) {
       if (shards == null) {
         if (by != null) {
           throw badArguments("--by needs the number of shards: --shards=N");
         }
-        return keyspaces().create(name(), settings());
+        return keyspaces().create(name(), settings);
       }
       var partitioning = HashedKeys.parse(by == null ? "hash" : by);
       if (partitioning == null) {
@@ -142,12 +145,23 @@ public final class KeyspaceCommand {
       if (shards < 1) {
         throw badArguments("a sharded keyspace has 1 to 1,024 shards");
       }
-      return keyspaces().createSharded(name(), settings(), shards, partitioning);
+      return keyspaces().createSharded(name(), settings, shards, partitioning);
     }
 
     @Override
     public void run() {
-      var created = create();
+      if (shards != null && tenant.setsRoot()) {
+        throw badArguments("a sharded keyspace has no root of its own: omit --root-password");
+      }
+      var password = tenant.rootPassword(session(), name());
+      var settings = password == null ? settings() : settings().toBuilder().setClosed(true).build();
+      var created = create(settings);
+      TenantOptions.checkClosed(settings, created);
+      if (password != null) {
+        TenantOptions.setFirstRoot(keyspaces(), name(), password);
+      } else {
+        TenantOptions.explainAccess(ofDefault(), created, session().err());
+      }
       if (format() == OutputFormat.SIMPLE) {
         out().line("Keyspace " + created.getName() + " created");
       } else {
@@ -195,13 +209,20 @@ public final class KeyspaceCommand {
     public void run() {
       var settings = settings();
       boolean changes = !settings.equals(KeyspaceSettings.getDefaultInstance());
-      if (changes == !members.isEmpty()) {
+      boolean moves = !members.isEmpty();
+      if (changes ? moves : !moves && !tenant.setsRoot()) {
         throw badArguments("give either settings, such as --quota-bytes=..., or --members=...");
+      }
+      var ids = moves ? members.stream().map(memberNames()::id).toList() : List.<Long>of();
+      var password = tenant.rootPassword(session(), name());
+      if (password != null) {
+        TenantOptions.resetRoot(keyspaces(), name(), password, session().err());
       }
       var altered =
           changes
               ? keyspaces().alter(name(), settings)
-              : keyspaces().place(name(), members.stream().map(memberNames()::id).toList());
+              : moves ? keyspaces().place(name(), ids) : keyspaces().describe(name());
+      TenantOptions.checkClosed(settings, altered);
       if (format() == OutputFormat.SIMPLE) {
         out().line("Keyspace " + altered.getName() + " altered");
       } else {

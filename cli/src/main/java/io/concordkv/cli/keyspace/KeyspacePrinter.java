@@ -53,6 +53,7 @@ record KeyspacePrinter(ResultOutput out, OutputFormat format, Supplier<MemberNam
             .raw("WantedCopies", keyspace.getWantedCopies())
             .raw("QuotaBytes", settings.getQuotaBytes())
             .raw("Transactions", settings.getTransactions())
+            .raw("Closed", settings.getClosed())
             .raw("Closing", keyspace.getClosing())
             .raw("Leaderless", keyspace.getLeaderless());
     if (keyspace.hasPartitioning()) {

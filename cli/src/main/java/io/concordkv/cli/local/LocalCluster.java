@@ -104,6 +104,8 @@ final class LocalCluster {
                   "--listen-client-urls=" + node.listenUrl(),
                   "--listen-peer-urls=" + node.peerUrl(),
                   "--initial-cluster-token=local",
+                  "--close-new-keyspaces=true",
+                  "--keyspace-listen-exclusive=true",
                   "--initial-cluster="
                       + all.stream()
                           .map(each -> each.name() + "=" + each.peerUrl())

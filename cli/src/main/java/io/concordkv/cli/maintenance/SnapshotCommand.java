@@ -58,7 +58,8 @@ public final class SnapshotCommand implements Runnable {
       if (arguments.size() != 1 || arguments.getFirst().isEmpty()) {
         throw badArguments("snapshot save expects one argument <filename>");
       }
-      var maintenance = client().maintenance();
+      var maintenance =
+          session().client(ClusterRootLogin.ifNeeded(options().client(session()))).maintenance();
       if (maintenance.endpoints().size() != 1) {
         throw badArguments(
             "snapshot save needs one endpoint, that of the member to save, not "

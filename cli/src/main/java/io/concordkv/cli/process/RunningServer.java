@@ -193,7 +193,12 @@ final class RunningServer implements AutoCloseable {
         .withConnections(options.connections())
         .withAuth(options.auth())
         .withHttpRules(options.http().withListen(ListenAddresses.ofClients(gateway)))
-        .withKeyspaces(new KeyspaceRules(options.keyspaces().domain(), ClientTls.dialing(options)))
+        .withKeyspaces(
+            new KeyspaceRules(
+                options.keyspaces().domain(),
+                ClientTls.dialing(options),
+                options.keyspaces().closeNew(),
+                options.keyspaces().exclusivePorts()))
         .withElectionTimeout(options.election())
         .withSlowCalls(options.logging().slowCalls());
   }

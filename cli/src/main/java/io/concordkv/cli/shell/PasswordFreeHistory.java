@@ -10,7 +10,12 @@ import org.jline.reader.impl.history.DefaultHistory;
 final class PasswordFreeHistory extends DefaultHistory {
   /// Options with a secret value.
   private static final List<String> SECRETS =
-      List.of("--password", "--new-user-password", "--dest-password", "--auth-jwt-token");
+      List.of(
+          "--password",
+          "--new-user-password",
+          "--root-password",
+          "--dest-password",
+          "--auth-jwt-token");
 
   /// Options with a user name that a password may follow.
   private static final List<String> USERS = List.of("--user", "--dest-user");

@@ -53,6 +53,12 @@ public final class AccessControl {
     requests.run(() -> auth.observe(observer));
   }
 
+  /// Tells `next` whether permissions are enforced after all changes that were acknowledged before
+  /// the call, or fails `reply`. Any thread may call it.
+  public void whetherEnforced(Reply<?> reply, Consumer<Boolean> next) {
+    requests.start(reply, caller -> reads.await(caller, () -> next.accept(auth.enabled())));
+  }
+
   /// Runs `next` if the caller is a user, otherwise fails `reply`. Any thread may call it.
   public void requireUser(Reply<?> reply, Runnable next) {
     requests.start(
@@ -60,7 +66,7 @@ public final class AccessControl {
         caller ->
             prove(
                 caller,
-                () -> decide(caller, auth.enabled() ? nobody(caller.caller()) : null, next)));
+                () -> decide(caller, auth.enabled() ? userRefusal(caller.caller()) : null, next)));
   }
 
   /// Runs `next` if the caller has the role `root`, otherwise fails `reply`. Any thread may call
@@ -78,6 +84,14 @@ public final class AccessControl {
   public void prepare(Caller caller, Runnable next) {
     var reply = new OnBehalf<Void>(Reply.from(_ -> next.run(), _ -> next.run()), caller);
     requests.start(reply, sent -> prove(sent, next));
+  }
+
+  /// A signed token outlives the password that it was issued for.
+  private @Nullable ErrorCode userRefusal(Caller caller) {
+    var user = auth.user(caller.principal().name());
+    return user != null && caller.principal().revision() < user.since()
+        ? ErrorCode.INVALID_AUTH_TOKEN
+        : nobody(caller);
   }
 
   /// Returns the error for a caller without a user, or null if there is one.

@@ -10,6 +10,7 @@ import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.AuthRole;
 import io.concordkv.node.auth.AuthStore;
 import io.concordkv.node.auth.AuthUser;
+import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.requests.LinearizableReads;
@@ -69,6 +70,28 @@ public final class UserAccounts {
                 () ->
                     writes.submit(
                         new Command.Auth(change), caller, () -> caller.done(header.get()))));
+  }
+
+  /// Applies [AuthChange.ResetRoot]. It checks no caller. The reply has the other users with the
+  /// role `root`.
+  ///
+  /// @param replaces whether authentication may be enabled already. If not, it then fails with
+  ///   `USER_EMPTY`
+  public void resetRoot(PasswordHash password, boolean replaces, Reply<List<String>> reply) {
+    requests.start(
+        new OnBehalf<>(reply, replaces ? Caller.CLUSTER : Caller.NOBODY),
+        sent ->
+            writes.submit(
+                new Command.Auth(new AuthChange.ResetRoot(password)),
+                sent,
+                () -> sent.done(otherRoots())));
+  }
+
+  private List<String> otherRoots() {
+    return auth.copy().users().stream()
+        .filter(user -> user.isRoot() && !user.name().equals(AuthUser.ROOT))
+        .map(AuthUser::name)
+        .toList();
   }
 
   /// It needs no permission.

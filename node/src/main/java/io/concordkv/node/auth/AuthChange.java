@@ -28,6 +28,10 @@ public sealed interface AuthChange {
 
   record RevokePermission(String role, Span span) implements AuthChange {}
 
+  /// Gives the user `root` a password and the role `root`, enables authentication, and ends all
+  /// tokens. The user need not exist.
+  record ResetRoot(PasswordHash password) implements AuthChange {}
+
   /// Opens a session of a user whose password was checked at the revision of the principal.
   ///
   /// @param secret SHA-256 of the secret part of the token, so that the log contains no token

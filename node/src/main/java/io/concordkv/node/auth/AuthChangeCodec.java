@@ -19,6 +19,7 @@ public final class AuthChangeCodec {
   private static final int GRANT_PERMISSION = 10;
   private static final int REVOKE_PERMISSION = 11;
   private static final int LOGIN = 12;
+  private static final int RESET_ROOT = 13;
 
   private AuthChangeCodec() {}
 
@@ -39,6 +40,7 @@ public final class AuthChangeCodec {
           writePermission(out.u8(GRANT_PERMISSION).text(role), permission);
       case AuthChange.RevokePermission(var role, var span) ->
           out.u8(REVOKE_PERMISSION).text(role).bytes(span.key()).bytes(span.end());
+      case AuthChange.ResetRoot(var password) -> out.u8(RESET_ROOT).bytes(password.text());
       case AuthChange.Login(var user, var secret) -> out.u8(LOGIN).text(user).bytes(secret);
     }
   }
@@ -59,6 +61,7 @@ public final class AuthChangeCodec {
       case GRANT_PERMISSION -> new AuthChange.GrantPermission(in.text(), readPermission(in));
       case REVOKE_PERMISSION ->
           new AuthChange.RevokePermission(in.text(), new Span(in.bytes(), in.bytes()));
+      case RESET_ROOT -> new AuthChange.ResetRoot(new PasswordHash(in.bytes()));
       case LOGIN -> new AuthChange.Login(in.text(), in.bytes());
       default -> throw new CorruptionError("a change of users of the unknown kind " + kind);
     };

@@ -241,6 +241,7 @@ public final class AuthStore {
       case AuthChange.GrantPermission(var role, var permission) ->
           grantPermission(role, permission, batch);
       case AuthChange.RevokePermission(var role, var span) -> revokePermission(role, span, batch);
+      case AuthChange.ResetRoot(var password) -> resetRoot(password, batch);
       case AuthChange.Login _ -> null;
     };
   }
@@ -304,6 +305,14 @@ public final class AuthStore {
     changed(batch);
     put(user.with(user.passwordless() ? PasswordHash.NONE : password, revision), batch);
     return null;
+  }
+
+  private @Nullable ErrorCode resetRoot(PasswordHash password, WriteBatch batch) {
+    sessions.closeAll();
+    changed(batch);
+    put(new AuthUser(AuthUser.ROOT, password, false, List.of(AuthRole.ROOT), revision), batch);
+    List.copyOf(users.values()).forEach(user -> put(user.with(user.password(), revision), batch));
+    return enable(batch);
   }
 
   private @Nullable ErrorCode grantRole(String name, String role, WriteBatch batch) {

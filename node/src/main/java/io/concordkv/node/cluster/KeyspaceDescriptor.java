@@ -71,6 +71,11 @@ public record KeyspaceDescriptor(
     return kind == Kind.SHARDED;
   }
 
+  /// Whether its users are others than those of the default keyspace.
+  public boolean isTenant() {
+    return !isSharded() && id != DEFAULT.id();
+  }
+
   /// This keyspace at the begin of its removal.
   public KeyspaceDescriptor close() {
     return new KeyspaceDescriptor(id, name, kind, partitioning, settings, true);

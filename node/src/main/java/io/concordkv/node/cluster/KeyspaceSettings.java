@@ -9,8 +9,15 @@ import io.concordkv.base.Check;
 /// @param flushBytes written bytes after which all replicas of a shard flush their memtables
 /// @param transactions whether transactions over several keyspaces may use this one
 /// @param pinned whether a user chose the nodes with the replicas, so that they are not balanced
+/// @param closed whether only the cluster's root may use the keyspace while it has no
+///   authentication of its own
 public record KeyspaceSettings(
-    int replicas, long quotaBytes, long flushBytes, boolean transactions, boolean pinned) {
+    int replicas,
+    long quotaBytes,
+    long flushBytes,
+    boolean transactions,
+    boolean pinned,
+    boolean closed) {
   /// A small keyspace: its memory is bounded by the flush point after 1 MiB.
   public static final KeyspaceSettings DEFAULT = new KeyspaceSettings(0, 0, 1 << 20, false);
 
@@ -19,25 +26,34 @@ public record KeyspaceSettings(
     Check.that(quotaBytes >= 0 && flushBytes > 0, "sizes are not negative");
   }
 
+  public KeyspaceSettings(
+      int replicas, long quotaBytes, long flushBytes, boolean transactions, boolean pinned) {
+    this(replicas, quotaBytes, flushBytes, transactions, pinned, false);
+  }
+
   public KeyspaceSettings(int replicas, long quotaBytes, long flushBytes, boolean transactions) {
     this(replicas, quotaBytes, flushBytes, transactions, false);
   }
 
   /// Replicas on `count` nodes that the cluster chooses.
   public KeyspaceSettings withReplicas(int count) {
-    return new KeyspaceSettings(count, quotaBytes, flushBytes, transactions, false);
+    return new KeyspaceSettings(count, quotaBytes, flushBytes, transactions, false, closed);
   }
 
   /// Replicas on `count` nodes that a user has chosen.
   public KeyspaceSettings pinnedTo(int count) {
-    return new KeyspaceSettings(count, quotaBytes, flushBytes, transactions, true);
+    return new KeyspaceSettings(count, quotaBytes, flushBytes, transactions, true, closed);
   }
 
   public KeyspaceSettings withQuotaBytes(long bytes) {
-    return new KeyspaceSettings(replicas, bytes, flushBytes, transactions, pinned);
+    return new KeyspaceSettings(replicas, bytes, flushBytes, transactions, pinned, closed);
   }
 
   public KeyspaceSettings withTransactions(boolean allowed) {
-    return new KeyspaceSettings(replicas, quotaBytes, flushBytes, allowed, pinned);
+    return new KeyspaceSettings(replicas, quotaBytes, flushBytes, allowed, pinned, closed);
+  }
+
+  public KeyspaceSettings withClosed(boolean closed) {
+    return new KeyspaceSettings(replicas, quotaBytes, flushBytes, transactions, pinned, closed);
   }
 }

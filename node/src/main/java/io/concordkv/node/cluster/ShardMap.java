@@ -85,6 +85,11 @@ public final class ShardMap {
     return index.hasShardedKeyspaces();
   }
 
+  /// Whether a keyspace is [closed][KeyspaceSettings#closed].
+  public boolean hasClosedKeyspaces() {
+    return index.hasClosedKeyspaces();
+  }
+
   /// All keyspaces, in order of id.
   public Collection<KeyspaceDescriptor> keyspaces() {
     return Collections.unmodifiableCollection(index.keyspaces.values());

@@ -21,6 +21,7 @@ final class ShardMapFormat {
 
   private static final int TRANSACTIONS = 1;
   private static final int CLOSING = 2;
+  private static final int CLOSED = 4;
 
   /// The number of path parts in an etcd keyspace, which hashes no path. Older releases keep the
   /// value and ignore it.
@@ -109,7 +110,10 @@ final class ShardMapFormat {
   static Row row(KeyspaceDescriptor keyspace) {
     var partitioning = keyspace.partitioning();
     var settings = keyspace.settings();
-    int flags = (settings.transactions() ? TRANSACTIONS : 0) | (keyspace.closing() ? CLOSING : 0);
+    int flags =
+        (settings.transactions() ? TRANSACTIONS : 0)
+            | (keyspace.closing() ? CLOSING : 0)
+            | (settings.closed() ? CLOSED : 0);
     var out =
         new ByteWriter()
             .text(keyspace.name())
@@ -154,7 +158,7 @@ final class ShardMapFormat {
     int flags = in.u8();
     in.end();
     boolean pinned = kind == 1 ? pathParts == PINNED : (pathParts & PINNED_SHARDS) != 0;
-    if (quotaBytes < 0 || flushBytes <= 0 || flags > (TRANSACTIONS | CLOSING)) {
+    if (quotaBytes < 0 || flushBytes <= 0 || flags > (TRANSACTIONS | CLOSING | CLOSED)) {
       throw new CorruptionError("the shard map has a keyspace with impossible settings");
     }
     return new KeyspaceDescriptor(
@@ -174,7 +178,13 @@ final class ShardMapFormat {
               default -> throw new CorruptionError("the shard map hashes the input " + input);
             },
             pinned && kind == 1 ? 0 : pathParts & ~PINNED_SHARDS),
-        new KeyspaceSettings(replicas, quotaBytes, flushBytes, (flags & TRANSACTIONS) != 0, pinned),
+        new KeyspaceSettings(
+            replicas,
+            quotaBytes,
+            flushBytes,
+            (flags & TRANSACTIONS) != 0,
+            pinned,
+            (flags & CLOSED) != 0),
         (flags & CLOSING) != 0);
   }
 

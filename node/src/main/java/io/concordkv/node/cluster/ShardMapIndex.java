@@ -25,6 +25,9 @@ final class ShardMapIndex {
   /// The number of keyspaces that are divided over shards.
   private int sharded;
 
+  /// The number of closed keyspaces.
+  private int closed;
+
   /// The default keyspace and its shard, which exist without rows.
   ShardMapIndex() {
     keyspaces = new TreeMap<>();
@@ -47,6 +50,7 @@ final class ShardMapIndex {
     byKeyspace = new TreeMap<>(other.byKeyspace);
     transactional = other.transactional;
     sharded = other.sharded;
+    closed = other.closed;
   }
 
   boolean hasTransactions() {
@@ -55,6 +59,10 @@ final class ShardMapIndex {
 
   boolean hasShardedKeyspaces() {
     return sharded > 0;
+  }
+
+  boolean hasClosedKeyspaces() {
+    return closed > 0;
   }
 
   void put(KeyspaceDescriptor keyspace) {
@@ -77,6 +85,7 @@ final class ShardMapIndex {
   private void count(KeyspaceDescriptor keyspace, int change) {
     transactional += keyspace.settings().transactions() ? change : 0;
     sharded += keyspace.isSharded() ? change : 0;
+    closed += keyspace.settings().closed() ? change : 0;
   }
 
   /// Adds or replaces shards.

@@ -62,6 +62,11 @@ public final class FeatureLevels {
     await(NodeFrames.SHARDING_LEVEL, task, failed);
   }
 
+  /// As [#await(Runnable, Consumer)], for closed keyspaces. This level includes all others.
+  public void awaitClosedKeyspaces(Runnable task, Consumer<ConcordException> failed) {
+    await(NodeFrames.CLOSED_LEVEL, task, failed);
+  }
+
   private void await(int level, Runnable task, Consumer<ConcordException> failed) {
     if (unconfirmed(level).isEmpty()) {
       task.run();
@@ -78,6 +83,7 @@ public final class FeatureLevels {
     var map = shard.shardMap();
     boolean known =
         switch (level) {
+          case NodeFrames.CLOSED_LEVEL -> map.hasClosedKeyspaces();
           case NodeFrames.SHARDING_LEVEL -> map.hasShardedKeyspaces();
           case NodeFrames.TRANSACTIONS_LEVEL -> map.hasTransactions();
           default -> map.version() > 0;

@@ -60,8 +60,11 @@ public final class NodeFrames {
   /// such level.
   public static final int SHARDING_LEVEL = 6;
 
+  /// The level of closed keyspaces, and of the reset of their root.
+  public static final int CLOSED_LEVEL = 7;
+
   /// The newest level that this release knows.
-  public static final int FEATURE_LEVEL = SHARDING_LEVEL;
+  public static final int FEATURE_LEVEL = CLOSED_LEVEL;
 
   /// @param reply whether this answers a question
   public record FeatureLevel(int level, boolean reply) {}

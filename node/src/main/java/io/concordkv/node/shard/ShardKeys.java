@@ -18,7 +18,10 @@ import io.concordkv.storage.engine.KeyRange;
 /// The format is docs/formats/shard.md.
 final class ShardKeys {
   /// The newest format of everything a shard stores. A node refuses a shard with a higher one.
-  static final int FEATURE_LEVEL = 5;
+  static final int FEATURE_LEVEL = 7;
+
+  /// The level of a shard whose map has no closed keyspace. An older release cannot read its row.
+  private static final int WITHOUT_CLOSED_KEYSPACES = 5;
 
   /// The level of a shard without rows of transactions. An older release would ignore their locks.
   private static final int WITHOUT_TRANSACTIONS = 4;
@@ -140,13 +143,20 @@ final class ShardKeys {
   static int featureLevel(
       boolean users, boolean keyspaces, boolean leaseTimes, boolean transactions) {
     if (transactions) {
-      return FEATURE_LEVEL;
+      return WITHOUT_CLOSED_KEYSPACES;
     } else if (leaseTimes) {
       return WITHOUT_TRANSACTIONS;
     } else if (keyspaces) {
       return WITHOUT_LEASE_TIMES;
     }
     return users ? WITHOUT_KEYSPACES : WITHOUT_USERS;
+  }
+
+  /// As [#featureLevel(boolean, boolean, boolean, boolean)], for a shard that has `map`.
+  static int featureLevel(boolean users, ShardMap map, boolean leaseTimes, boolean transactions) {
+    return map.hasClosedKeyspaces()
+        ? FEATURE_LEVEL
+        : featureLevel(users, map.version() > 0, leaseTimes, transactions || map.hasTransactions());
   }
 
   static Bytes encode(SnapshotMark applied, int featureLevel) {

@@ -368,12 +368,8 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   }
 
   private int featureLevel() {
-    var map = shardMap.current();
     return ShardKeys.featureLevel(
-        auth.used(),
-        map.version() > 0,
-        notices.hasLeaseTimes(),
-        transactions.isUsed() || map.hasTransactions());
+        auth.used(), shardMap.current(), notices.hasLeaseTimes(), transactions.isUsed());
   }
 
   private @Nullable ErrorCode changeAuth(ApplyBatch run, WriteBatch batch) {

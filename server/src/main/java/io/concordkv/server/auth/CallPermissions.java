@@ -65,7 +65,7 @@ public final class CallPermissions {
     put("concordkv.v1.Members", ROOT, "Replace");
     put("concordkv.v1.Snapshots", ROOT, "Save");
     // The default keyspace serves them, so they take a `root` of the whole cluster.
-    put("concordkv.v1.Keyspaces", ROOT, "Create", "List", "Alter", "Compact", "Drop");
+    put("concordkv.v1.Keyspaces", ROOT, "Create", "List", "Alter", "Compact", "Drop", "ResetRoot");
     put(
         "concordkv.v1.Placement",
         ROOT,

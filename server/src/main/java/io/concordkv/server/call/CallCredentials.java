@@ -35,6 +35,14 @@ public final class CallCredentials {
     return ServerInterceptors.intercept(service, new WithoutCertificate());
   }
 
+  /// Returns a copy of `headers` with which the certificate of the connection proves no user.
+  static Metadata withoutCertificate(Metadata headers) {
+    var copy = new Metadata();
+    copy.merge(headers);
+    copy.put(PROXY, "");
+    return copy;
+  }
+
   private static final class WithoutCertificate implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(

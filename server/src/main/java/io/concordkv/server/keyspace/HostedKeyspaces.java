@@ -123,7 +123,10 @@ public final class HostedKeyspaces {
               hosted -> new KeyspaceLocation.Part(hosted, range));
         }
       } else {
-        add(name, shards.getFirst(), KeyspaceLocation.Here::new);
+        add(
+            name,
+            shards.getFirst(),
+            hosted -> new KeyspaceLocation.Here(hosted, keyspace.settings().closed()));
       }
     }
 
@@ -170,7 +173,7 @@ public final class HostedKeyspaces {
       return;
     }
     switch (places.get(name)) {
-      case KeyspaceLocation.Here(HostedShard shard) -> shard.whenReady(task);
+      case KeyspaceLocation.Here(HostedShard shard, _) -> shard.whenReady(task);
       case KeyspaceLocation.Part(HostedShard shard, _) -> shard.whenReady(task);
       case KeyspaceLocation.Sharded(var router) ->
           whenAllOpen(
@@ -249,6 +252,12 @@ public final class HostedKeyspaces {
         ? null
         : new KeyspaceShards(
             keyspace.id(), new ShardRouter(keyspace, current.shardsOf(keyspace.id())));
+  }
+
+  /// Whether a keyspace admits the cluster's root only, or is unknown.
+  public boolean mayBeClosed(String name) {
+    var keyspace = map.keyspace(name);
+    return keyspace == null || keyspace.settings().closed();
   }
 
   /// Returns the id of a keyspace that this node knows.

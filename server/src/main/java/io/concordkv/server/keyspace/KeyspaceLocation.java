@@ -8,7 +8,13 @@ import java.util.List;
 /// Where the calls to a keyspace or to one of its shards are served, as a node knows it.
 public sealed interface KeyspaceLocation {
   /// This node has a replica.
-  record Here(EtcdStore store) implements KeyspaceLocation {}
+  ///
+  /// @param closed whether only the cluster's root may use the keyspace until it has authentication
+  record Here(EtcdStore store, boolean closed) implements KeyspaceLocation {
+    public Here(EtcdStore store) {
+      this(store, false);
+    }
+  }
 
   /// Other nodes have the replicas.
   ///

@@ -46,6 +46,14 @@ public final class KeyspaceSelector {
     return suffix.isEmpty() || authority == null ? DEFAULT : ofHost(authority);
   }
 
+  /// Whether the header or the host of a call names another keyspace than `keyspace`. The
+  /// parameters are those of [#select].
+  public boolean namesOther(@Nullable String header, String keyspace, @Nullable String authority) {
+    var ofHost = select(null, "", authority);
+    return (header != null && !header.equals(keyspace))
+        || (!ofHost.equals(DEFAULT) && !ofHost.equals(keyspace));
+  }
+
   private String ofHost(String authority) {
     var host = hostOf(authority);
     if (!host.endsWith(suffix) || memberHosts.get().contains(host)) {

@@ -9,6 +9,8 @@ import io.concordkv.proto.etcdserverpb.ClusterGrpc;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
+import io.concordkv.proto.etcdserverpb.SnapshotRequest;
+import io.concordkv.proto.etcdserverpb.SnapshotResponse;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.health.HealthGrpc;
@@ -22,16 +24,17 @@ import io.concordkv.proto.v3lockpb.LockGrpc;
 import io.concordkv.server.audit.AuditLog;
 import io.concordkv.server.auth.AuthOptions;
 import io.concordkv.server.call.AuditedCalls;
-import io.concordkv.server.call.CallCredentials;
 import io.concordkv.server.call.LeaderRule;
 import io.concordkv.server.call.MemberTypeRule;
 import io.concordkv.server.call.OpenRequests;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.PermissionRule;
 import io.concordkv.server.call.ProcessLimits;
+import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.RefusedCalls;
 import io.concordkv.server.call.RequestParser;
 import io.concordkv.server.call.ServiceBuilder;
+import io.concordkv.server.call.TenantAccess;
 import io.concordkv.server.call.UnknownMethods;
 import io.concordkv.server.call.WaitingCalls;
 import io.concordkv.server.keyspace.HostedKeyspaces;
@@ -45,13 +48,13 @@ import io.concordkv.server.store.StoreGateway;
 import io.concordkv.server.wire.RequestLimits;
 import io.concordkv.server.wire.SlowCallRules;
 import io.grpc.HandlerRegistry;
+import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +78,14 @@ public final class EtcdServices implements KeyspaceStreams {
   private final AuthOptions auth;
   private final @Nullable AuditLog audit;
   private final StoreGateway gateway;
+  private final Node node;
   private final List<ServerServiceDefinition> definitions;
+  private volatile boolean closeNew;
+
+  /// Adds checks that all calls of a keyspace need.
+  private interface Guard {
+    ServerServiceDefinition apply(OpenStreams streams, ServerServiceDefinition service);
+  }
 
   /// The services of the default keyspace.
   ///
@@ -93,6 +103,7 @@ public final class EtcdServices implements KeyspaceStreams {
       Consumer<SocketAddress> disconnect) {
     this(
         node,
+        node,
         new StoreGateway(node.transactions(), keyspaces, methods, limits.requestBytes()),
         limits,
         auth,
@@ -100,13 +111,13 @@ public final class EtcdServices implements KeyspaceStreams {
         ProcessLimits.of(auth, slowCalls, disconnect),
         services -> services.wholeCluster(node, keyspaces),
         "",
-        UnaryOperator.identity());
+        (_, service) -> service);
   }
 
   /// @param others adds the services that differ between keyspaces
   /// @param keyspace empty: the default one
-  /// @param guard adds checks that all calls of the keyspace need
   private EtcdServices(
+      Node node,
       EtcdStore store,
       StoreGateway gateway,
       RequestLimits limits,
@@ -115,7 +126,8 @@ public final class EtcdServices implements KeyspaceStreams {
       ProcessLimits process,
       Function<EtcdServices, List<ServerServiceDefinition>> others,
       String keyspace,
-      UnaryOperator<ServerServiceDefinition> guard) {
+      Guard guard) {
+    this.node = node;
     this.gateway = gateway;
     this.limits = limits;
     this.auth = auth;
@@ -161,7 +173,7 @@ public final class EtcdServices implements KeyspaceStreams {
     definitions =
         Stream.of(data, etcd, others.apply(this))
             .flatMap(List::stream)
-            .map(guard)
+            .map(service -> guard.apply(streams, service))
             .map(service -> AuditedCalls.of(service, audit, keyspace))
             .toList();
   }
@@ -171,16 +183,46 @@ public final class EtcdServices implements KeyspaceStreams {
     return List.of(
         cluster.bind(service(ClusterGrpc.SERVICE_NAME)),
         cluster.bindOwn(service(MembersGrpc.SERVICE_NAME)),
-        new KeyspaceService(node.keyspaces(), node.placement(), keyspaces, gateway.methods())
+        new KeyspaceService(
+                node.keyspaces(), node.placement(), keyspaces, gateway.methods(), () -> closeNew)
             .bind(service(KeyspacesGrpc.SERVICE_NAME)),
         new PlacementService(node.placement()).bind(service(PlacementGrpc.SERVICE_NAME)),
         new SnapshotService(node.snapshots()).bind(service(SnapshotsGrpc.SERVICE_NAME)));
   }
 
+  /// Sets whether new keyspaces are closed while the default keyspace has authentication. Call it
+  /// before the first call arrives.
+  public void closeNewKeyspaces(boolean close) {
+    closeNew = close;
+  }
+
   /// Returns the services of another keyspace. They share the limits of this process. Services for
   /// the whole cluster refuse all calls.
   public EtcdServices ofKeyspace(String name, EtcdStore store, KeyspaceMembers members) {
-    return ofKeyspace(name, store, members, CallCredentials::withoutCertificates);
+    return ofKeyspace(name, store, false, members);
+  }
+
+  /// As [#ofKeyspace(String, EtcdStore, KeyspaceMembers)].
+  ///
+  /// @param closed whether only the cluster's root may use the keyspace until it has authentication
+  public EtcdServices ofKeyspace(
+      String name, EtcdStore store, boolean closed, KeyspaceMembers members) {
+    var access = new TenantAccess(store.access(), node.access(), methods(), closed);
+    var reset =
+        new RootReset(name, node.keyspaces(), store.accounts(), process.passwords())
+            .bind(service(KeyspacesGrpc.SERVICE_NAME));
+    return ofKeyspace(
+        name,
+        store,
+        members,
+        (open, service) -> {
+          if (service.getServiceDescriptor().getName().equals(KeyspacesGrpc.SERVICE_NAME)) {
+            return RefusedCalls.allBut(reset, service, RefusedCalls.WHOLE_CLUSTER);
+          }
+          ServerCallHandler<ReceivedMessage<SnapshotRequest>, SnapshotResponse> save =
+              (call, headers) -> SnapshotCall.start(call, headers, store, open);
+          return access.guard(service, save);
+        });
   }
 
   /// Returns the services of one shard of a sharded keyspace.
@@ -189,7 +231,7 @@ public final class EtcdServices implements KeyspaceStreams {
   public EtcdServices ofShard(
       String name, EtcdStore store, ShardRange range, KeyspaceMembers members) {
     var calls = shardAccess();
-    return ofKeyspace(name, store, members, service -> calls.guard(service, range));
+    return ofKeyspace(name, store, members, (_, service) -> calls.guard(service, range));
   }
 
   /// Returns the services of a sharded keyspace, which find the shards of each call.
@@ -224,15 +266,13 @@ public final class EtcdServices implements KeyspaceStreams {
   }
 
   private EtcdServices ofKeyspace(
-      String name,
-      EtcdStore store,
-      KeyspaceMembers members,
-      UnaryOperator<ServerServiceDefinition> guard) {
+      String name, EtcdStore store, KeyspaceMembers members, Guard guard) {
     var refused =
         definitions.stream()
             .filter(service -> isForWholeCluster(service.getServiceDescriptor().getName()))
             .map(service -> RefusedCalls.all(service, RefusedCalls.WHOLE_CLUSTER));
     return new EtcdServices(
+        node,
         store,
         gateway,
         limits,

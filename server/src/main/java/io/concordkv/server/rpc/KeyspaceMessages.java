@@ -30,7 +30,8 @@ final class KeyspaceMessages {
                 KeyspaceSettings.newBuilder()
                     .setReplicas(settings.replicas())
                     .setQuotaBytes(settings.quotaBytes())
-                    .setTransactions(settings.transactions()))
+                    .setTransactions(settings.transactions())
+                    .setClosed(settings.closed() || keyspace.isSharded()))
             .setClosing(keyspace.closing());
     if (keyspace.isSharded()) {
       message.setPartitioning(partitioning(keyspace.partitioning()));
@@ -100,6 +101,9 @@ final class KeyspaceMessages {
         wanted.hasQuotaBytes() ? settings.withQuotaBytes(wanted.getQuotaBytes()) : settings;
     if (wanted.hasTransactions()) {
       changed = changed.withTransactions(wanted.getTransactions());
+    }
+    if (wanted.hasClosed()) {
+      changed = changed.withClosed(wanted.getClosed());
     }
     return wanted.hasReplicas() ? changed.withReplicas(wanted.getReplicas()) : changed;
   }

@@ -19,6 +19,8 @@ import io.concordkv.proto.v1.KeyspaceResponse;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.ListKeyspacesRequest;
 import io.concordkv.proto.v1.ListKeyspacesResponse;
+import io.concordkv.proto.v1.ResetRootRequest;
+import io.concordkv.proto.v1.ResetRootResponse;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.keyspace.HostedKeyspaces;
@@ -31,6 +33,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 
 /// Creates, lists, alters and drops keyspaces.
 final class KeyspaceService {
@@ -41,13 +44,17 @@ final class KeyspaceService {
   private final HostedKeyspaces hosted;
   private final ClusterPlacement placement;
   private final KeyspaceMethods methods;
+  private final BooleanSupplier closeNew;
 
+  /// @param closeNew whether new keyspaces are closed while the default one has authentication
   KeyspaceService(
       KeyspaceChanges keyspaces,
       ClusterPlacement placement,
       HostedKeyspaces hosted,
-      KeyspaceMethods methods) {
+      KeyspaceMethods methods,
+      BooleanSupplier closeNew) {
     this.methods = methods;
+    this.closeNew = closeNew;
     this.keyspaces = keyspaces;
     this.placement = placement;
     this.hosted = hosted;
@@ -60,6 +67,7 @@ final class KeyspaceService {
         .unary(KeyspacesGrpc.getAlterMethod(), AlterKeyspaceRequest.parser(), this::alter)
         .unary(KeyspacesGrpc.getCompactMethod(), CompactKeyspaceRequest.parser(), this::compact)
         .unary(KeyspacesGrpc.getDropMethod(), DropKeyspaceRequest.parser(), this::drop)
+        .unary(KeyspacesGrpc.getResetRootMethod(), ResetRootRequest.parser(), this::resetRoot)
         .build();
   }
 
@@ -72,14 +80,18 @@ final class KeyspaceService {
         call.handle(map -> hosted.whenServed(map, name, () -> call.answer(response(map, name))));
     int shards = request.getShards();
     if (shards == 0 && !request.hasPartitioning()) {
-      keyspaces.create(name, KeyspaceMessages.changed(defaults, wanted), reply);
+      // The caller has a name exactly if the default keyspace has authentication.
+      boolean closed = closeNew.getAsBoolean() && !call.principal().name().isEmpty();
+      keyspaces.create(name, KeyspaceMessages.changed(defaults.withClosed(closed), wanted), reply);
     } else if (shards < 1 || shards > MAX_SHARDS) {
       call.fail(ErrorCode.BAD_SHARD_COUNT);
+    } else if (wanted.hasClosed() && !wanted.getClosed()) {
+      call.fail(ErrorCode.KEYSPACE_HAS_CLUSTER_USERS);
     } else {
       // Without transactions, clients could change several keys together only within one shard.
       keyspaces.create(
           name,
-          KeyspaceMessages.changed(defaults.withTransactions(true), wanted),
+          KeyspaceMessages.changed(defaults.withTransactions(true), wanted).withClosed(false),
           KeyspaceMessages.partitioning(request.getPartitioning()),
           shards,
           reply);
@@ -123,6 +135,26 @@ final class KeyspaceService {
                     call.fail(e.getStatus());
                   }
                 });
+          }
+        }));
+  }
+
+  /// Sends the call to the [RootReset] of the keyspace.
+  private void resetRoot(ResetRootRequest request, UnaryCall<ResetRootResponse> call) {
+    var name = request.getName();
+    var requests = new ShardedCalls(methods, name).of(call);
+    keyspaces.map(
+        call.handle(map -> {
+          var keyspace = map.keyspace(name);
+          if (keyspace == null) {
+            call.fail(ErrorCode.KEYSPACE_NOT_FOUND);
+          } else if (!keyspace.isTenant()) {
+            call.fail(ErrorCode.KEYSPACE_HAS_CLUSTER_USERS);
+          } else {
+            long shard = map.shardsOf(keyspace.id()).getFirst().id();
+            var method = KeyspacesGrpc.getResetRootMethod();
+            hosted.whenServed(
+                map, name, () -> requests.pass(shard, method, request, call::answer, call::fail));
           }
         }));
   }

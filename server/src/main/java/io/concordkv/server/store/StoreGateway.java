@@ -206,7 +206,9 @@ public final class StoreGateway {
     var users = new HashMap<String, Principal>();
     var unknown = new ArrayList<String>();
     for (var name : names) {
-      if (open.contains(name, System.nanoTime()) && calls.isAnonymous(name)) {
+      if (open.contains(name, System.nanoTime())
+          && calls.isAnonymous(name)
+          && !keyspaces.mayBeClosed(name)) {
         users.put(name, Principal.NOBODY);
       } else {
         unknown.add(name);
@@ -222,7 +224,7 @@ public final class StoreGateway {
           StoreGrpc.getIdentifyMethod(),
           IdentifyRequest.getDefaultInstance(),
           user -> {
-            if (user.getUser().isEmpty()) {
+            if (user.getUser().isEmpty() && calls.isAnonymous(name)) {
               open.add(name, System.nanoTime());
             }
             boolean complete;

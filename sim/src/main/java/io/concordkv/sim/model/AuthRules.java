@@ -76,6 +76,14 @@ final class AuthRules {
       case AuthChange.DeleteRole(var name) -> deleteRole(name);
       case AuthChange.GrantPermission(var name, var permission) -> grant(name, permission);
       case AuthChange.RevokePermission(var name, var span) -> revoke(name, span);
+      case AuthChange.ResetRoot(var password) -> {
+        users.replaceAll((name, user) ->
+            new AuthUser(name, user.password(), user.passwordless(), user.roles(), next));
+        users.put(
+            AuthUser.ROOT,
+            new AuthUser(AuthUser.ROOT, password, false, List.of(AuthRole.ROOT), next));
+        yield new Changed(new AuthState(true, next, next, users, roles), null);
+      }
       case AuthChange.Login _ -> throw new IllegalStateException("a login changes no user");
     };
   }

@@ -1,0 +1,126 @@
+package io.concordkv.cli.keyspace;
+
+import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.print.ShownText;
+import io.concordkv.client.ClientException;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.client.KeyspaceClient;
+import io.concordkv.proto.v1.Keyspace;
+import io.concordkv.proto.v1.KeyspaceSettings;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/// The options of `keyspace create` and `keyspace alter` that decide who may use a keyspace.
+final class TenantOptions {
+  /// The value of `--root-password` without an argument. No command line can contain it.
+  private static final String ASK = "\0";
+
+  private static final int MAX_PASSWORD_BYTES = 72;
+
+  @Option(
+      names = "--closed",
+      arity = "0..1",
+      fallbackValue = "true",
+      paramLabel = "true|false",
+      description = "admit only the cluster's root until the keyspace has authentication")
+  private @Nullable Boolean closed;
+
+  @Option(
+      names = "--root-password",
+      arity = "0..1",
+      fallbackValue = ASK,
+      paramLabel = "PASSWORD",
+      description = {
+        "set the password of the keyspace's root, enable authentication, and end all tokens.",
+        "Without a value, it is asked for; -: one line of standard input"
+      })
+  private @Nullable String rootPassword;
+
+  KeyspaceSettings.Builder addTo(KeyspaceSettings.Builder settings) {
+    return closed == null ? settings : settings.setClosed(closed);
+  }
+
+  boolean setsRoot() {
+    return rootPassword != null;
+  }
+
+  /// Returns the new password of the keyspace's root; null: the option is not given.
+  @Nullable String rootPassword(CommandSession session, String keyspace) {
+    if (rootPassword == null) {
+      return null;
+    }
+    if (closed != null && !closed) {
+      throw new CommandFailure(
+          ExitCode.BAD_ARGUMENTS, "--root-password closes the keyspace: omit --closed=false");
+    }
+    var password =
+        switch (rootPassword) {
+          case ASK -> session.passwords().askNew("root of " + keyspace);
+          case "-" -> session.pipedPassword();
+          default -> rootPassword;
+        };
+    if (password.isEmpty()
+        || password.getBytes(StandardCharsets.UTF_8).length > MAX_PASSWORD_BYTES) {
+      throw new CommandFailure(
+          ExitCode.BAD_ARGUMENTS, "the password of root has 1 to " + MAX_PASSWORD_BYTES + " bytes");
+    }
+    return password;
+  }
+
+  /// Fails if the member has ignored the setting `closed`.
+  static void checkClosed(KeyspaceSettings wanted, Keyspace result) {
+    if (wanted.hasClosed() && wanted.getClosed() != result.getSettings().getClosed()) {
+      throw new CommandFailure(
+          ExitCode.ERROR,
+          wanted.getClosed()
+              ? "keyspace %s exists, but is open: the member runs an older release. Upgrade all members, then run  concord keyspace alter %1$s --closed"
+                  .formatted(result.getName())
+              : "a sharded keyspace is always closed: it has no users of its own");
+    }
+  }
+
+  /// Gives a new closed keyspace its root.
+  static void setFirstRoot(KeyspaceClient keyspaces, String name, String password) {
+    try {
+      var _ = keyspaces.resetRoot(name, password);
+    } catch (ClientException e) {
+      throw new CommandFailure(
+          ExitCode.ERROR,
+          "keyspace %s is created and closed, but may lack its root (%s). Run  concord keyspace alter %1$s --root-password"
+              .formatted(name, e.getMessage()));
+    }
+  }
+
+  static void resetRoot(KeyspaceClient keyspaces, String name, String password, PrintStream err) {
+    for (var user : keyspaces.resetRoot(name, password)) {
+      err.println(
+          "warning: the user %s of %s has the role root, too, and keeps its password"
+              .formatted(ShownText.of(user), name));
+    }
+  }
+
+  /// Says who can use a new keyspace without a root.
+  static void explainAccess(ConcordClient cluster, Keyspace created, PrintStream err) {
+    if (created.hasPartitioning()) {
+      return;
+    }
+    boolean users = cluster.auth().status().getEnabled();
+    var next =
+        "Give it a root with  concord keyspace alter %s --root-password"
+            .formatted(created.getName());
+    if (created.getSettings().getClosed()) {
+      err.println(
+          users
+              ? "The keyspace is closed: only the cluster's root can use it. " + next
+              : "warning: every client can use the keyspace until the default keyspace has authentication");
+    } else if (users) {
+      err.println(
+          "warning: the keyspace is open: every client can use it, and can make itself its root. "
+              + next);
+    }
+  }
+}

@@ -1,0 +1,182 @@
+package io.concordkv.server.call;
+
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.access.AccessControl;
+import io.concordkv.node.api.Caller;
+import io.concordkv.node.api.Reply;
+import io.concordkv.proto.etcdserverpb.AuthGrpc;
+import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
+import io.concordkv.proto.health.HealthGrpc;
+import io.concordkv.server.local.LocalMethods;
+import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import java.util.Objects;
+import java.util.function.Consumer;
+
+/// The rights of the cluster's root in a keyspace with users of its own. The cluster's root is each
+/// user of the default keyspace with the role `root`.
+///
+/// - It may save the keyspace.
+/// - A closed keyspace without authentication admits nobody else. Its logins are those of the
+///   default keyspace.
+/// - A closed keyspace cannot disable authentication. So a replica that has seen it enabled needs
+///   no further check, however far it is behind.
+public final class TenantAccess {
+  private static final String LOGIN = AuthGrpc.getAuthenticateMethod().getFullMethodName();
+  private static final String DISABLE = AuthGrpc.getAuthDisableMethod().getFullMethodName();
+  private static final String SAVE = MaintenanceGrpc.getSnapshotMethod().getFullMethodName();
+
+  private final AccessControl own;
+  private final AccessControl cluster;
+  private final LocalMethods defaults;
+  private final boolean closed;
+
+  /// Written by the node's loop, read by any thread.
+  private volatile boolean enforced;
+
+  /// @param own checks the users of the keyspace
+  /// @param cluster checks the users of the default keyspace
+  /// @param defaults the methods of the default keyspace
+  public TenantAccess(
+      AccessControl own, AccessControl cluster, LocalMethods defaults, boolean closed) {
+    this.own = own;
+    this.cluster = cluster;
+    this.defaults = defaults;
+    this.closed = closed;
+    own.observe(now -> enforced = now);
+  }
+
+  /// Returns a service of the keyspace with these rules. Certificates prove none of its own users.
+  ///
+  /// @param save serves `Maintenance/Snapshot` without a check of the caller
+  public ServerServiceDefinition guard(
+      ServerServiceDefinition service, ServerCallHandler<?, ?> save) {
+    var name = service.getServiceDescriptor().getName();
+    if (name.equals(HealthGrpc.SERVICE_NAME)) {
+      return service;
+    }
+    var guarded = ServerServiceDefinition.builder(name);
+    CallCredentials.withoutCertificates(service)
+        .getMethods()
+        .forEach(method -> guarded.addMethod(guard(method, save)));
+    return guarded.build();
+  }
+
+  private <Q, A> ServerMethodDefinition<Q, A> guard(
+      ServerMethodDefinition<Q, A> method, ServerCallHandler<?, ?> save) {
+    var name = method.getMethodDescriptor().getFullMethodName();
+    var handler =
+        closed ? closed(name, method.getServerCallHandler()) : method.getServerCallHandler();
+    return method.withServerCallHandler(name.equals(SAVE) ? saving(handler, same(save)) : handler);
+  }
+
+  @SuppressWarnings("unchecked") // All handlers of a method have the same messages.
+  private static <Q, A> ServerCallHandler<Q, A> same(ServerCallHandler<?, ?> handler) {
+    return (ServerCallHandler<Q, A>) handler;
+  }
+
+  private <Q, A> ServerCallHandler<Q, A> closed(String method, ServerCallHandler<Q, A> usual) {
+    return (call, headers) -> {
+      var late = new LateStart<>(call, headers);
+      if (method.equals(DISABLE)) {
+        late.refuse(new ConcordException(ErrorCode.KEYSPACE_KEEPS_USERS));
+      } else if (enforced) {
+        return usual.startCall(call, headers);
+      } else {
+        own.whetherEnforced(
+            late.check(headers, late::refuse),
+            hasUsers -> {
+              if (hasUsers) {
+                late.start(usual);
+              } else if (method.equals(LOGIN)) {
+                late.start(
+                    same(Objects.requireNonNull(defaults.find(LOGIN)).getServerCallHandler()));
+              } else {
+                cluster.requireRoot(
+                    late.check(headers, why -> late.refuse(explained(why))),
+                    () -> late.start(usual));
+              }
+            });
+      }
+      return late.listener;
+    };
+  }
+
+  /// Other errors stay, because clients log in again after them.
+  private static ConcordException explained(ConcordException why) {
+    return switch (why.code()) {
+      case USER_EMPTY, USER_NOT_FOUND, PERMISSION_DENIED ->
+          new ConcordException(ErrorCode.KEYSPACE_CLOSED);
+      default -> why;
+    };
+  }
+
+  /// The keyspace decides first, so that its own root does not depend on the default keyspace.
+  private <Q, A> ServerCallHandler<Q, A> saving(
+      ServerCallHandler<Q, A> usual, ServerCallHandler<Q, A> unchecked) {
+    return (call, headers) -> {
+      var late = new LateStart<>(call, headers);
+      var asCluster = late.check(headers, _ -> late.start(usual));
+      // Without authentication in the default keyspace, each caller passes, but has no name.
+      Runnable admitted =
+          () -> late.start(asCluster.caller().principal().name().isEmpty() ? usual : unchecked);
+      own.requireRoot(
+          late.check(
+              CallCredentials.withoutCertificate(headers),
+              _ -> cluster.requireRoot(asCluster, admitted)),
+          () -> late.start(usual));
+      return late.listener;
+    };
+  }
+
+  /// A call whose handler starts after checks of the caller.
+  private static final class LateStart<Q, A> {
+    private final ServerCall<Q, A> call;
+    private final Metadata headers;
+    private final Context context = Context.current();
+    private final LateListener<Q> listener = new LateListener<>();
+
+    LateStart(ServerCall<Q, A> call, Metadata headers) {
+      this.call = call;
+      this.headers = headers;
+    }
+
+    void start(ServerCallHandler<Q, A> handler) {
+      context.run(() -> listener.start(handler.startCall(call, headers)));
+    }
+
+    void refuse(ConcordException why) {
+      call.close(ErrorStatuses.of(why), new Metadata());
+    }
+
+    /// The reply of a check of the credentials in `proof`.
+    Reply<Void> check(Metadata proof, Consumer<ConcordException> refused) {
+      var sender = new CallSender(call, proof);
+      return new Reply<>() {
+        @Override
+        public void done(Void nothing) {}
+
+        @Override
+        public void failed(ConcordException error) {
+          refused.accept(error);
+        }
+
+        @Override
+        public Caller caller() {
+          return sender;
+        }
+
+        @Override
+        public boolean cancelled() {
+          return call.isCancelled();
+        }
+      };
+    }
+  }
+}

@@ -1,0 +1,94 @@
+package io.concordkv.server.keyspace;
+
+import com.google.protobuf.Message;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.proto.v1.StoreGrpc;
+import io.concordkv.server.call.ReceivedMessage;
+import io.concordkv.server.call.RequestMessages;
+import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.ForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.Status;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Refuses calls of the service `Store` whose messages name another keyspace than that of the port.
+/// It checks them before a call is passed on, since the next member does not know the port.
+public final class ExclusivePort {
+  private static final Status NO_REQUEST =
+      Status.INTERNAL.withDescription("Half-closed without a request");
+
+  private ExclusivePort() {}
+
+  /// Returns `method` with this check.
+  ///
+  /// @param keyspace the keyspace of the port
+  public static <Q, A> ServerMethodDefinition<Q, A> guard(
+      ServerMethodDefinition<Q, A> method, String keyspace, RequestMessages messages) {
+    var descriptor = method.getMethodDescriptor();
+    if (!StoreGrpc.SERVICE_NAME.equals(descriptor.getServiceName())) {
+      return method;
+    }
+    return method.withServerCallHandler((call, headers) -> {
+      // Each method of the service takes one request. Its handler starts after the check.
+      call.request(1);
+      return new ForwardingServerCallListener<>() {
+        private ServerCall.Listener<Q> listener = new ServerCall.Listener<>() {};
+        private boolean decided;
+
+        @Override
+        protected ServerCall.Listener<Q> delegate() {
+          return listener;
+        }
+
+        @Override
+        public void onMessage(Q request) {
+          if (decided) {
+            return;
+          }
+          decided = true;
+          var refusal = refusal(messages.of(descriptor, request), keyspace);
+          if (refusal == null) {
+            listener = method.getServerCallHandler().startCall(call, headers);
+            listener.onMessage(request);
+          } else {
+            call.close(refusal, new Metadata());
+          }
+        }
+
+        @Override
+        public void onHalfClose() {
+          if (!decided) {
+            call.close(NO_REQUEST, new Metadata());
+          }
+          listener.onHalfClose();
+        }
+      };
+    });
+  }
+
+  private static @Nullable Status refusal(ReceivedMessage<?> request, String keyspace) {
+    return switch (request) {
+      case ReceivedMessage.Refused<?>(var why) -> why;
+      case ReceivedMessage.Message<?>(var value, _) ->
+          namesOther(value, keyspace) ? ErrorStatuses.of(ErrorCode.PORT_OF_OTHER_KEYSPACE) : null;
+    };
+  }
+
+  /// Looks at each text field `keyspace`, so that it covers all present and future requests.
+  private static boolean namesOther(Object value, String keyspace) {
+    return switch (value) {
+      case List<?> all -> all.stream().anyMatch(each -> namesOther(each, keyspace));
+      case Message message ->
+          message.getAllFields().entrySet().stream()
+              .anyMatch(field ->
+                  (field.getKey().getName().equals("keyspace")
+                          && field.getValue() instanceof String name)
+                      ? !name.equals(keyspace)
+                      : namesOther(field.getValue(), keyspace));
+      default -> false;
+    };
+  }
+}

@@ -1,0 +1,387 @@
+package io.concordkv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.node.api.NodeConfig;
+import io.concordkv.proto.authpb.UserAddOptions;
+import io.concordkv.proto.etcdserverpb.AuthDisableRequest;
+import io.concordkv.proto.etcdserverpb.AuthEnableRequest;
+import io.concordkv.proto.etcdserverpb.AuthGrpc;
+import io.concordkv.proto.etcdserverpb.AuthUserAddRequest;
+import io.concordkv.proto.etcdserverpb.AuthUserGrantRoleRequest;
+import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
+import io.concordkv.proto.etcdserverpb.ClusterGrpc;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.etcdserverpb.LeaseGrpc;
+import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
+import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.etcdserverpb.SnapshotRequest;
+import io.concordkv.proto.etcdserverpb.WatchGrpc;
+import io.concordkv.proto.v1.AlterKeyspaceRequest;
+import io.concordkv.proto.v1.CommitRequest;
+import io.concordkv.proto.v1.CreateKeyspaceRequest;
+import io.concordkv.proto.v1.KeyRange;
+import io.concordkv.proto.v1.Keyspace;
+import io.concordkv.proto.v1.KeyspaceSettings;
+import io.concordkv.proto.v1.KeyspacesGrpc;
+import io.concordkv.proto.v1.LockRequest;
+import io.concordkv.proto.v1.ReadRequest;
+import io.concordkv.proto.v1.ResetRootRequest;
+import io.concordkv.proto.v1.StoreGrpc;
+import io.concordkv.proto.v1.WatchRangeRequest;
+import io.concordkv.proto.v1.Write;
+import io.concordkv.proto.v3electionpb.ElectionGrpc;
+import io.concordkv.proto.v3lockpb.LockGrpc;
+import io.concordkv.server.auth.AuthOptions;
+import io.concordkv.server.keyspace.KeyspaceRules;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Keyspaces of tenants on a server that has users, closes new keyspaces, and has a port for the
+/// keyspace `ported` only. Each test has keyspaces of its own.
+final class TenantAccessIT {
+  private static final ByteString KEY = ByteString.copyFromUtf8("k");
+
+  @TempDir private static Path directory;
+  private static LiveServer server;
+  private static ManagedChannel channel;
+  private static ManagedChannel ported;
+
+  /// The token of the cluster's root.
+  private static String root;
+
+  @BeforeAll
+  static void start() {
+    var port = ListenAddress.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    server =
+        LiveServer.open(
+            directory,
+            NodeConfig.DEFAULT,
+            config ->
+                config
+                    .withListen(List.of(port, port.withKeyspace("ported")))
+                    .withAuth(new AuthOptions(4, Duration.ofHours(1), null))
+                    .withKeyspaces(new KeyspaceRules("kv.example", null, true, true)));
+    channel = builder(server.port()).build();
+    ported = builder(server.port("ported")).build();
+    enableUsers(channel, "cluster");
+    root = login(channel, "root", "cluster");
+  }
+
+  @AfterAll
+  static void stop() {
+    channel.shutdownNow();
+    ported.shutdownNow();
+    server.close();
+  }
+
+  private static NettyChannelBuilder builder(int port) {
+    return NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext();
+  }
+
+  private static Channel with(String name, String value, Channel to) {
+    var header = new Metadata();
+    header.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
+    return ClientInterceptors.intercept(to, MetadataUtils.newAttachHeadersInterceptor(header));
+  }
+
+  private static Channel in(String keyspace) {
+    return with("concord-keyspace", keyspace, channel);
+  }
+
+  private static Channel in(String keyspace, String token) {
+    return with("token", token, in(keyspace));
+  }
+
+  private static KeyspacesGrpc.KeyspacesBlockingStub keyspaces() {
+    return KeyspacesGrpc.newBlockingStub(in("default", root));
+  }
+
+  private static Keyspace create(String name, KeyspaceSettings.Builder settings) {
+    var request = CreateKeyspaceRequest.newBuilder().setName(name);
+    return keyspaces()
+        .create(request.setSettings(settings.setTransactions(true)).build())
+        .getKeyspace();
+  }
+
+  private static Keyspace create(String name) {
+    return create(name, KeyspaceSettings.newBuilder());
+  }
+
+  private static void createOpen(String name) {
+    create(name, KeyspaceSettings.newBuilder().setClosed(false));
+  }
+
+  private static void setClosed(String name, boolean closed) {
+    var settings = KeyspaceSettings.newBuilder().setClosed(closed);
+    var _ =
+        keyspaces()
+            .alter(AlterKeyspaceRequest.newBuilder().setName(name).setSettings(settings).build());
+  }
+
+  private static ResetRootRequest reset(String name, String password) {
+    return ResetRootRequest.newBuilder().setName(name).setPassword(password).build();
+  }
+
+  private static void addRoot(Channel to, AuthUserAddRequest.Builder user) {
+    var auth = AuthGrpc.newBlockingStub(to);
+    var _ = auth.userAdd(user.build());
+    var _ =
+        auth.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser(user.getName()).setRole("root").build());
+  }
+
+  private static void enableUsers(Channel to, String password) {
+    addRoot(to, AuthUserAddRequest.newBuilder().setName("root").setPassword(password));
+    var _ = AuthGrpc.newBlockingStub(to).authEnable(AuthEnableRequest.getDefaultInstance());
+  }
+
+  private static String login(Channel to, String user, String password) {
+    var request = AuthenticateRequest.newBuilder().setName(user).setPassword(password).build();
+    return AuthGrpc.newBlockingStub(to).authenticate(request).getToken();
+  }
+
+  private static void put(Channel to) {
+    var _ = KVGrpc.newBlockingStub(to).put(PutRequest.newBuilder().setKey(KEY).build());
+  }
+
+  private static void commit(Channel to, String keyspace) {
+    var key = ByteString.copyFromUtf8(UUID.randomUUID().toString().substring(0, 16));
+    var write =
+        Write.newBuilder().setKeyspace(keyspace).setPut(PutRequest.newBuilder().setKey(KEY));
+    var _ =
+        StoreGrpc.newBlockingStub(to)
+            .commit(CommitRequest.newBuilder().setIdempotencyKey(key).addWrites(write).build());
+  }
+
+  /// All calls of `Store` that name `keyspace` in their message.
+  private static List<ThrowingCallable> storeCalls(Channel to, String keyspace) {
+    var store = StoreGrpc.newBlockingStub(to);
+    var range = KeyRange.newBuilder().setKeyspace(keyspace).setKey(KEY);
+    return List.of(
+        () -> commit(to, keyspace),
+        () -> store.read(ReadRequest.newBuilder().addRanges(range).build()),
+        () -> store.lock(LockRequest.newBuilder().addRanges(range).build()),
+        () -> store.watch(WatchRangeRequest.newBuilder().setRange(range).build()).next());
+  }
+
+  private static void save(Channel to) {
+    MaintenanceGrpc.newBlockingStub(to)
+        .snapshot(SnapshotRequest.getDefaultInstance())
+        .forEachRemaining(part -> assertThat(part.getBlob()).isNotEmpty());
+  }
+
+  private static HttpResponse<String> jsonPut(int port, String keyspace) throws Exception {
+    var request =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/v3/kv/put"))
+            .header("concord-keyspace", keyspace)
+            .POST(HttpRequest.BodyPublishers.ofString("{\"key\":\"aw==\"}"));
+    try (var client = HttpClient.newHttpClient()) {
+      return client.send(request.build(), HttpResponse.BodyHandlers.ofString());
+    }
+  }
+
+  /// Starts a call of `method`, and returns its status. The server must end it without a request.
+  private static <Q, A> Status statusAtStart(Channel to, MethodDescriptor<Q, A> method) {
+    var status = new CompletableFuture<Status>();
+    to.newCall(method, CallOptions.DEFAULT.withDeadlineAfter(60, TimeUnit.SECONDS))
+        .start(
+            new ClientCall.Listener<>() {
+              @Override
+              public void onClose(Status why, Metadata trailers) {
+                status.complete(why);
+              }
+            },
+            new Metadata());
+    return status.join();
+  }
+
+  @Test
+  void a_new_keyspace_refuses_each_call_of_a_client_without_a_user() throws Exception {
+    var created = create("new");
+    assertThat(created.getSettings().getClosed()).isTrue();
+    var shard = Long.toString(created.getShards(0).getId());
+    for (var service :
+        List.of(
+            KVGrpc.getServiceDescriptor(),
+            WatchGrpc.getServiceDescriptor(),
+            LeaseGrpc.getServiceDescriptor(),
+            ClusterGrpc.getServiceDescriptor(),
+            MaintenanceGrpc.getServiceDescriptor(),
+            AuthGrpc.getServiceDescriptor(),
+            LockGrpc.getServiceDescriptor(),
+            ElectionGrpc.getServiceDescriptor(),
+            StoreGrpc.getServiceDescriptor())) {
+      for (var method : service.getMethods()) {
+        if (!method.getFullMethodName().endsWith("/Authenticate")) {
+          // gRPC sends the headers of a unary call only with its request.
+          var stream =
+              method.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build();
+          for (var door : List.of(in("new"), with("concord-shard", shard, in("new")))) {
+            assertThat(statusAtStart(door, stream).getDescription())
+                .as(method.getFullMethodName())
+                .containsAnyOf("the keyspace is closed", "a closed keyspace keeps");
+          }
+        }
+      }
+    }
+    assertThat(jsonPut(server.port(), "new").statusCode()).isEqualTo(403);
+  }
+
+  @Test
+  void calls_over_several_keyspaces_do_not_reach_a_closed_one() {
+    create("inner");
+    createOpen("outer");
+    // The member must not conclude from this commit that the keyspace needs no user.
+    commit(in("inner", root), "inner");
+    for (var call : storeCalls(in("outer"), "inner")) {
+      assertThatThrownBy(call).hasMessageContaining("the keyspace is closed");
+    }
+    commit(in("outer"), "outer");
+    setClosed("outer", true);
+    assertThatThrownBy(() -> commit(in("default", root), "outer")).hasMessageContaining("closed");
+  }
+
+  @Test
+  void the_root_of_the_cluster_hands_a_closed_keyspace_over_to_its_users() {
+    create("handed");
+    var _ =
+        AuthGrpc.newBlockingStub(in("default", root))
+            .userAdd(AuthUserAddRequest.newBuilder().setName("ann").setPassword("a").build());
+    var ann = login(channel, "ann", "a");
+    assertThatThrownBy(() -> put(in("handed", ann))).hasMessageContaining("the keyspace is closed");
+
+    var asCluster = in("handed", login(in("handed"), "root", "cluster"));
+    put(asCluster);
+    enableUsers(asCluster, "tenant");
+
+    var asTenant = in("handed", login(in("handed"), "root", "tenant"));
+    put(asTenant);
+    assertThatThrownBy(() -> put(asCluster)).hasMessageContaining("invalid auth token");
+    assertThatThrownBy(() -> put(in("handed"))).hasMessageContaining("user name is empty");
+    ThrowingCallable disable =
+        () ->
+            AuthGrpc.newBlockingStub(asTenant).authDisable(AuthDisableRequest.getDefaultInstance());
+    assertThatThrownBy(disable).hasMessageContaining("keeps its authentication");
+    setClosed("handed", false);
+    assertThatCode(disable).doesNotThrowAnyException();
+    put(in("handed"));
+  }
+
+  @Test
+  void the_root_of_the_cluster_takes_a_keyspace_back_from_its_first_client() {
+    createOpen("taken");
+    addRoot(in("taken"), AuthUserAddRequest.newBuilder().setName("eve").setPassword("e"));
+    addRoot(
+        in("taken"),
+        AuthUserAddRequest.newBuilder()
+            .setName("root")
+            .setOptions(UserAddOptions.newBuilder().setNoPassword(true)));
+    var _ =
+        AuthGrpc.newBlockingStub(in("taken")).authEnable(AuthEnableRequest.getDefaultInstance());
+    var eve = login(in("taken"), "eve", "e");
+    for (var door : List.of(in("taken"), in("taken", eve), in("default"), in("default", eve))) {
+      assertThatThrownBy(() -> KeyspacesGrpc.newBlockingStub(door).resetRoot(reset("taken", "x")))
+          .hasMessageMatching(".*(user name is empty|invalid auth token)");
+    }
+
+    assertThat(keyspaces().resetRoot(reset("taken", "new")).getOtherRootsList())
+        .containsExactly("eve");
+
+    assertThatThrownBy(() -> put(in("taken", eve))).hasMessageContaining("invalid auth token");
+    put(in("taken", login(in("taken"), "root", "new")));
+    assertThatThrownBy(() -> keyspaces().resetRoot(reset("taken", "")))
+        .hasMessageContaining("1 to 72 bytes");
+    assertThatThrownBy(() -> keyspaces().resetRoot(reset("default", "x")))
+        .hasMessageContaining("users of the cluster");
+  }
+
+  @Test
+  void both_roots_save_a_keyspace_and_nobody_else() {
+    create("saved");
+    save(in("saved", root));
+    var _ = keyspaces().resetRoot(reset("saved", "tenant"));
+    var _ =
+        AuthGrpc.newBlockingStub(in("default", root))
+            .userAdd(AuthUserAddRequest.newBuilder().setName("bob").setPassword("b").build());
+
+    save(in("saved", root));
+    save(in("saved", login(in("saved"), "root", "tenant")));
+    assertThatThrownBy(() -> save(in("saved"))).hasMessageContaining("user name is empty");
+    assertThatThrownBy(() -> save(in("saved", login(channel, "bob", "b"))))
+        .hasMessageContaining("invalid auth token");
+  }
+
+  @Test
+  void without_users_in_the_cluster_nobody_saves_or_resets_a_keyspace_with_users(
+      @TempDir Path own) {
+    try (var other = LiveServer.open(own, NodeConfig.DEFAULT, config -> config)) {
+      var to = builder(other.port()).build();
+      try {
+        var keyspaces = KeyspacesGrpc.newBlockingStub(to);
+        var closed = KeyspaceSettings.newBuilder().setClosed(true);
+        var _ =
+            keyspaces.create(
+                CreateKeyspaceRequest.newBuilder().setName("t").setSettings(closed).build());
+        var _ = keyspaces.resetRoot(reset("t", "first"));
+
+        assertThatThrownBy(() -> keyspaces.resetRoot(reset("t", "second")))
+            .hasMessageContaining("enable authentication in the default keyspace");
+        assertThatThrownBy(() -> save(with("concord-keyspace", "t", to)))
+            .hasMessageContaining("user name is empty");
+      } finally {
+        to.shutdownNow();
+      }
+    }
+  }
+
+  @Test
+  void the_port_of_a_keyspace_refuses_all_other_names() throws Exception {
+    createOpen("ported");
+    createOpen("other");
+    for (var call : storeCalls(with("concord-keyspace", "ported", ported), "ported")) {
+      assertThatCode(call).doesNotThrowAnyException();
+    }
+    var byHost = builder(server.port("ported")).overrideAuthority("other.kv.example").build();
+    var refused = new ArrayList<>(storeCalls(ported, "other"));
+    refused.add(() -> put(with("concord-keyspace", "other", ported)));
+    refused.add(() -> put(with("token", root, with("concord-keyspace", "default", ported))));
+    refused.add(() -> put(byHost));
+    try {
+      refused.forEach(call -> assertThatThrownBy(call).hasMessageContaining("one keyspace only"));
+    } finally {
+      byHost.shutdownNow();
+    }
+    assertThat(jsonPut(server.port("ported"), "other").statusCode()).isEqualTo(403);
+    assertThat(jsonPut(server.port("ported"), "ported").statusCode()).isEqualTo(200);
+  }
+}
