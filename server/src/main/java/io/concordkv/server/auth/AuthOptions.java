@@ -14,7 +14,12 @@ public record AuthOptions(int bcryptCost, Duration sessionTtl, @Nullable JwtToke
       new AuthOptions(PasswordHasher.DEFAULT_COST, UserSessions.DEFAULT_TTL, null);
 
   /// The options for the users of a keyspace beside the default one.
+  public AuthOptions ofKeyspace(TokenKeyspace keyspace) {
+    return new AuthOptions(bcryptCost, sessionTtl, jwt == null ? null : jwt.ofKeyspace(keyspace));
+  }
+
+  /// As [#ofKeyspace(TokenKeyspace)], for tokens that have the name alone.
   public AuthOptions ofKeyspace(String name) {
-    return new AuthOptions(bcryptCost, sessionTtl, jwt == null ? null : jwt.ofKeyspace(name));
+    return ofKeyspace(TokenKeyspace.named(name));
   }
 }

@@ -9,14 +9,18 @@ import com.nimbusds.jose.crypto.impl.BaseJWSProvider;
 import com.nimbusds.jose.util.Base64URL;
 import java.security.GeneralSecurityException;
 import java.security.Signature;
+import java.security.interfaces.EdECKey;
 import java.util.Set;
 
 /// Signatures of the algorithm `EdDSA` by the Java platform.
 final class Ed25519Jws extends BaseJWSProvider implements JWSSigner, JWSVerifier {
   private final JwtKeys keys;
 
-  Ed25519Jws(JwtKeys keys) {
+  Ed25519Jws(JwtKeys keys) throws JOSEException {
     super(Set.of(JWSAlgorithm.EdDSA));
+    if (!(keys.verifying() instanceof EdECKey key && key.getParams().getName().equals("Ed25519"))) {
+      throw new JOSEException("it is no Ed25519 key");
+    }
     this.keys = keys;
   }
 

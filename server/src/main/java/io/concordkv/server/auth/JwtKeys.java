@@ -4,16 +4,18 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
-import java.security.interfaces.RSAPrivateCrtKey;
-import java.security.spec.RSAPublicKeySpec;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
-import org.bouncycastle.asn1.sec.ECPrivateKey;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.cert.X509CertificateHolder;
+import org.bouncycastle.crypto.params.ECPrivateKeyParameters;
+import org.bouncycastle.crypto.params.ECPublicKeyParameters;
+import org.bouncycastle.crypto.params.Ed25519PrivateKeyParameters;
+import org.bouncycastle.crypto.params.RSAKeyParameters;
+import org.bouncycastle.crypto.params.RSAPrivateCrtKeyParameters;
+import org.bouncycastle.crypto.util.PrivateKeyFactory;
+import org.bouncycastle.crypto.util.SubjectPublicKeyInfoFactory;
 import org.bouncycastle.openssl.PEMKeyPair;
 import org.bouncycastle.openssl.PEMParser;
 import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
@@ -50,12 +52,10 @@ record JwtKeys(@Nullable PrivateKey signing, PublicKey verifying) {
       for (var item = parser.readObject(); item != null; item = parser.readObject()) {
         switch (item) {
           case PEMKeyPair pair -> {
-            var keys = CONVERTER.getKeyPair(pair);
-            return new Parsed(keys.getPrivate(), keys.getPublic());
+            return pair(pair.getPrivateKeyInfo());
           }
           case PrivateKeyInfo info -> {
-            var key = CONVERTER.getPrivateKey(info);
-            return new Parsed(key, publicKey(info, key));
+            return pair(info);
           }
           case SubjectPublicKeyInfo info -> {
             return new Parsed(null, CONVERTER.getPublicKey(info));
@@ -69,25 +69,29 @@ record JwtKeys(@Nullable PrivateKey signing, PublicKey verifying) {
         }
       }
       throw new IllegalArgumentException(file + " has no key in PEM form");
-    } catch (IOException | GeneralSecurityException e) {
+    } catch (IOException e) {
       throw new IllegalArgumentException("cannot read the key in " + file + ": " + e, e);
     }
   }
 
-  /// Returns null if the private key does not contain the public one.
-  private static @Nullable PublicKey publicKey(PrivateKeyInfo info, PrivateKey key)
-      throws IOException, GeneralSecurityException {
-    if (key instanceof RSAPrivateCrtKey rsa) {
-      return KeyFactory.getInstance("RSA")
-          .generatePublic(new RSAPublicKeySpec(rsa.getModulus(), rsa.getPublicExponent()));
+  /// Returns a private key with the public one that follows from it, if its kind is known.
+  private static Parsed pair(PrivateKeyInfo info) throws IOException {
+    var derived =
+        switch (PrivateKeyFactory.createKey(info)) {
+          case RSAPrivateCrtKeyParameters key ->
+              new RSAKeyParameters(false, key.getModulus(), key.getPublicExponent());
+          case ECPrivateKeyParameters key ->
+              new ECPublicKeyParameters(
+                  key.getParameters().getG().multiply(key.getD()), key.getParameters());
+          case Ed25519PrivateKeyParameters key -> key.generatePublicKey();
+          default -> null;
+        };
+    if (derived == null) {
+      return new Parsed(CONVERTER.getPrivateKey(info), null);
     }
-    if (key instanceof java.security.interfaces.ECPrivateKey) {
-      var point = ECPrivateKey.getInstance(info.parsePrivateKey()).getPublicKey();
-      return point == null
-          ? null
-          : CONVERTER.getPublicKey(
-              new SubjectPublicKeyInfo(info.getPrivateKeyAlgorithm(), point.getBytes()));
-    }
-    return null;
+    var bits = SubjectPublicKeyInfoFactory.createSubjectPublicKeyInfo(derived).getPublicKeyData();
+    return new Parsed(
+        CONVERTER.getPrivateKey(info),
+        CONVERTER.getPublicKey(new SubjectPublicKeyInfo(info.getPrivateKeyAlgorithm(), bits)));
   }
 }

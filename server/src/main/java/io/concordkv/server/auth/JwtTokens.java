@@ -18,37 +18,49 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.interfaces.ECPrivateKey;
+import java.security.interfaces.EdECPrivateKey;
 import java.text.ParseException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Arrays;
 import java.util.Date;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Signed tokens (JWT) with the claims of etcd: `username`, `revision` and `exp`. Only the
 /// configured algorithm is accepted, and each token must expire.
 ///
-/// Tokens for users of a keyspace beside the default one also have the claim `keyspace`. All
-/// keyspaces have the same keys, so without this claim a user could act as the user of the same
-/// name in another keyspace.
+/// Tokens for users of a keyspace beside the default one also have the claims `keyspace` and
+/// `keyspace_id`. All keyspaces have the same keys, so without these claims a user could act as the
+/// user of the same name in another keyspace.
 ///
 /// Verified tokens are remembered, so that a signature is checked once. [#verify] belongs to the
 /// loop of the node.
 public final class JwtTokens implements TokenVerifier {
   private static final int MAX_REMEMBERED = 10_000;
+
+  /// Longer tokens are verified at each use. A client can lengthen one with ignored characters.
+  private static final int MAX_REMEMBERED_CHARS = 2048;
+
+  private static final int MIN_SECRET_BYTES = 32;
+
+  /// Nimbus demands this length for HS512. No hash has a shorter block.
+  private static final int PADDED_SECRET_BYTES = 64;
+
   private static final String KEYSPACE = "keyspace";
+  private static final String KEYSPACE_ID = "keyspace_id";
 
   private final JWSAlgorithm algorithm;
   private final @Nullable JWSSigner signer;
   private final JWSVerifier verifier;
   private final Duration ttl;
   private final InstantSource clock;
+  private final TokenKeyspace keyspace;
 
-  /// Empty: the default keyspace.
-  private final String keyspace;
-
-  private record Verified(Principal user, Date expiry) {}
+  private record Verified(Principal user, Instant start, Instant expiry) {}
 
   private final LinkedHashMap<String, Verified> remembered =
       new LinkedHashMap<>() {
@@ -66,44 +78,55 @@ public final class JwtTokens implements TokenVerifier {
       String method, String privateFile, String publicFile, Duration ttl, InstantSource clock) {
     this.ttl = ttl;
     this.clock = clock;
-    keyspace = "";
+    keyspace = TokenKeyspace.named("");
     algorithm = new JWSAlgorithm(method);
     try {
       if (JWSAlgorithm.Family.HMAC_SHA.contains(algorithm)) {
         var secret = secret(privateFile);
         signer = new MACSigner(secret);
         verifier = new MACVerifier(secret);
-        return;
-      }
-      if (!JWSAlgorithm.Family.SIGNATURE.contains(algorithm)
+      } else if (!JWSAlgorithm.Family.SIGNATURE.contains(algorithm)
           || algorithm.equals(JWSAlgorithm.ES256K)) {
         throw new IllegalArgumentException(
             "sign-method must be RS256, PS256, ES256, HS256, their forms with 384 or 512, or"
                 + " EdDSA");
+      } else {
+        var keys = JwtKeys.read(privateFile, publicFile);
+        verifier =
+            algorithm.equals(JWSAlgorithm.EdDSA)
+                ? new Ed25519Jws(keys)
+                : new DefaultJWSVerifierFactory()
+                    .createJWSVerifier(new JWSHeader(algorithm), keys.verifying());
+        signer =
+            switch (keys.signing()) {
+              case null -> null;
+              case EdECPrivateKey _ -> new Ed25519Jws(keys);
+              case ECPrivateKey key -> new ECDSASigner(key);
+              case java.security.PrivateKey key -> new RSASSASigner(key);
+            };
       }
-      var keys = JwtKeys.read(privateFile, publicFile);
-      if (algorithm.equals(JWSAlgorithm.EdDSA)) {
-        var both = new Ed25519Jws(keys);
-        signer = keys.signing() == null ? null : both;
-        verifier = both;
-        return;
-      }
-      verifier =
-          new DefaultJWSVerifierFactory()
-              .createJWSVerifier(new JWSHeader(algorithm), keys.verifying());
-      signer =
-          switch (keys.signing()) {
-            case null -> null;
-            case ECPrivateKey key -> new ECDSASigner(key);
-            case java.security.PrivateKey key -> new RSASSASigner(key);
-          };
+      tryKeys();
     } catch (JOSEException e) {
       throw new IllegalArgumentException(
           "the key does not fit the sign-method " + method + ": " + e.getMessage(), e);
     }
   }
 
-  private JwtTokens(JwtTokens others, String keyspace) {
+  /// Nimbus checks some properties of a key only at its use, which would be the first login.
+  private void tryKeys() throws JOSEException {
+    if (!verifier.supportedJWSAlgorithms().contains(algorithm)) {
+      throw new JOSEException("it is for " + verifier.supportedJWSAlgorithms());
+    }
+    if (signer != null) {
+      var token = new SignedJWT(new JWSHeader(algorithm), new JWTClaimsSet.Builder().build());
+      token.sign(signer);
+      if (!token.verify(verifier)) {
+        throw new JOSEException("its signatures are invalid");
+      }
+    }
+  }
+
+  private JwtTokens(JwtTokens others, TokenKeyspace keyspace) {
     algorithm = others.algorithm;
     signer = others.signer;
     verifier = others.verifier;
@@ -113,8 +136,13 @@ public final class JwtTokens implements TokenVerifier {
   }
 
   /// Returns the tokens for users of another keyspace, with the same keys.
+  public JwtTokens ofKeyspace(TokenKeyspace other) {
+    return new JwtTokens(this, other);
+  }
+
+  /// As [#ofKeyspace(TokenKeyspace)], for tokens that have the name alone.
   public JwtTokens ofKeyspace(String name) {
-    return new JwtTokens(this, name);
+    return ofKeyspace(TokenKeyspace.named(name));
   }
 
   private static byte[] secret(String file) {
@@ -122,7 +150,14 @@ public final class JwtTokens implements TokenVerifier {
       throw new IllegalArgumentException("priv-key, the file of the secret, is necessary");
     }
     try {
-      return Files.readAllBytes(Path.of(file));
+      var secret = Files.readAllBytes(Path.of(file));
+      if (secret.length < MIN_SECRET_BYTES) {
+        throw new IllegalArgumentException(
+            "the secret in %s needs at least %d bytes: make one with  openssl rand -hex 32"
+                .formatted(file, MIN_SECRET_BYTES));
+      }
+      // HMAC pads its key with zeros to the block of the hash, so the signatures stay the same.
+      return Arrays.copyOf(secret, Math.max(secret.length, PADDED_SECRET_BYTES));
     } catch (IOException e) {
       throw new IllegalArgumentException("cannot read the secret in " + file + ": " + e, e);
     }
@@ -138,8 +173,11 @@ public final class JwtTokens implements TokenVerifier {
             .claim("username", user)
             .claim("revision", revision)
             .expirationTime(Date.from(clock.instant().plus(ttl)));
-    if (!keyspace.isEmpty()) {
-      claims.claim(KEYSPACE, keyspace);
+    if (!keyspace.name().isEmpty()) {
+      claims.claim(KEYSPACE, keyspace.name());
+    }
+    if (keyspace.id() != TokenKeyspace.NO_ID) {
+      claims.claim(KEYSPACE_ID, keyspace.id());
     }
     var token = new SignedJWT(new JWSHeader(algorithm), claims.build());
     try {
@@ -158,9 +196,12 @@ public final class JwtTokens implements TokenVerifier {
       if (known == null) {
         return null;
       }
-      remembered.put(token, known);
+      if (token.length() <= MAX_REMEMBERED_CHARS) {
+        remembered.put(token, known);
+      }
     }
-    if (known.expiry.toInstant().isAfter(clock.instant())) {
+    var now = clock.instant();
+    if (!now.isBefore(known.start) && now.isBefore(known.expiry)) {
       return known.user;
     }
     remembered.remove(token);
@@ -174,18 +215,35 @@ public final class JwtTokens implements TokenVerifier {
         return null;
       }
       var claims = token.getJWTClaimsSet();
-      var named = claims.getStringClaim(KEYSPACE);
-      if (!keyspace.equals(named == null ? "" : named)) {
-        return null;
-      }
       var user = claims.getStringClaim("username");
       var revision = claims.getLongClaim("revision");
+      var start = claims.getNotBeforeTime();
       var expiry = claims.getExpirationTime();
-      return user == null || user.isEmpty() || revision == null || revision <= 0 || expiry == null
-          ? null
-          : new Verified(new Principal(user, revision), expiry);
-    } catch (ParseException | JOSEException | IllegalStateException malformed) {
+      if (user == null || user.isEmpty() || revision == null || revision <= 0 || expiry == null) {
+        return null;
+      }
+      return isForKeyspace(claims, expiry.toInstant())
+          ? new Verified(
+              new Principal(user, revision),
+              start == null ? Instant.MIN : start.toInstant(),
+              expiry.toInstant())
+          : null;
+    } catch (ParseException | JOSEException | RuntimeException malformed) {
+      // Nimbus throws unchecked exceptions, too, as for the header `null`.
       return null;
     }
+  }
+
+  private boolean isForKeyspace(JWTClaimsSet claims, Instant expiry) throws ParseException {
+    if (!keyspace.name().equals(Objects.requireNonNullElse(claims.getStringClaim(KEYSPACE), ""))) {
+      return false;
+    }
+    var id = claims.getLongClaim(KEYSPACE_ID);
+    if (id != null) {
+      return id == keyspace.id();
+    }
+    var issued = claims.getIssueTime();
+    return !(issued == null ? expiry.minus(ttl) : issued.toInstant())
+        .isBefore(keyspace.namedSince());
   }
 }

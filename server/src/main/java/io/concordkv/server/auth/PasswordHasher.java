@@ -14,6 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Hashes and checks passwords with bcrypt, as etcd does. This takes about 50 ms of processor time
 /// each, so it has threads of its own: at most half of the processors.
@@ -25,12 +27,14 @@ public final class PasswordHasher {
   /// The longest password in bytes. Bcrypt ignores all further bytes.
   public static final int MAX_BYTES = 72;
 
+  private static final Logger LOG = LoggerFactory.getLogger(PasswordHasher.class);
   private static final int MAX_WAITING = 1000;
   private static final BCrypt.Version FORMAT = BCrypt.Version.VERSION_2A;
 
   private final int cost;
   private final PasswordHash wrong;
   private final ThreadPoolExecutor workers;
+  private final Consumer<RuntimeException> failed;
 
   /// @param cost logarithm of the work for a hash; the default cost replaces an invalid one
   public PasswordHasher(int cost) {
@@ -47,6 +51,20 @@ public final class PasswordHasher {
             new ArrayBlockingQueue<>(MAX_WAITING),
             Thread.ofPlatform().daemon().name("passwords-", 0).factory());
     workers.allowCoreThreadTimeOut(true);
+    failed = _ -> {};
+  }
+
+  private PasswordHasher(PasswordHasher others, Consumer<RuntimeException> failed) {
+    cost = others.cost;
+    wrong = others.wrong;
+    workers = others.workers;
+    this.failed = failed;
+  }
+
+  /// Returns a hasher with the same threads that tells `failed` if its work or a `done` throws. The
+  /// caller would otherwise wait for ever.
+  public PasswordHasher onFailure(Consumer<RuntimeException> failed) {
+    return new PasswordHasher(this, failed);
   }
 
   /// Passes the hash of `password` to `done`, on a thread of its own.
@@ -76,16 +94,21 @@ public final class PasswordHasher {
       byte[] password, BooleanSupplier cancelled, Supplier<T> work, Consumer<T> done) {
     try {
       workers.execute(() -> {
-        T result;
         try {
-          if (cancelled.getAsBoolean()) {
-            return;
+          T result;
+          try {
+            if (cancelled.getAsBoolean()) {
+              return;
+            }
+            result = work.get();
+          } finally {
+            Arrays.fill(password, (byte) 0);
           }
-          result = work.get();
-        } finally {
-          Arrays.fill(password, (byte) 0);
+          done.accept(result);
+        } catch (RuntimeException e) {
+          LOG.warn("a call with a password failed", e);
+          failed.accept(e);
         }
-        done.accept(result);
       });
     } catch (RejectedExecutionException full) {
       Arrays.fill(password, (byte) 0);

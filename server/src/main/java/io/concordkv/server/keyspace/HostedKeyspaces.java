@@ -2,6 +2,7 @@ package io.concordkv.server.keyspace;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.EtcdStore;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
@@ -11,6 +12,8 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardRange;
 import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.node.command.MemberType;
+import io.concordkv.server.auth.TokenKeyspace;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -54,12 +57,14 @@ public final class HostedKeyspaces {
 
   private final class Replica {
     private final HostedShard shard;
+    private final TokenKeyspace tokens;
     private volatile boolean hasLeader;
 
     /// False while the replica arrives or leaves. Only the loop uses it.
     private boolean votes = true;
 
-    Replica(HostedShard shard) {
+    Replica(HostedShard shard, TokenKeyspace tokens) {
+      this.tokens = tokens;
       this.shard = shard;
       shard.observeLeader(known -> {
         hasLeader = known;
@@ -87,8 +92,10 @@ public final class HostedKeyspaces {
 
   private void follow(ShardMap map) {
     var next = new Survey();
+    int expected = KeyspaceDescriptor.DEFAULT.id();
     for (var keyspace : map.keyspaces()) {
       if (keyspace.id() != KeyspaceDescriptor.DEFAULT.id()) {
+        next.afterDrop |= keyspace.id() != ++expected;
         next.add(keyspace, map.shardsOf(keyspace.id()));
       }
     }
@@ -108,6 +115,10 @@ public final class HostedKeyspaces {
     private final Map<String, KeyspaceLocation> places = new HashMap<>();
     private final Map<String, Replica> replicas = new HashMap<>();
     private final Set<String> opening = new HashSet<>();
+
+    /// Whether a keyspace with a lower id than the current one has been dropped. It may have had
+    /// the same name.
+    private boolean afterDrop;
 
     private void add(KeyspaceDescriptor keyspace, List<ShardDescriptor> shards) {
       var name = keyspace.name();
@@ -135,7 +146,13 @@ public final class HostedKeyspaces {
       var hosted = node.hosted(shard.id());
       if (hosted != null) {
         var known = HostedKeyspaces.this.replicas.get(name);
-        var replica = known != null && known.shard == hosted ? known : new Replica(hosted);
+        var replica =
+            known != null && known.shard == hosted
+                ? known
+                : new Replica(
+                    hosted,
+                    new TokenKeyspace(
+                        name, shard.keyspace(), afterDrop ? Instant.now() : Instant.MIN));
         replicas.put(name, replica);
         // A replica without a vote may lack all data, so the other nodes serve the calls.
         var others =
@@ -258,6 +275,15 @@ public final class HostedKeyspaces {
   public boolean mayBeClosed(String name) {
     var keyspace = map.keyspace(name);
     return keyspace == null || keyspace.settings().closed();
+  }
+
+  /// Returns the keyspace of the tokens that a replica issues and accepts.
+  public TokenKeyspace tokensOf(String name, EtcdStore store) {
+    var replica = replicas.get(name);
+    // Another replica may have taken the name meanwhile. The stopped one accepts no token.
+    return replica != null && replica.shard.equals(store)
+        ? replica.tokens
+        : new TokenKeyspace(name, TokenKeyspace.NO_ID, Instant.MAX);
   }
 
   /// Returns the id of a keyspace that this node knows.

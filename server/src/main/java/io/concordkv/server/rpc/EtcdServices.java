@@ -276,7 +276,7 @@ public final class EtcdServices implements KeyspaceStreams {
         store,
         gateway,
         limits,
-        auth.ofKeyspace(name),
+        auth.ofKeyspace(gateway.keyspaces().tokensOf(name, store)),
         audit,
         process,
         services ->

@@ -88,7 +88,7 @@ final class LoginCalls {
 
     private void unknown(ConcordException error) {
       if (error.code() == ErrorCode.LOGIN_FAILED) {
-        work(() -> passwords.reject(password, call::ended, () -> call.fail(error.code())));
+        work(() -> hasher().reject(password, call::ended, () -> call.fail(error.code())));
       } else {
         fail(ErrorStatuses.of(error));
       }
@@ -96,17 +96,18 @@ final class LoginCalls {
 
     private void check(Login login, int tries) {
       work(() ->
-          passwords.check(
-              password.clone(),
-              login.user().password(),
-              call::ended,
-              right -> {
-                if (right) {
-                  open(login, tries);
-                } else {
-                  fail(ErrorStatuses.of(ErrorCode.LOGIN_FAILED));
-                }
-              }));
+          hasher()
+              .check(
+                  password.clone(),
+                  login.user().password(),
+                  call::ended,
+                  right -> {
+                    if (right) {
+                      open(login, tries);
+                    } else {
+                      fail(ErrorStatuses.of(ErrorCode.LOGIN_FAILED));
+                    }
+                  }));
     }
 
     private void open(Login login, int tries) {
@@ -137,6 +138,10 @@ final class LoginCalls {
               }));
     }
 
+    private PasswordHasher hasher() {
+      return passwords.onFailure(e -> fail(statusOf(e)));
+    }
+
     private void fail(Status why) {
       Arrays.fill(password, (byte) 0);
       call.fail(why);
@@ -149,6 +154,12 @@ final class LoginCalls {
         fail(ErrorStatuses.of(refused.code()));
       }
     }
+  }
+
+  private static Status statusOf(RuntimeException failure) {
+    return failure instanceof ConcordException known
+        ? ErrorStatuses.of(known)
+        : Status.INTERNAL.withDescription("auth: the call failed, see the log of the member");
   }
 
   private static AuthenticateResponse answer(Header header, String token) {
@@ -207,7 +218,7 @@ final class LoginCalls {
     if (password.length > PasswordHasher.MAX_BYTES) {
       call.fail(PASSWORD_TOO_LONG);
     } else if (password.length > 0) {
-      passwords.hash(password, call::ended, next);
+      passwords.onFailure(e -> call.fail(statusOf(e))).hash(password, call::ended, next);
     } else {
       byte[] given;
       try {

@@ -67,6 +67,11 @@ public final class StoreGateway {
     return methods;
   }
 
+  /// The keyspaces that this node knows.
+  public HostedKeyspaces keyspaces() {
+    return keyspaces;
+  }
+
   /// Finds the shards of a keyspace, also of one that another node has just created.
   public void shards(
       String keyspace, Consumer<KeyspaceShards> found, Consumer<ConcordException> refused) {
@@ -204,6 +209,7 @@ public final class StoreGateway {
   private void identify(
       List<String> names, KeyspaceCalls calls, Consumer<Map<String, Principal>> all) {
     var users = new HashMap<String, Principal>();
+    var ids = new HashMap<String, Integer>();
     var unknown = new ArrayList<String>();
     for (var name : names) {
       if (open.contains(name, System.nanoTime())
@@ -234,12 +240,33 @@ public final class StoreGateway {
                   user.getUser().isEmpty()
                       ? Principal.NOBODY
                       : new Principal(user.getUser(), user.getAuthRevision()));
+              ids.put(name, idOrZero(name));
               complete = users.size() == names.size();
             }
-            if (complete) {
+            if (complete && areUnchanged(ids, calls)) {
               all.accept(users);
             }
           });
+    }
+  }
+
+  /// A keyspace may be dropped while the others answer. Its user must not act in a new one of the
+  /// same name.
+  private boolean areUnchanged(Map<String, Integer> ids, KeyspaceCalls calls) {
+    for (var known : ids.entrySet()) {
+      if (known.getValue() != idOrZero(known.getKey())) {
+        calls.refuse(known.getKey(), new ConcordException(ErrorCode.KEYSPACE_NOT_FOUND));
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private int idOrZero(String name) {
+    try {
+      return keyspaces.id(name);
+    } catch (ConcordException dropped) {
+      return 0;
     }
   }
 

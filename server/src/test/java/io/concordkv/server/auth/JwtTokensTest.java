@@ -10,6 +10,7 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.concordkv.node.auth.Principal;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -21,6 +22,8 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.Date;
 import java.util.Objects;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,9 +60,10 @@ final class JwtTokensTest {
     var keys = generator.generateKeyPair();
     var signing = file("private.pem", "PRIVATE KEY", keys.getPrivate());
     var verifying = file("public.pem", "PUBLIC KEY", keys.getPublic());
-    var token = Objects.requireNonNull(tokens(method, signing, verifying).issue("alice", 7));
+    var token = Objects.requireNonNull(tokens(method, signing, "").issue("alice", 7));
     var other = tokens(method, "", verifying);
 
+    assertThat(tokens(method, signing, verifying).verify(token)).isNotNull();
     assertThat(other.verify(token)).isEqualTo(new Principal("alice", 7));
     assertThat(other.verify(token.substring(0, token.length() - 8) + "AAAAAAAA")).isNull();
     assertThat(other.issue("alice", 7)).as("without a private key").isNull();
@@ -106,9 +110,62 @@ final class JwtTokensTest {
     }
     var nobody = new JWTClaimsSet.Builder(whole).claim("username", "").build();
     assertThat(tokens.verify(signed(JWSAlgorithm.HS256, nobody))).isNull();
-    for (var text : new String[] {"", ".", "a.b.c", "eyJhbGciOiJub25lIn0.e30."}) {
+    for (var text :
+        new String[] {"", ".", "a.b.c", "eyJhbGciOiJub25lIn0.e30.", "bnVsbA.e30.AAAA"}) {
       assertThat(tokens.verify(text)).isNull();
     }
+  }
+
+  @Test
+  void a_token_is_not_valid_before_its_time() throws Exception {
+    var tokens = tokens("HS256", secret(), "");
+    var claims =
+        new JWTClaimsSet.Builder()
+            .claim("username", "alice")
+            .claim("revision", 3)
+            .notBeforeTime(Date.from(now.plusSeconds(60)))
+            .expirationTime(Date.from(now.plus(TTL)));
+    var token = signed(JWSAlgorithm.HS256, claims.build());
+
+    assertThat(tokens.verify(token)).isNull();
+    now = now.plusSeconds(60);
+    assertThat(tokens.verify(token)).isEqualTo(new Principal("alice", 3));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"HS256, HmacSHA256", "HS384, HmacSHA384", "HS512, HmacSHA512"})
+  void a_secret_of_32_bytes_signs_with_each_hash(String method, String hash) throws Exception {
+    var secret = Files.writeString(directory.resolve("short"), "s".repeat(32));
+    var tokens = tokens(method, secret.toString(), "");
+    var token = Objects.requireNonNull(tokens.issue("alice", 7));
+    int dot = token.lastIndexOf('.');
+    var mac = Mac.getInstance(hash);
+    mac.init(new SecretKeySpec(Files.readAllBytes(secret), hash));
+
+    assertThat(tokens.verify(token)).isEqualTo(new Principal("alice", 7));
+    assertThat(Base64.getUrlDecoder().decode(token.substring(dot + 1)))
+        .isEqualTo(mac.doFinal(token.substring(0, dot).getBytes(StandardCharsets.US_ASCII)));
+    Files.writeString(secret, "s".repeat(31));
+    assertThatThrownBy(() -> tokens(method, secret.toString(), ""))
+        .hasMessageContaining("32 bytes");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ES256, EC", "EdDSA, EC", "EdDSA, Ed448", "RS256, Ed25519"})
+  void a_key_that_does_not_fit_is_refused_at_the_start(String method, String kind)
+      throws IOException, GeneralSecurityException {
+    var generator = KeyPairGenerator.getInstance(kind);
+    if (kind.equals("EC")) {
+      generator.initialize(new ECGenParameterSpec("secp384r1"));
+    }
+    var keys = generator.generateKeyPair();
+    var signing = file("private.pem", "PRIVATE KEY", keys.getPrivate());
+    var verifying = file("public.pem", "PUBLIC KEY", keys.getPublic());
+
+    assertThatThrownBy(() -> tokens(method, signing, verifying))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining("does not fit the sign-method " + method);
+    assertThatThrownBy(() -> tokens(method, "", verifying)).hasMessageContaining("does not fit");
   }
 
   @Test

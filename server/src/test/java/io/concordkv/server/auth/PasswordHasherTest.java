@@ -65,6 +65,20 @@ final class PasswordHasherTest {
   }
 
   @Test
+  void a_failure_on_a_worker_reaches_the_caller() {
+    var failure = new CompletableFuture<RuntimeException>();
+    passwords
+        .onFailure(failure::complete)
+        .reject(
+            bytes("x"),
+            () -> false,
+            () -> {
+              throw new IllegalStateException("the key cannot sign");
+            });
+    assertThat(failure.join()).hasMessage("the key cannot sign");
+  }
+
+  @Test
   void an_unknown_user_costs_as_much_as_a_wrong_password() {
     var done = new CompletableFuture<Boolean>();
     passwords.reject(bytes("x"), () -> false, () -> done.complete(true));
