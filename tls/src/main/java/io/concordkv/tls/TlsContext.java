@@ -103,8 +103,8 @@ public final class TlsContext extends SslContext {
     }
   }
 
-  /// Creates the context of a server that speaks HTTP. A client that offers HTTP/1.1 gets it, and
-  /// one that offers only HTTP/2, as gRPC does, gets that.
+  /// Creates the context of a server that speaks HTTP. A client that offers HTTP/2 gets it, since
+  /// gRPC needs it.
   ///
   /// @param strict whether clients need a valid certificate
   /// @param problems receives messages about unusable new files
@@ -117,7 +117,7 @@ public final class TlsContext extends SslContext {
         settings,
         strict ? Side.STRICT_SERVER : Side.OPEN_SERVER,
         "",
-        List.of(HTTP_1, HTTP_2),
+        List.of(HTTP_2, HTTP_1),
         problems);
   }
 
@@ -245,6 +245,15 @@ public final class TlsContext extends SslContext {
     }
     var handler = new SslHandler(engine, HandshakeThreads.THREAD_POOL);
     handler.setHandshakeTimeoutMillis(HANDSHAKE_MILLIS);
+    return handler;
+  }
+
+  /// Changes the handler of a server's connection, before its handshake, to decline HTTP/2.
+  public static SslHandler withoutHttp2(SslHandler handler) {
+    handler
+        .engine()
+        .setHandshakeApplicationProtocolSelector(
+            (_, offered) -> offered.contains(HTTP_1) ? HTTP_1 : "");
     return handler;
   }
 

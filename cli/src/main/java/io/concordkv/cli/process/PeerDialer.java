@@ -63,7 +63,8 @@ final class PeerDialer implements MemberDialer {
                 ListenAddresses.of(options.listenPeer()),
                 env.random("dial"),
                 problem -> LOG.warn("peers problem=\"{}\"", problem)),
-            wire());
+            wire(),
+            env.fileBudget());
     opened.onExpelled(expelled);
     transport = opened;
     return new MeasuredTransport(opened, env.clock(), options.http().metrics());

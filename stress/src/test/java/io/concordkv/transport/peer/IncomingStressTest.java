@@ -5,6 +5,7 @@ import static io.concordkv.stress.Stress.together;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
+import io.concordkv.base.budget.FileBudget;
 import io.concordkv.stress.KeptLoop;
 import io.concordkv.stress.Stress;
 import io.concordkv.transport.Frame;
@@ -71,7 +72,7 @@ final class IncomingStressTest {
             var thread = shared(new KeptLoop());
             var inbox = shared(new Inbox(loop));
             var source = shared(new Held());
-            var accepted = new Accepted(CONFIG, sockets, inbox, _ -> {});
+            var accepted = new Accepted(CONFIG, sockets, inbox, FileBudget.unlimited(), _ -> {});
             var incoming = shared(new Incoming(accepted, CONFIG, thread::post, inbox, source));
             Check.that(incoming.greet(HELLO) == Handshake.Answer.WELCOME, "the peer is accepted");
             incoming.read(FRAME.toByteBuffer());

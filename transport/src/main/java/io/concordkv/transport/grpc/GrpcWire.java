@@ -63,7 +63,7 @@ public final class GrpcWire implements Wire {
     var secure = tls.accepting(address);
     var builder =
         NettyServerBuilder.forAddress(address, SecureGrpc.credentials(secure, accepted::refused))
-            .channelType(sockets.listening())
+            .channelFactory(accepted.listeners())
             .bossEventLoopGroup(sockets.group())
             .workerEventLoopGroup(sockets.group())
             .directExecutor()

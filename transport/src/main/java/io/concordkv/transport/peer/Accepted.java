@@ -1,8 +1,12 @@
 package io.concordkv.transport.peer;
 
+import io.concordkv.base.budget.FileBudget;
 import io.concordkv.tls.RefusalLog;
 import io.concordkv.transport.Inbox;
 import io.concordkv.transport.Lane;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ReflectiveChannelFactory;
+import io.netty.channel.ServerChannel;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -16,8 +20,6 @@ import org.jspecify.annotations.Nullable;
 /// The connections that peers opened to this node. Owned by the thread of the [Sockets].
 @SuppressWarnings("FutureReturnValueIgnored") // scheduled tasks end with their thread
 public final class Accepted {
-  private static final int MAX_CONNECTIONS = 1024;
-
   private final PeerConfig config;
   private final Sockets sockets;
   private final Inbox inbox;
@@ -25,17 +27,34 @@ public final class Accepted {
   private final Map<Lane, Map<Long, Incoming>> byLane = new EnumMap<>(Lane.class);
   private final Consumer<Handshake.Hello> welcomed;
   private final RefusalLog refusals;
+  private final PeerGate gate;
   private Roster roster;
   private boolean closed;
 
   /// @param welcomed called for each peer that is admitted
-  Accepted(PeerConfig config, Sockets sockets, Inbox inbox, Consumer<Handshake.Hello> welcomed) {
+  Accepted(
+      PeerConfig config,
+      Sockets sockets,
+      Inbox inbox,
+      FileBudget files,
+      Consumer<Handshake.Hello> welcomed) {
     this.config = config;
     this.sockets = sockets;
     this.inbox = inbox;
     this.welcomed = welcomed;
     roster = Roster.of(config.peers());
     refusals = new RefusalLog(config.problems());
+    gate = new PeerGate(files, this::refused);
+  }
+
+  /// Creates listeners whose connections count towards the limit of open files.
+  public ChannelFactory<ServerChannel> listeners() {
+    var plain = new ReflectiveChannelFactory<ServerChannel>(sockets.listening());
+    return () -> {
+      var listener = plain.newChannel();
+      listener.pipeline().addLast(gate);
+      return listener;
+    };
   }
 
   /// Reports a connection that is refused or broken.
@@ -61,16 +80,10 @@ public final class Accepted {
     }
   }
 
-  /// Admits a new connection. Null if there are too many; the caller then closes it. A connection
-  /// without a hello within the timeout is closed as well.
+  /// Admits a new connection. Null after [#close]; the caller then closes it. A connection without
+  /// a hello within the timeout is closed as well.
   public @Nullable Incoming admit(Incoming.Source source) {
     if (closed) {
-      return null;
-    }
-    if (open.size() >= MAX_CONNECTIONS) {
-      config
-          .problems()
-          .accept("refused a connection: the limit of " + MAX_CONNECTIONS + " is reached");
       return null;
     }
     var incoming =
@@ -88,6 +101,7 @@ public final class Accepted {
   /// Registers an admitted connection. A peer has one connection for each lane, so a new one
   /// replaces the old one.
   void keep(Handshake.Hello hello, Incoming incoming) {
+    gate.welcomed(incoming.remote());
     welcomed.accept(hello);
     var before =
         byLane.computeIfAbsent(hello.lane(), _ -> new TreeMap<>()).put(hello.from(), incoming);

@@ -158,6 +158,10 @@ public final class Incoming {
     accepted.forget(hello, this);
   }
 
+  String remote() {
+    return source.remote();
+  }
+
   void expire() {
     if (hello == null) {
       close();

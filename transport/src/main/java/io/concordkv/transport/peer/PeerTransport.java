@@ -1,6 +1,7 @@
 package io.concordkv.transport.peer;
 
 import io.concordkv.base.Check;
+import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.FrameCodec;
@@ -47,13 +48,14 @@ public final class PeerTransport implements Transport {
     LOST_ITS_DATA
   }
 
-  private PeerTransport(Scheduler loop, PeerConfig config, Sockets sockets, Wire wire) {
+  private PeerTransport(
+      Scheduler loop, PeerConfig config, Sockets sockets, Wire wire, FileBudget files) {
     this.loop = loop;
     this.config = config;
     this.sockets = sockets;
     this.wire = wire;
     inbox = new Inbox(loop);
-    accepted = new Accepted(config, sockets, inbox, this::welcomed);
+    accepted = new Accepted(config, sockets, inbox, files, this::welcomed);
     var addresses = config.listen().stream().map(each -> wire.listen(each, accepted)).toList();
     listening = addresses.getFirst();
   }
@@ -61,10 +63,16 @@ public final class PeerTransport implements Transport {
   /// Listens on all addresses and starts to dial. Blocks until the ports are bound. Throws
   /// [UncheckedIOException] if one is not available.
   public static PeerTransport open(Scheduler loop, PeerConfig config, Wire.Maker maker) {
+    return open(loop, config, maker, FileBudget.unlimited());
+  }
+
+  /// Like [#open(Scheduler, PeerConfig, Wire.Maker)]. Accepted connections count towards `files`.
+  public static PeerTransport open(
+      Scheduler loop, PeerConfig config, Wire.Maker maker, FileBudget files) {
     var sockets = new Sockets();
     var wire = maker.on(sockets, config);
     try {
-      var transport = new PeerTransport(loop, config, sockets, wire);
+      var transport = new PeerTransport(loop, config, sockets, wire, files);
       transport.roster(Roster.of(config.peers()));
       return transport;
     } catch (UncheckedIOException failed) {

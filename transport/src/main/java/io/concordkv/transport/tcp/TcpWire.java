@@ -1,5 +1,6 @@
 package io.concordkv.transport.tcp;
 
+import io.concordkv.tls.TlsContext;
 import io.concordkv.transport.peer.Accepted;
 import io.concordkv.transport.peer.Handshake;
 import io.concordkv.transport.peer.Line;
@@ -46,13 +47,13 @@ public final class TcpWire implements Wire {
     var bootstrap =
         new ServerBootstrap()
             .group(sockets.group())
-            .channel(sockets.listening())
+            .channelFactory(accepted.listeners())
             .childHandler(
                 new ChannelInitializer<Channel>() {
                   @Override
                   protected void initChannel(Channel channel) {
                     if (secure != null) {
-                      channel.pipeline().addLast(secure.handler(channel));
+                      channel.pipeline().addLast(TlsContext.withoutHttp2(secure.handler(channel)));
                     }
                     TcpIncoming.start(channel, accepted);
                   }

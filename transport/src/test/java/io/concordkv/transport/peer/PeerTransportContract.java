@@ -4,14 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.budget.FileBudget;
+import io.concordkv.base.budget.FileUse;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Lane;
 import io.concordkv.transport.LoopbackPorts;
 import io.concordkv.transport.Transport;
 import io.concordkv.transport.TransportContract;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +46,10 @@ public abstract class PeerTransportContract extends TransportContract {
 
   /// Opens a node that listens on its own port.
   protected PeerTransport open(long node, long cluster, InetSocketAddress listen) {
+    return open(node, cluster, listen, FileBudget.unlimited());
+  }
+
+  private PeerTransport open(long node, long cluster, InetSocketAddress listen, FileBudget files) {
     return PeerTransport.open(
         loop,
         new PeerConfig(
@@ -59,7 +67,8 @@ public abstract class PeerTransportContract extends TransportContract {
             Duration.ofSeconds(3),
             new SplittableRandom(node),
             problems::add),
-        wire);
+        wire,
+        files);
   }
 
   protected InetSocketAddress address(long node) {
@@ -93,6 +102,28 @@ public abstract class PeerTransportContract extends TransportContract {
     try (var misled = open(3, 42, anyPort())) {
       loop.runUntil(() -> misled.connected(1) && hasProblem("another node listens"));
       assertThat(misled.connected(9)).isFalse();
+    }
+  }
+
+  @Test
+  void connections_without_a_hello_give_way_to_members() throws IOException {
+    var files = FileBudget.of(256);
+    var silent = new ArrayList<Socket>();
+    try (var third = open(3, 42, anyPort(), files)) {
+      var address = third.localAddress();
+      addresses.put(3L, address);
+      for (int i = 0; i < 3 * files.limit(FileUse.MEMBERS); i++) {
+        silent.add(new Socket(address.getAddress(), address.getPort()));
+      }
+      try (var fourth = open(4, 42, anyPort())) {
+        loop.runUntil(() -> fourth.connected(3));
+        assertThat(hasProblem("the limit of 256 open files")).isTrue();
+        loop.runUntil(() -> files.used(FileUse.MEMBERS) <= files.limit(FileUse.MEMBERS));
+      }
+      for (var socket : silent) {
+        socket.close();
+      }
+      loop.runUntil(() -> files.used(FileUse.MEMBERS) == 0);
     }
   }
 
