@@ -3,6 +3,7 @@ package io.concordkv.server;
 import io.concordkv.node.Node;
 import io.concordkv.server.arrival.ArrivalMemory;
 import io.concordkv.server.arrival.ArrivingCalls;
+import io.concordkv.server.arrival.ConnectionGate;
 import io.concordkv.server.audit.AuditLog;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.keyspace.HostedKeyspaces;
@@ -101,19 +102,18 @@ public final class ConcordServer implements AutoCloseable {
     var routes = assembly.routes();
     methods.searchWith(routes);
     try {
-      var httpPorts =
-          HttpPorts.open(config.http(), () -> new HttpConnection(probes), loop, config.tls());
+      var gate = new ConnectionGate(node.fileBudget(), node.memory());
+      var httpPorts = new HttpPorts(loop, gate, config.tls());
+      httpPorts.add(config.http(), new OnePort.Http(probes, probes.front()::serve), true);
       httpPorts.add(
-          rules.listen(),
-          () -> new HttpConnection(paths, exchange -> routes.serve(exchange, "")),
-          loop,
-          config.tls());
+          rules.listen(), new OnePort.Http(paths, exchange -> routes.serve(exchange, "")), false);
       var ports =
           GrpcPorts.open(
               config.listen(),
               loop,
               first ->
                   builder(first, paths, routes, config, services, connections, loop)
+                      .channelFactory(gate.listeners(loop.channel(first), first.secure(), false))
                       .addStreamTracerFactory(new SelectedKeyspace(calls)));
       long tickNanos = config.electionTimeout().toNanos();
       var ticks =
@@ -148,13 +148,12 @@ public final class ConcordServer implements AutoCloseable {
     var arriving = new ArrivingCalls();
     var http =
         OnePort.credentials(
-            () -> new HttpConnection(paths, exchange -> routes.serve(exchange, listen.keyspace())),
+            new OnePort.Http(paths, exchange -> routes.serve(exchange, listen.keyspace())),
             connections,
             listen,
             config.tls());
     var builder =
         NettyServerBuilder.forAddress(loop.bindable(listen), http)
-            .channelType(loop.channel(listen))
             .bossEventLoopGroup(loop.group())
             .workerEventLoopGroup(loop.group())
             .withOption(ChannelOption.SO_BACKLOG, NetUtil.SOMAXCONN)
@@ -181,6 +180,9 @@ public final class ConcordServer implements AutoCloseable {
       builder
           .withOption(ChannelOption.SO_REUSEADDR, true)
           .withChildOption(ChannelOption.TCP_NODELAY, true);
+    } else {
+      // gRPC sets it for all sockets, and Netty would warn for each connection.
+      builder.withChildOption(ChannelOption.SO_KEEPALIVE, null);
     }
     return builder;
   }

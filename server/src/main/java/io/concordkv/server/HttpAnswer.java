@@ -1,6 +1,7 @@
 package io.concordkv.server;
 
 import io.concordkv.base.ErrorCode;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -27,6 +28,11 @@ record HttpAnswer(int status, String body, Map<String, String> headers) {
   /// An error response in the format of Go's `http.Error`: the text and a line feed.
   static HttpAnswer error(int status, String text) {
     return new HttpAnswer(status, text + "\n", Map.of("Content-Type", TEXT)).unsniffed();
+  }
+
+  /// An error response whose text is its status.
+  static HttpAnswer of(HttpResponseStatus status) {
+    return error(status.code(), status.toString());
   }
 
   static HttpAnswer notFound() {

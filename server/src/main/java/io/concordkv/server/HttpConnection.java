@@ -1,17 +1,19 @@
 package io.concordkv.server;
 
-import io.concordkv.base.Bytes;
-import io.concordkv.server.arrival.ArrivingRequest;
 import io.concordkv.server.arrival.ConnectionArrivals;
 import io.concordkv.server.arrival.HttpHeaderBytes;
 import io.concordkv.server.wire.NetworkLimits;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -22,12 +24,9 @@ import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.ReadTimeoutHandler;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Serves one HTTP/1.1 connection. It passes the requests to [HttpPaths] one at a time, in order.
@@ -36,48 +35,46 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   /// Time limit for reading the rest of a request after the last response.
   private static final long LINGER_MILLIS = 500;
 
-  private final HttpPaths paths;
-  private final Consumer<HttpExchange> server;
+  /// The decoder keeps a buffer for the longest line. So larger headers count as a body does, and
+  /// their connection ends with the response.
+  private static final int LARGE_HEADER_BYTES = 8 << 10;
 
-  /// Requests that arrived in the same read as the pending one.
-  private final ArrayDeque<HttpMessage> waiting = new ArrayDeque<>();
+  private static final int HEADER_COPIES = 3;
 
-  private boolean answering;
+  /// The form of a target that clients send to proxies: scheme, host, and the path with the query.
+  private static final Pattern ABSOLUTE =
+      Pattern.compile("(?i)https?://(?:[^/?@]*@)?([^/?]*)/?(.*)", Pattern.DOTALL);
+
+  private final OnePort.Http http;
+
+  /// The complete requests without a response. The first one is being served; the others arrived in
+  /// the same read.
+  private final ArrayDeque<Received> open = new ArrayDeque<>();
 
   /// The request whose body is arriving.
-  private @Nullable HttpRequest arriving;
-
-  /// The body, if it is needed.
-  private @Nullable ByteArrayOutputStream body;
-
-  private long bodyBytes;
-
-  /// The bytes of bodies that count for the limit of the process.
-  private long heldBytes;
+  private @Nullable Arriving arriving;
 
   private final ConnectionArrivals arrivals;
   private final HttpHeaderBytes arrivingHeaders;
-  private final ArrivingRequest arrivingBody;
 
   /// Whether the connection is closing. Further input is discarded.
   private boolean ending;
 
-  HttpConnection(HttpPaths paths) {
-    this(paths, exchange -> paths.front().serve(exchange));
-  }
+  private record Arriving(HttpRequest request, RequestBody body, boolean keepAlive) {}
 
-  /// @param server serves each request
-  HttpConnection(HttpPaths paths, Consumer<HttpExchange> server) {
-    this.paths = paths;
-    this.server = server;
-    arrivals = new ConnectionArrivals(paths.arrivals());
+  /// @param refusal the response if the request is not to be served
+  private record Received(HttpMessage message, RequestBody body, @Nullable HttpAnswer refusal) {}
+
+  HttpConnection(OnePort.Http http) {
+    this.http = http;
+    arrivals = new ConnectionArrivals(http.paths().arrivals());
     arrivingHeaders = new HttpHeaderBytes(arrivals);
-    arrivingBody = arrivals.begin();
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
     arrivals.attach(context.channel());
+    context.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
     context.pipeline().addBefore(OnePort.PROTOCOL, null, arrivingHeaders);
   }
 
@@ -95,15 +92,40 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
   }
 
+  /// Tools such as `nc` end their output after a request, and wait for the response. A call of the
+  /// gateway may be endless, so it ends as if its client had left.
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event instanceof ChannelInputShutdownEvent) {
+      ending = true;
+      var front = http.paths().front();
+      if (open.isEmpty() || open.stream().anyMatch(each -> front.readsBody(each.message.uri()))) {
+        var _ = context.close();
+      }
+    }
+    context.fireUserEventTriggered(event);
+  }
+
   private void begin(ChannelHandlerContext context, HttpRequest request) {
+    var absolute = ABSOLUTE.matcher(request.uri());
     var refusal = refusal(request);
-    boolean reads = refusal == null && paths.front().readsBody(request.uri());
+    if (refusal == null && absolute.matches()) {
+      request.headers().set(HttpHeaderNames.HOST, absolute.group(1));
+      request.setUri("/" + absolute.group(2));
+    }
+    long bytes =
+        request.uri().length() + RequestBody.bytes(request.headers()::iteratorCharSequence);
+    boolean large = bytes > LARGE_HEADER_BYTES;
+    var body = new RequestBody(http.paths(), request.uri(), arrivals.begin());
+    var begun = new Arriving(request, body, !large && HttpUtil.isKeepAlive(request));
     if (refusal != null) {
-      refuse(context, request, HttpAnswer.error(refusal.code(), refusal.toString()));
-    } else if (HttpUtil.is100ContinueExpected(request) && !reads) {
+      take(context, begun, false, HttpAnswer.of(refusal));
+    } else if (large && !body.hold(HEADER_COPIES * bytes)) {
+      take(context, begun, false, HttpAnswer.tooManyRequests());
+    } else if (HttpUtil.is100ContinueExpected(request) && !begun.body.isNeeded()) {
       // After a response, the client does not send the body that it announced, so no request can
       // follow.
-      take(context, message(request, false));
+      take(context, begun, false, null);
     } else {
       if (HttpUtil.is100ContinueExpected(request)) {
         var _ =
@@ -111,75 +133,48 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
                 new DefaultFullHttpResponse(
                     HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE, Unpooled.EMPTY_BUFFER));
       }
-      arriving = request;
-      bodyBytes = 0;
-      body = reads ? new ByteArrayOutputStream() : null;
+      arriving = begun;
     }
-  }
-
-  private HttpMessage message(HttpRequest request, boolean keepAlive) {
-    return new HttpMessage(
-        request.method(),
-        request.uri(),
-        request.headers(),
-        keepAlive,
-        request.protocolVersion().isKeepAliveDefault(),
-        body == null ? Bytes.EMPTY : Bytes.wrap(body.toByteArray()));
   }
 
   private void receive(ChannelHandlerContext context, HttpContent part) {
-    var request = arriving;
-    int size = part.content().readableBytes();
-    if (request == null) {
+    var begun = arriving;
+    if (begun == null) {
       return;
     }
-    bodyBytes += size;
-    if (body == null) {
-      if (bodyBytes > NetworkLimits.HTTP_BODY_BYTES) {
-        var _ = context.close();
-        return;
-      }
-    } else {
-      if (bodyBytes > paths.front().bodyLimitBytes()) {
-        refuse(context, request, HttpAnswer.tooLarge(paths.front().bodyLimitBytes()));
-        return;
-      }
-      if (!paths.bodies().add(size)) {
-        refuse(context, request, HttpAnswer.tooManyRequests());
-        return;
-      }
-      heldBytes += size;
-      // The buffer of the body grows by doubling.
-      if (!arrivingBody.add(2L * size)) {
-        refuse(context, request, HttpAnswer.tooManyRequests());
-        return;
-      }
-      try {
-        part.content().getBytes(part.content().readerIndex(), body, size);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
-    if (part instanceof LastHttpContent) {
-      take(context, message(request, HttpUtil.isKeepAlive(request)));
-      arrivingBody.end();
-      arriving = null;
-      body = null;
+    var refusal =
+        part.decoderResult().isSuccess()
+            ? begun.body.add(part.content())
+            : HttpAnswer.of(HttpResponseStatus.BAD_REQUEST);
+    if (refusal != null) {
+      take(context, begun, false, refusal);
+    } else if (part instanceof LastHttpContent) {
+      take(context, begun, begun.keepAlive, null);
     }
   }
 
-  /// Ends the connection after an error response.
-  private void refuse(ChannelHandlerContext context, HttpRequest request, HttpAnswer answer) {
+  /// Queues a request for its response.
+  private void take(
+      ChannelHandlerContext context,
+      Arriving begun,
+      boolean keepAlive,
+      @Nullable HttpAnswer refusal) {
+    var request = begun.request;
+    if (refusal != null) {
+      begun.body.discard();
+    }
+    var message =
+        new HttpMessage(
+            request.method(),
+            request.uri(),
+            request.headers(),
+            keepAlive,
+            request.protocolVersion().isKeepAliveDefault(),
+            begun.body.complete());
     arriving = null;
-    arrivingBody.end();
-    body = null;
-    ending = true;
-    new HttpExchange(context, message(request, false), () -> end(context)).answer(answer);
-  }
-
-  private void take(ChannelHandlerContext context, HttpMessage request) {
-    waiting.add(request);
-    if (!answering) {
+    ending = !keepAlive;
+    open.add(new Received(message, begun.body, refusal));
+    if (open.size() == 1) {
       next(context);
     }
   }
@@ -195,38 +190,69 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
     boolean unknown =
         request.headers().contains(HttpHeaderNames.EXPECT)
-            && !HttpUtil.is100ContinueExpected(request);
+            && !request.headers().contains(HttpHeaderNames.EXPECT, HttpHeaderValues.CONTINUE, true);
     return unknown ? HttpResponseStatus.EXPECTATION_FAILED : null;
   }
 
   private void next(ChannelHandlerContext context) {
-    var request = waiting.poll();
-    answering = request != null;
-    context.channel().config().setAutoRead(!answering);
-    if (request != null) {
-      if (paths.front().readsBody(request.uri())) {
-        // The client of a stream may be silent for as long as it likes.
-        context.pipeline().remove(ReadTimeoutHandler.class);
-      }
-      server.accept(new HttpExchange(context, request, () -> answered(context, request)));
+    var request = open.peek();
+    context.channel().config().setAutoRead(request == null);
+    if (request == null) {
+      return;
+    }
+    var exchange =
+        new HttpExchange(
+            context,
+            new Output(context),
+            request.message,
+            request.body,
+            keepAlive -> answered(context, request, keepAlive));
+    if (request.refusal != null) {
+      exchange.answer(request.refusal);
+      return;
+    }
+    if (http.paths().front().readsBody(request.message.uri())) {
+      // The client of a stream may be silent for as long as it likes.
+      context.pipeline().remove(ReadTimeoutHandler.class);
+    }
+    http.serve(exchange);
+  }
+
+  private record Output(ChannelHandlerContext context) implements HttpExchange.Output {
+    /// The headers leave with the first part of the body.
+    @Override
+    public ChannelFuture write(HttpObject part) {
+      return part instanceof HttpContent ? context.writeAndFlush(part) : context.write(part);
+    }
+
+    @Override
+    public ChannelFuture closeFuture() {
+      return context.channel().closeFuture();
+    }
+
+    @Override
+    public void abort() {
+      var _ = context.close();
     }
   }
 
-  private void answered(ChannelHandlerContext context, HttpMessage request) {
-    // None is left if the client has closed the connection.
-    long freed = Math.min(heldBytes, request.body().length());
-    paths.bodies().remove(freed);
-    heldBytes -= freed;
+  private void answered(ChannelHandlerContext context, Received request, boolean keepAlive) {
+    request.body.release();
+    if (open.poll() == null) {
+      // The client has left.
+      return;
+    }
     if (context.pipeline().get(ReadTimeoutHandler.class) == null && !context.isRemoved()) {
       context
           .pipeline()
           .addBefore(
               context.name(), null, new ReadTimeoutHandler(NetworkLimits.HTTP_SILENCE_SECONDS));
     }
-    if (request.keepAlive()) {
+    if (keepAlive && !(ending && open.isEmpty())) {
       next(context);
     } else {
       ending = true;
+      context.channel().config().setAutoRead(true);
       end(context);
     }
   }
@@ -252,12 +278,16 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
   }
 
+  /// The connection has ended, or has become a WebSocket.
   @Override
-  public void channelInactive(ChannelHandlerContext context) {
-    arrivingBody.end();
-    paths.bodies().remove(heldBytes);
-    heldBytes = 0;
-    context.fireChannelInactive();
+  public void handlerRemoved(ChannelHandlerContext context) {
+    context.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
+    ending = true;
+    if (arriving != null) {
+      arriving.body.release();
+    }
+    open.forEach(request -> request.body.release());
+    open.clear();
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.concordkv.server.gateway.GatewayResponse;
 import io.concordkv.server.gateway.JsonGateway;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
@@ -11,6 +12,7 @@ import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.DefaultHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
@@ -24,6 +26,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,17 +38,41 @@ final class HttpExchange implements GatewayResponse {
   /// A server in Go announces the length of smaller bodies only.
   private static final int LARGE_BYTES = 2048;
 
+  /// The way of a response to its client: an HTTP/1.1 connection or an HTTP/2 stream.
+  interface Output {
+    ChannelFuture write(HttpObject part);
+
+    /// Completes when no more can be written.
+    ChannelFuture closeFuture();
+
+    /// Ends the response so that the client sees that it is incomplete.
+    void abort();
+  }
+
   private final ChannelHandlerContext context;
+  private final Output output;
   private final HttpMessage request;
-  private final Runnable ended;
+  private final RequestBody memory;
+  private final Consumer<Boolean> ended;
   private final Map<String, String> headers = new TreeMap<>();
   private @Nullable ChannelFutureListener gone;
+  private boolean keepAlive;
 
-  /// @param ended runs on the thread of the connection when the response is written
-  HttpExchange(ChannelHandlerContext context, HttpMessage request, Runnable ended) {
+  /// @param memory counts large parts of the response until the client has them
+  /// @param ended runs on the thread of the connection when the response is written. It learns
+  ///   whether another request may follow
+  HttpExchange(
+      ChannelHandlerContext context,
+      Output output,
+      HttpMessage request,
+      RequestBody memory,
+      Consumer<Boolean> ended) {
     this.context = context;
+    this.output = output;
     this.request = request;
+    this.memory = memory;
     this.ended = ended;
+    keepAlive = request.keepAlive();
   }
 
   HttpMessage request() {
@@ -79,11 +106,29 @@ final class HttpExchange implements GatewayResponse {
   }
 
   void answer(HttpAnswer answer) {
-    answer(answer.status(), answer.headers(), answer.body().getBytes(StandardCharsets.UTF_8));
+    var body = answer.body().getBytes(StandardCharsets.UTF_8);
+    if (hold(body)) {
+      complete(answer.status(), answer.headers(), body);
+    } else {
+      answer(HttpAnswer.tooManyRequests());
+    }
   }
 
+  /// The call has taken effect, so it must not end as `too many requests`.
   @Override
   public void answer(int status, Map<String, String> more, byte[] body) {
+    if (hold(body)) {
+      complete(status, more, body);
+    } else {
+      output.abort();
+    }
+  }
+
+  private boolean hold(byte[] part) {
+    return part.length <= LARGE_BYTES || memory.hold(part.length);
+  }
+
+  private void complete(int status, Map<String, String> more, byte[] body) {
     boolean head = request.method().equals(HttpMethod.HEAD);
     ByteBuf content = head ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(body);
     var response =
@@ -92,34 +137,44 @@ final class HttpExchange implements GatewayResponse {
     addHeaders(response, more);
     if (body.length > LARGE_BYTES && request.chunked()) {
       HttpUtil.setTransferEncodingChunked(response, true);
-    } else if (!HttpUtil.isTransferEncodingChunked(response)) {
+    } else if (!request.chunked() || !HttpUtil.isTransferEncodingChunked(response)) {
+      HttpUtil.setTransferEncodingChunked(response, false);
       response.headers().setInt(HttpHeaderNames.CONTENT_LENGTH, body.length);
     }
-    HttpUtil.setKeepAlive(response, request.keepAlive());
     finish(response);
   }
 
   @Override
   public void start(int status, Map<String, String> more) {
+    // Without chunks, only the end of the connection can end the body.
+    keepAlive &= request.chunked();
     var response =
         new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status));
     addHeaders(response, more);
     HttpUtil.setTransferEncodingChunked(response, request.chunked());
-    HttpUtil.setKeepAlive(response, request.keepAlive() && request.chunked());
-    var _ = context.write(response);
+    var _ = output.write(response);
   }
 
   private void addHeaders(HttpResponse response, Map<String, String> more) {
     headers.forEach(response.headers()::set);
     more.forEach(response.headers()::set);
+    if (!keepAlive) {
+      response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
+    } else if (!request.chunked()) {
+      response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.KEEP_ALIVE);
+    }
   }
 
   @Override
   public boolean send(byte[] part) {
-    return context
-        .writeAndFlush(new DefaultHttpContent(Unpooled.wrappedBuffer(part)))
-        .awaitUninterruptibly()
-        .isSuccess();
+    if (!hold(part)) {
+      output.abort();
+      return false;
+    }
+    var written = output.write(new DefaultHttpContent(Unpooled.wrappedBuffer(part)));
+    boolean sent = written.awaitUninterruptibly().isSuccess();
+    memory.free(part.length > LARGE_BYTES ? part.length : 0);
+    return sent;
   }
 
   @Override
@@ -137,14 +192,14 @@ final class HttpExchange implements GatewayResponse {
 
   private void write(HttpObject last) {
     if (gone != null) {
-      var _ = context.channel().closeFuture().removeListener(gone);
+      var _ = output.closeFuture().removeListener(gone);
     }
-    var _ = context.writeAndFlush(last).addListener(_ -> ended.run());
+    var _ = output.write(last).addListener(_ -> ended.accept(keepAlive));
   }
 
   @Override
   public void whenGone(Runnable task) {
     gone = _ -> task.run();
-    var _ = context.channel().closeFuture().addListener(gone);
+    var _ = output.closeFuture().addListener(gone);
   }
 }

@@ -4,11 +4,13 @@ import io.concordkv.server.gateway.GatewayRequest;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.wire.NetworkLimits;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Checks the host and origin of an HTTP request, and passes it to the JSON gateway or to the other
@@ -16,6 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class HttpFront {
   private static final String GATEWAY = "/v3/";
   private static final String OLD_GATEWAY = "/v3beta/";
+  private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
+  private static final Pattern BAD_ESCAPE = Pattern.compile("%(?![0-9A-Fa-f]{2})");
 
   /// Serves the paths outside the gateway.
   interface Paths {
@@ -31,6 +35,11 @@ final class HttpFront {
     this.rules = rules;
     this.gateway = gateway;
     this.paths = paths;
+  }
+
+  /// Whether the path and the query of `uri` can be decoded.
+  static boolean isValid(String uri) {
+    return !BAD_ESCAPE.matcher(uri).find();
   }
 
   /// Whether the body of a request to `uri` is needed.
@@ -72,24 +81,37 @@ final class HttpFront {
     }
     if (!clean.equals(path)) {
       int query = uri.indexOf('?');
-      exchange.answer(redirect(method, query < 0 ? clean : clean + uri.substring(query)));
-    } else if (gateway != null
-        && path.startsWith(GATEWAY)
-        && WebSocketCall.isRequested(request.headers())) {
-      // Browsers do not apply CORS to WebSockets.
-      if (origin.isEmpty() && request.headers().contains(HttpHeaderNames.ORIGIN)) {
-        exchange.answer(HttpAnswer.error(403, "add the origin of this page to --cors"));
-      } else {
-        exchange.upgrade(gateway, path);
-      }
-    } else if (gateway != null && path.startsWith(GATEWAY)) {
+      var location =
+          CONTROL
+              .matcher(clean)
+              .replaceAll(each -> "%%%02X".formatted((int) each.group().charAt(0)));
+      exchange.answer(redirect(method, query < 0 ? location : location + uri.substring(query)));
+    } else if (gateway == null || !path.startsWith(GATEWAY)) {
+      paths.answer(method, uri, exchange::answer);
+    } else if (origin.isEmpty() && isOfForeignPage(request.headers())) {
+      // Browsers send simple POSTs and WebSockets without asking, and only hide the response.
+      exchange.answer(HttpAnswer.error(403, "add the origin of this page to --cors"));
+    } else if (WebSocketCall.isRequested(request.headers())) {
+      exchange.upgrade(gateway, path);
+    } else {
       gateway.serve(
           new GatewayRequest(method, path, request.headers().entries(), exchange.client()),
           request.body().sharedArray(),
           exchange);
-    } else {
-      paths.answer(method, uri, exchange::answer);
     }
+  }
+
+  /// Whether a web page sent the request, unless a proxy serves that page beside the gateway.
+  private static boolean isOfForeignPage(HttpHeaders headers) {
+    var site = headers.get("Sec-Fetch-Site");
+    var origin = headers.get(HttpHeaderNames.ORIGIN);
+    if (origin == null || WebSocketCall.isRequested(headers)) {
+      return origin != null;
+    }
+    // Browsers name the site only with TLS.
+    return site == null
+        ? !origin.equalsIgnoreCase("http://" + headers.get(HttpHeaderNames.HOST))
+        : !site.equals("same-origin");
   }
 
   /// The name in a `Host` header, without the port.

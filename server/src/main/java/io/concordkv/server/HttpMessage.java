@@ -4,7 +4,7 @@ import io.concordkv.base.Bytes;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 
-/// A complete HTTP/1.1 request.
+/// A complete HTTP request.
 ///
 /// @param keepAlive whether the connection stays open after the response
 /// @param chunked whether the client understands chunks: those of HTTP/1.0 do not

@@ -166,10 +166,7 @@ final class HttpPaths {
             var text = metrics.read(answer);
             var _ =
                 Thread.startVirtualThread(() ->
-                    then.accept(
-                        HttpAnswer.text(text.get())
-                            .with("Content-Type", METRICS_TYPE)
-                            .with("Transfer-Encoding", "chunked")));
+                    then.accept(HttpAnswer.text(text.get()).with("Content-Type", METRICS_TYPE)));
           }
 
           @Override

@@ -2,10 +2,12 @@ package io.concordkv.server;
 
 import io.concordkv.server.metrics.MemberMetrics;
 import java.util.List;
+import java.util.Locale;
 
-/// Rules for HTTP/1.1 requests.
+/// Rules for HTTP requests.
 ///
-/// @param origins web pages of these origins may read responses; empty or `*`: all pages
+/// @param origins web pages of these origins may call the gateway and read responses; empty or `*`:
+///   all pages
 /// @param hosts accepted values of the header `Host` on connections without TLS; empty or `*`: all
 /// @param gateway whether the JSON gateway is served
 /// @param profiling whether `/debug/pprof` explains how to profile this server
@@ -35,7 +37,9 @@ public record HttpRules(
   }
 
   private static boolean permits(List<String> permitted, String value) {
-    return permitted.isEmpty() || permitted.contains(ANY) || permitted.contains(value);
+    return permitted.isEmpty()
+        || permitted.contains(ANY)
+        || permitted.stream().anyMatch(value::equalsIgnoreCase);
   }
 
   /// Returns the value of `Access-Control-Allow-Origin` for a request from `origin`; empty: none.
@@ -43,7 +47,16 @@ public record HttpRules(
     if (permits(origins, ANY)) {
       return ANY;
     }
-    return permits(origins, origin) ? origin : "";
+    var wanted = canonical(origin);
+    return origins.stream().map(HttpRules::canonical).anyMatch(wanted::equals) ? origin : "";
+  }
+
+  /// An origin as browsers send it: in lower case, without a default port or a final slash.
+  private static String canonical(String origin) {
+    var text = origin.toLowerCase(Locale.ROOT);
+    text = text.endsWith("/") ? text.substring(0, text.length() - 1) : text;
+    var port = text.startsWith("https:") ? ":443" : ":80";
+    return text.endsWith(port) ? text.substring(0, text.length() - port.length()) : text;
   }
 
   boolean permitsHost(String host) {

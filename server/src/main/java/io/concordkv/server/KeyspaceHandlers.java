@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /// The handlers of the calls to one keyspace.
 ///
 /// @param methods for gRPC calls
-/// @param http for HTTP/1.1 requests
+/// @param http for HTTP requests
 /// @param passing as `methods`, for requests that are encoded and answers that are messages; null
 ///   if this node serves the keyspace
 /// @param streams null: another node serves the keyspace, or none

@@ -1,7 +1,7 @@
 package io.concordkv.server;
 
-import io.concordkv.server.arrival.ArrivalMemory;
 import io.concordkv.server.arrival.ArrivingCalls;
+import io.concordkv.server.arrival.ConnectionArrivals;
 import io.concordkv.server.arrival.HeaderBlocks;
 import io.concordkv.server.secure.ServerTls;
 import io.concordkv.server.wire.NetworkLimits;
@@ -18,9 +18,10 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http.HttpDecoderConfig;
+import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.ReadTimeoutHandler;
@@ -30,11 +31,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Serves gRPC and HTTP/1.1 on the same port, with and without TLS. The first bytes of a connection
-/// tell the protocol.
+/// Serves gRPC, HTTP/2 and HTTP/1.1 on the same port, with and without TLS. The first bytes of a
+/// connection tell the protocol.
 ///
 /// Only this file uses internal classes of grpc-java, apart from `InternalMetadata`.
 final class OnePort {
@@ -55,14 +56,25 @@ final class OnePort {
       "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n"
           .getBytes(StandardCharsets.US_ASCII);
 
-  /// @param http creates the handler of the requests of one HTTP/1.1 connection
+  /// The HTTP requests of a port, in any version of the protocol.
+  ///
+  /// @param paths has their limits
+  /// @param server serves each request
+  record Http(HttpPaths paths, Consumer<HttpExchange> server) {
+    /// Throws nothing for a wrong request, because other requests may share its connection.
+    void serve(HttpExchange exchange) {
+      if (HttpFront.isValid(exchange.request().uri())) {
+        server.accept(exchange);
+      } else {
+        exchange.answer(HttpAnswer.of(HttpResponseStatus.BAD_REQUEST));
+      }
+    }
+  }
+
   /// @param listen tells whether the port has TLS
   /// @param tls certificates of a secure port
   static ServerCredentials credentials(
-      Supplier<ChannelHandler> http,
-      ClientConnections connections,
-      ListenAddress listen,
-      @Nullable ServerTls tls) {
+      Http http, ClientConnections connections, ListenAddress listen, @Nullable ServerTls tls) {
     var http2 = InternalProtocolNegotiators.serverPlaintext();
     return InternalNettyServerCredentials.create(
         new InternalProtocolNegotiator.ProtocolNegotiator() {
@@ -73,8 +85,12 @@ final class OnePort {
 
           @Override
           public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
-            return new FirstBytes(
-                new Doors(() -> http2.newHandler(grpc), http, connections), listen, tls);
+            Http2Door door =
+                (_, arrivals) -> {
+                  Http2Requests.beside(grpc, http, arrivals);
+                  return http2.newHandler(grpc);
+                };
+            return new FirstBytes(new Doors(door, http, connections), listen, tls);
           }
 
           @Override
@@ -87,29 +103,31 @@ final class OnePort {
   private static HttpServerCodec httpCodec() {
     return new HttpServerCodec(
         new HttpDecoderConfig()
+            // Scripts end their lines with a line feed alone, which a server in Go accepts.
+            .setStrictLineParsing(false)
             .setMaxInitialLineLength(NetworkLimits.HTTP_HEADER_BYTES)
             .setMaxHeaderSize(NetworkLimits.HTTP_HEADER_BYTES));
   }
 
-  /// Serves HTTP/1.1 on a connection, and closes it if the client speaks HTTP/2.
-  static ChannelHandler httpAlone(
-      Supplier<ChannelHandler> http, ListenAddress listen, @Nullable ServerTls tls) {
+  /// Serves HTTP on a connection, but no gRPC.
+  static ChannelHandler httpAlone(Http http, ListenAddress listen, @Nullable ServerTls tls) {
+    Http2Door door =
+        (pipeline, arrivals) -> {
+          var handler = Http2Requests.alone(http, arrivals);
+          pipeline.addLast(Http2Requests.closing(handler));
+          return handler;
+        };
     return new FirstBytes(
-        new Doors(Closing::new, http, new ClientConnections(ArrivalMemory.ofHeap())), listen, tls);
+        new Doors(door, http, new ClientConnections(http.paths.arrivals())), listen, tls);
+  }
+
+  /// Creates the handler of an HTTP/2 connection.
+  private interface Http2Door {
+    ChannelHandler handler(ChannelPipeline pipeline, ConnectionArrivals arrivals);
   }
 
   /// The handlers of both protocols.
-  private record Doors(
-      Supplier<ChannelHandler> http2,
-      Supplier<ChannelHandler> http,
-      ClientConnections connections) {}
-
-  private static final class Closing extends ChannelInboundHandlerAdapter {
-    @Override
-    public void handlerAdded(ChannelHandlerContext context) {
-      var _ = context.close();
-    }
-  }
+  private record Doors(Http2Door http2, Http http, ClientConnections connections) {}
 
   /// Detects the protocol, installs its handlers, and removes itself. With TLS, a second one
   /// detects the protocol of the decrypted bytes.
@@ -186,15 +204,14 @@ final class OnePort {
         return;
       }
       if (plain) {
-        limitArrivals(context);
-        become(context, doors.http2.get());
+        become(context, doors.http2.handler(context.pipeline(), limitArrivals(context)));
       } else {
         refuse(context, in, NEEDS_TLS);
       }
     }
 
     /// Gives the calls of an HTTP/2 connection their memory.
-    private void limitArrivals(ChannelHandlerContext context) {
+    private ConnectionArrivals limitArrivals(ChannelHandlerContext context) {
       var arrivals = doors.connections.add(context.channel());
       announced.replaceAll(event ->
           event instanceof ProtocolNegotiationEvent negotiated
@@ -204,6 +221,7 @@ final class OnePort {
                       InternalProtocolNegotiationEvent.getAttributes(negotiated), arrivals))
               : event);
       context.pipeline().addAfter(context.name(), "headers", new HeaderBlocks(arrivals));
+      return arrivals;
     }
 
     private void secure(ChannelHandlerContext context, ServerTls certificates) {
@@ -261,7 +279,7 @@ final class OnePort {
       if (first instanceof HttpServerCodec) {
         pipeline.addAfter(
             PROTOCOL, "silence", new ReadTimeoutHandler(NetworkLimits.HTTP_SILENCE_SECONDS));
-        pipeline.addAfter("silence", "http", doors.http.get());
+        pipeline.addAfter("silence", "http", new HttpConnection(doors.http));
       } else {
         announced.forEach(context::fireUserEventTriggered);
       }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// @param drain time limit for pending calls when the server stops
 /// @param tls certificates for the secure addresses; null if there are none
 /// @param auth logins of users
-/// @param httpRules rules for HTTP/1.1 requests
+/// @param httpRules rules for HTTP requests
 /// @param keyspaces how calls select a keyspace
 /// @param slowCalls the calls that the log reports as slow
 public record ServerConfig(

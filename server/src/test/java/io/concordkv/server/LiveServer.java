@@ -14,6 +14,7 @@ import io.concordkv.transport.memory.MemoryNetwork;
 import io.concordkv.txn.StepResult;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -131,6 +132,10 @@ public final class LiveServer implements AutoCloseable {
     return result.orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS).join();
   }
 
+  Node node() {
+    return node;
+  }
+
   public int port() {
     return server.port();
   }
@@ -138,6 +143,10 @@ public final class LiveServer implements AutoCloseable {
   /// The port of the first address that selects `keyspace`.
   int port(String keyspace) {
     return server.port(keyspace);
+  }
+
+  List<SocketAddress> httpAddresses() {
+    return server.httpAddresses();
   }
 
   /// The port of the first address for HTTP only.

@@ -57,14 +57,55 @@ final class NetworkLimitsIT {
 
   /// Sends a request over HTTP/1.1 and returns the status line.
   private String http(String method, String path, String header, int bodyBytes) throws IOException {
+    var text =
+        "%s %s HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: %d\r\n%s\r\n%s"
+            .formatted(method, path, bodyBytes, header, "b".repeat(bodyBytes));
+    return exchange(text).lines().findFirst().orElse("");
+  }
+
+  /// Sends `text`, and reads until the server closes the connection.
+  private String exchange(String text) throws IOException {
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
-      var text =
-          "%s %s HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: %d\r\n%s\r\n%s"
-              .formatted(method, path, bodyBytes, header, "b".repeat(bodyBytes));
+      socket.setSoTimeout(60_000);
       socket.getOutputStream().write(text.getBytes(StandardCharsets.US_ASCII));
-      var answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      return answer.lines().findFirst().orElse("");
+      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }
+  }
+
+  @Test
+  void requests_of_scripts_and_proxies_are_served() throws IOException {
+    assertThat(exchange("GET /health HTTP/1.0\n\n")).startsWith("HTTP/1.1 200 OK");
+    assertThat(http("GET", "http://a:1/health?serializable=true", "", 0)).endsWith("200 OK");
+    assertThat(http("POST", "HTTP://a/v3/lease/leases", "", 0)).endsWith("200 OK");
+    assertThat(http("GET", "/health?%zz", "", 0)).endsWith("400 Bad Request");
+    assertThat(http("GET", "//%0a", "", 0)).contains(" 307 ");
+    var chunks = "POST /v3/lease/leases HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+    assertThat(exchange(chunks + "2\n{}\r\n0\r\n\r\n")).startsWith("HTTP/1.1 400");
+  }
+
+  @Test
+  void responses_to_http_1_0_have_a_length_or_end_the_connection() throws IOException {
+    var stay = " HTTP/1.0\r\nConnection: keep-alive\r\n";
+    var renewal = "POST /v3/lease/keepalive" + stay + "Content-Length: 8\r\n\r\n{\"ID\":1}";
+    assertThat(exchange("GET /metrics" + stay + "\r\n" + renewal))
+        .doesNotContainIgnoringCase("chunked")
+        .containsSubsequence("keep-alive", "content-length", "\r\n\r\n# HELP", "close", "result");
+  }
+
+  @Test
+  void a_probe_may_end_its_output_before_the_response() throws IOException {
+    try (var socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+      socket.setSoTimeout(60_000);
+      socket.getOutputStream().write("GET /metrics HTTP/1.1\n\n".getBytes(StandardCharsets.UTF_8));
+      socket.shutdownOutput();
+      assertThat(socket.getInputStream().readAllBytes()).asString().contains("has_leader 1");
+    }
+  }
+
+  @Test
+  void a_connection_ends_after_large_headers() throws IOException {
+    assertThat(exchange("GET /version HTTP/1.1\r\n" + baggage(100_000) + "\r\n"))
+        .startsWith("HTTP/1.1 200 OK");
   }
 
   private static String baggage(int bytes) {

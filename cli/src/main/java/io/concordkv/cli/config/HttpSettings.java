@@ -4,7 +4,7 @@ import io.concordkv.server.HttpRules;
 import io.concordkv.server.metrics.MemberMetrics;
 import java.util.List;
 
-/// Reads the settings for HTTP/1.1 requests.
+/// Reads the settings for HTTP requests.
 final class HttpSettings {
   private HttpSettings() {}
 

@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 /// @param clientTls TLS of the addresses for clients
 /// @param peerTls TLS between members
 /// @param start options that matter only while the member starts
-/// @param http rules for HTTP/1.1 requests
+/// @param http rules for HTTP requests
 /// @param audit null: no audit log
 /// @param keyspaces how clients select a keyspace
 public record ServerOptions(

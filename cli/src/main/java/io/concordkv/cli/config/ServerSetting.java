@@ -48,7 +48,7 @@ public enum ServerSetting {
   LISTEN_METRICS_URLS("", "additional addresses for /metrics, /health, /livez and /readyz only"),
   LISTEN_CLIENT_HTTP_URLS("", "additional addresses for HTTP clients"),
   ENABLE_GRPC_GATEWAY("true", "serve the API as JSON over HTTP, below /v3/"),
-  CORS("*", "origins of web pages that may read HTTP responses: https://a.example,..."),
+  CORS("*", "origins of web pages that may use the gateway: https://a.example,..."),
   HOST_WHITELIST("*", "accepted host names of HTTP requests without TLS"),
   METRICS("basic", "extensive: /metrics has the duration of calls, too"),
   ENABLE_PPROF("false", "explain at /debug/pprof how to profile the server"),

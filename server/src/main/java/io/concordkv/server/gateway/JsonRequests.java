@@ -223,7 +223,8 @@ final class JsonRequests {
     boolean ofUrls = false;
     for (byte each : base64) {
       if (each == '\\') {
-        base64 = string().getBytes(StandardCharsets.UTF_8);
+        // Tools such as `base64` break their output into lines.
+        base64 = string().replace("\r", "").replace("\n", "").getBytes(StandardCharsets.UTF_8);
         ofUrls = new String(base64, StandardCharsets.UTF_8).matches("(?s).*[-_].*");
         break;
       }

@@ -5,10 +5,10 @@ package io.concordkv.server.wire;
 ///
 /// | limit | here | etcd 3.7 | default of the library |
 /// |---|---|---|---|
-/// | headers of an HTTP/1.1 request | 1 MiB and 4 KiB | the same | 8 KiB |
-/// | path and query of an HTTP/1.1 request | as the headers | 4 KiB | 4 KiB |
+/// | headers of an HTTP request | 1 MiB and 4 KiB | the same | 8 KiB |
+/// | path and query of an HTTP request | as the headers | 4 KiB | 4 KiB |
 /// | parameters of a query | 10,000 | 10,000 | 1,024 |
-/// | body of an HTTP/1.1 request outside the gateway, which is ignored | 16 MiB | 256 KiB | - |
+/// | body of an HTTP request outside the gateway, which is ignored | 16 MiB | 256 KiB | - |
 /// | body for the gateway | 16 MiB, or twice the gRPC message | none | - |
 /// | silence on an HTTP/1.1 connection | 5 min | 5 min within headers | - |
 /// | silence before the first byte of a connection | 5 min | none | 2 min |

@@ -3,6 +3,7 @@ package io.concordkv.server.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
@@ -12,6 +13,15 @@ final class JsonRequestsTest {
   private static JsonRequests comparisons(int count) {
     var list = String.join(",", Collections.nCopies(count, "{}"));
     return new JsonRequests(("{\"compare\":[" + list + "]}").getBytes(StandardCharsets.UTF_8));
+  }
+
+  @Test
+  void base64_may_have_line_ends() throws JsonException {
+    for (var text : new String[] {"Zm9vYg==\\n", "Zm9v\\r\\nYg", "Zm\\n9vYg=="}) {
+      var request =
+          new JsonRequests(("{\"key\":\"" + text + "\"}").getBytes(StandardCharsets.UTF_8));
+      assertThat(request.next(RangeRequest.getDescriptor())).asString().contains("\"foob\"");
+    }
   }
 
   /// Three characters of text may become an object of 100 bytes and more.
