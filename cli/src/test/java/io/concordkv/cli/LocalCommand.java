@@ -18,7 +18,7 @@ public final class LocalCommand {
     return run(Map.of(), "", List.of(words));
   }
 
-  static Ran run(Map<String, String> environment, String input, List<String> words) {
+  public static Ran run(Map<String, String> environment, String input, List<String> words) {
     var out = new ByteArrayOutputStream();
     var err = new ByteArrayOutputStream();
     try (var session =

@@ -117,7 +117,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   }
 
   private boolean secure(Endpoint endpoint) {
-    return endpoint.secure(options.tls() != null);
+    return options.protect(endpoint).secure(options.tls() != null);
   }
 
   private ManagedChannel channel(Endpoint endpoint) {

@@ -105,6 +105,23 @@ public record ClientOptions(
         others, dialTimeout, callTimeout, credentials, tls, keyspace, keyspaceCredentials);
   }
 
+  /// Returns `endpoint`, with `https://` if a login would otherwise lose its TLS there.
+  ///
+  /// A client with credentials uses TLS at all TCP endpoints if it does so at one, unless its first
+  /// endpoint begins with `http://` or `unix://`. A failover thus exposes no password or token.
+  public Endpoint protect(Endpoint endpoint) {
+    boolean login = !(credentials instanceof Credentials.None) || !keyspaceCredentials.isEmpty();
+    boolean anyTls = endpoints.stream().anyMatch(each -> each.secure(tls != null));
+    if (!login
+        || !endpoints.getFirst().secure(anyTls)
+        || endpoint.unix()
+        || endpoint.secure(tls != null)) {
+      return endpoint;
+    }
+    var place = endpoint.text().strip().replaceFirst("^[a-zA-Z]+://", "");
+    return new Endpoint(endpoint.host(), endpoint.port(), "https://" + place);
+  }
+
   public ClientOptions withUser(String name, String password) {
     return withCredentials(new Credentials.Password(name, password));
   }

@@ -5,8 +5,10 @@ import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.KvPrinter;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ResultOutput;
+import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
+import io.concordkv.proto.etcdserverpb.Member;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullUnmarked;
@@ -60,10 +62,18 @@ public abstract class ClientCommand implements Callable<Integer> {
     if (!ofCluster) {
       return options().client(session()).endpoints();
     }
+    var given = options().client(session());
     return client().cluster().members(false).getMembersList().stream()
-        .flatMap(member -> member.getClientURLsList().stream())
-        .map(Endpoint::parse)
+        .flatMap(member -> endpointsOf(member, given).stream())
         .toList();
+  }
+
+  /// Returns the client addresses of a member. If `given` protects its login, these are the ones
+  /// with TLS. A member without one is tried with TLS all the same, so that the command reports it.
+  protected static List<Endpoint> endpointsOf(Member member, ClientOptions given) {
+    var all = member.getClientURLsList().stream().map(Endpoint::parse).toList();
+    var safe = all.stream().filter(each -> given.protect(each).equals(each)).toList();
+    return safe.isEmpty() ? all.stream().map(given::protect).toList() : safe;
   }
 
   protected KvPrinter printer() {

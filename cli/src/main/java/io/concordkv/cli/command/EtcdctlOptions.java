@@ -1,10 +1,14 @@
 package io.concordkv.cli.command;
 
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.NetworkUrl;
 import io.concordkv.cli.discovery.DnsClients;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
@@ -17,23 +21,22 @@ final class EtcdctlOptions {
       scope = ScopeType.INHERIT,
       paramLabel = "domain",
       description = "find the endpoints in the SRV records of this domain")
-  private String domain = "";
+  private @Nullable String domain;
 
   @Option(
       names = "--discovery-srv-name",
       scope = ScopeType.INHERIT,
       paramLabel = "name",
       description = "suffix of the service name in these records")
-  private String service = "";
+  private @Nullable String service;
 
   @Option(
       names = "--insecure-discovery",
       scope = ScopeType.INHERIT,
-      hidden = true,
       arity = "0..1",
       fallbackValue = "true",
-      description = NO_EFFECT)
-  void insecureDiscovery(boolean ignored) {}
+      description = "false: ignore the records without TLS")
+  private @Nullable Boolean plainRecords;
 
   @Option(names = "--debug", scope = ScopeType.INHERIT, hidden = true, description = NO_EFFECT)
   void debug(boolean ignored) {}
@@ -52,16 +55,26 @@ final class EtcdctlOptions {
       description = "limit of the servers for a request; only a migration needs it")
   long maxRequestBytes;
 
+  void addTo(List<String> arguments) {
+    GlobalOptions.add(arguments, "--discovery-srv", domain);
+    GlobalOptions.add(arguments, "--discovery-srv-name", service);
+    GlobalOptions.add(arguments, "--insecure-discovery", TlsFlags.text(plainRecords));
+  }
+
   /// Returns the endpoints that DNS names, or an empty text without a domain.
-  String endpoints(String fromEnvironment) {
-    var wanted = domain.isEmpty() ? fromEnvironment : domain;
+  ///
+  /// @param tls whether options ask for TLS. No record can turn it off
+  String endpoints(Map<String, String> environment, boolean tls) {
+    var wanted = GlobalOptions.first(environment, domain, "DISCOVERY_SRV", "");
     if (wanted.isEmpty()) {
       return "";
     }
+    var suffix = GlobalOptions.first(environment, service, "DISCOVERY_SRV_NAME", "");
+    boolean plain = TlsFlags.isOn(environment, plainRecords, "INSECURE_DISCOVERY", "true");
     try {
-      return DnsClients.find(wanted, service).stream()
-          .map(
-              address -> address.getHostString().replaceFirst("\\.$", "") + ":" + address.getPort())
+      return DnsClients.urls(wanted, suffix, plain).stream()
+          .map(url ->
+              new NetworkUrl(tls ? "https" : url.scheme(), url.host(), url.port(), "").toString())
           .collect(Collectors.joining(","));
     } catch (ConcordException e) {
       throw new CommandFailure(ExitCode.BAD_CONNECTION, String.valueOf(e.getMessage()));

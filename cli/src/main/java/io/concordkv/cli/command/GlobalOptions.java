@@ -98,6 +98,7 @@ public final class GlobalOptions {
     add(arguments, "--auth-jwt-token", token);
     add(arguments, "--keyspace", keyspace);
     tls.addTo(arguments);
+    others.addTo(arguments);
     if (hex) {
       arguments.add("--hex=true");
     }
@@ -122,15 +123,19 @@ public final class GlobalOptions {
   /// Returns the options of the client. It asks for the password of a user without one.
   public ClientOptions client(CommandSession session) {
     var environment = session.environment();
-    var found = others.endpoints(first(environment, null, "DISCOVERY_SRV", ""));
+    var files = tls.settings(environment);
+    var found = others.endpoints(environment, files != null);
     var command = first(environment, commandTimeout, "COMMAND_TIMEOUT", "5s");
-    return new ClientOptions(
-        endpoints(found.isEmpty() ? addresses(environment) : found),
-        duration("--dial-timeout", first(environment, dialTimeout, "DIAL_TIMEOUT", command)),
-        duration("--command-timeout", command),
-        credentials(session),
-        tls.settings(environment),
-        first(environment, keyspace, "KEYSPACE", ""));
+    var options =
+        new ClientOptions(
+            endpoints(found.isEmpty() ? addresses(environment) : found),
+            duration("--dial-timeout", first(environment, dialTimeout, "DIAL_TIMEOUT", command)),
+            duration("--command-timeout", command),
+            credentials(session),
+            files,
+            first(environment, keyspace, "KEYSPACE", ""));
+    // Some commands open a client for each endpoint, which must then decide alike.
+    return options.withEndpoints(options.endpoints().stream().map(options::protect).toList());
   }
 
   private String addresses(Map<String, String> environment) {

@@ -63,15 +63,15 @@ final class StatusCommand extends ClientCommand {
   /// Returns options for all members, with the time that remains of the command timeout.
   private ClientOptions ofAll(ClientOptions given) {
     var begun = System.nanoTime();
-    var members = allOf(client());
+    var members = allOf(client(), given);
     var rest = given.callTimeout().minusNanos(System.nanoTime() - begun);
     return given.withEndpoints(members).withCallTimeout(rest);
   }
 
-  static List<Endpoint> allOf(ConcordClient client) {
+  static List<Endpoint> allOf(ConcordClient client, ClientOptions given) {
     return client.cluster().members(false).getMembersList().stream()
         .filter(member -> member.getClientURLsCount() > 0)
-        .map(member -> Endpoint.parse(member.getClientURLs(0)))
+        .map(member -> endpointsOf(member, given).getFirst())
         .toList();
   }
 }

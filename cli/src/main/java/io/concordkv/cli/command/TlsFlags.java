@@ -53,7 +53,7 @@ public final class TlsFlags {
     arguments.addAll(given);
   }
 
-  private static @Nullable String text(@Nullable Boolean flag) {
+  static @Nullable String text(@Nullable Boolean flag) {
     return flag == null ? null : flag.toString();
   }
 
@@ -72,7 +72,7 @@ public final class TlsFlags {
     return skip ? settings.withoutVerification() : settings;
   }
 
-  private static boolean isOn(
+  static boolean isOn(
       Map<String, String> environment, @Nullable Boolean flag, String name, String otherwise) {
     var text = GlobalOptions.first(environment, text(flag), name, otherwise);
     return text.equalsIgnoreCase("true") || text.equals("1") || text.equalsIgnoreCase("t");

@@ -41,8 +41,10 @@ public final class GatewayCommand {
 
         --listen-addr         listen address (127.0.0.1:23790)
         --endpoints           client addresses of the members, separated by commas (127.0.0.1:2379)
-        --discovery-srv       domain whose SRV records _etcd-client._tcp name the members instead
+        --discovery-srv       domain whose SRV records name the members instead: _etcd-client-ssl._tcp,
+                              or else _etcd-client._tcp
         --discovery-srv-name  suffix of the service name of these records
+        --insecure-discovery  false: only the records with TLS (true, unless --trusted-ca-file is set)
         --retry-delay         time before an unreachable member is tried again (1m0s)
       """;
 
@@ -120,7 +122,10 @@ public final class GatewayCommand {
     var domain = flags.getOrDefault("discovery-srv", "");
     var members = new ArrayList<InetSocketAddress>();
     if (!domain.isEmpty()) {
-      members.addAll(DnsClients.find(domain, flags.getOrDefault("discovery-srv-name", "")));
+      boolean authorities = !flags.getOrDefault("trusted-ca-file", "").isEmpty();
+      var insecure = flags.getOrDefault("insecure-discovery", String.valueOf(!authorities));
+      boolean plain = insecure.strip().matches("(?i)true|t|1");
+      members.addAll(DnsClients.find(domain, flags.getOrDefault("discovery-srv-name", ""), plain));
     } else {
       for (var endpoint : flags.getOrDefault("endpoints", "127.0.0.1:2379").split(",", -1)) {
         members.add(address(endpoint));

@@ -4,7 +4,6 @@ import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.client.ClientException;
-import io.concordkv.client.Endpoint;
 import io.concordkv.proto.v1.OpenTransaction;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -34,7 +33,7 @@ public final class TransactionCommand {
       var members =
           session().client(given).cluster().members(false).getMembersList().stream()
               .filter(member -> member.getClientURLsCount() > 0)
-              .map(member -> Endpoint.parse(member.getClientURLs(0)))
+              .map(member -> endpointsOf(member, given).getFirst())
               .toList();
       var store = session().client(given.withEndpoints(members)).store();
       var found = new ArrayList<OpenTransaction>();

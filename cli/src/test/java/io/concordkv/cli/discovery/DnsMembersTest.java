@@ -50,6 +50,45 @@ final class DnsMembersTest {
   }
 
   @Test
+  void one_lookup_may_fail_if_the_other_has_records() throws IOException {
+    var failing = "_etcd-server-ssl._tcp.example.com";
+    var records =
+        Map.of(
+            failing,
+            List.<Target>of(),
+            "_etcd-server._tcp.example.com",
+            List.of(new Target("localhost.", 1)));
+    assertThat(find(records, "", "http://localhost:1")).containsOnlyKeys("n1");
+    assertThatThrownBy(() -> find(Map.of(failing, List.of()), "", "http://localhost:1"))
+        .hasMessageContaining("cannot ask DNS");
+  }
+
+  @Test
+  void a_record_without_tls_is_none_of_a_member_with_tls() {
+    var records = Map.of("_etcd-server._tcp.example.com", List.of(new Target("localhost.", 1)));
+    assertThatThrownBy(() -> find(records, "", "https://localhost:1"))
+        .hasMessageContaining("add its record");
+  }
+
+  @Test
+  void search_domains_complete_a_short_name() throws IOException {
+    var search =
+        SearchDomains.parse("search old\nsearch  a.local b.local # c\r\noptions ndots:5\n");
+    var records =
+        Map.of(
+            "_etcd-server._tcp.etcd.a.local", List.<Target>of(),
+            "_etcd-server._tcp.etcd.b.local", List.of(new Target("localhost.", 1)),
+            "_etcd-server._tcp.etcd", List.of(new Target("localhost.", 2)));
+    try (var server = new NameServer(records)) {
+      var names = new SrvRecords(Optional.of(server.url()), search);
+      assertThat(names.urls("etcd-server", "", "etcd")).hasToString("[http://localhost:1]");
+      assertThat(names.urls("etcd-server", "", "etcd.")).hasToString("[http://localhost:2]");
+    }
+    assertThat(SearchDomains.parse("domain local").complete("a.b"))
+        .containsExactly("a.b", "a.b.local");
+  }
+
+  @Test
   void a_member_without_a_record_is_refused() {
     var records = Map.of("_etcd-server._tcp.example.com", List.of(new Target("localhost.", 2380)));
     assertThatThrownBy(() -> find(records, "", "http://127.0.0.1:9"))

@@ -13,6 +13,7 @@ import java.util.Map;
 /// A DNS server on the loopback interface with SRV records.
 final class NameServer implements AutoCloseable {
   private static final int SRV = 33;
+  private static final int SERVER_FAILURE = 2;
   private static final int NO_SUCH_NAME = 3;
 
   /// @param host ends with a dot
@@ -21,7 +22,8 @@ final class NameServer implements AutoCloseable {
   private final DatagramSocket socket;
   private final Map<String, List<Target>> records;
 
-  /// @param records targets by the name of the service, without a final dot
+  /// @param records targets by the name of the service, without a final dot. The lookup of a name
+  ///   with an empty list fails
   NameServer(Map<String, List<Target>> records) throws IOException {
     this.records = Map.copyOf(records);
     this.socket = new DatagramSocket(0, InetAddress.getLoopbackAddress());
@@ -58,7 +60,8 @@ final class NameServer implements AutoCloseable {
     var bytes = new ByteArrayOutputStream();
     var out = new DataOutputStream(bytes);
     out.write(query, 0, 2);
-    out.writeShort(0x8580 | (targets.isEmpty() ? NO_SUCH_NAME : 0));
+    int error = records.containsKey(name.toString()) ? SERVER_FAILURE : NO_SUCH_NAME;
+    out.writeShort(0x8580 | (targets.isEmpty() ? error : 0));
     out.writeShort(1);
     out.writeShort(targets.size());
     out.writeInt(0);
