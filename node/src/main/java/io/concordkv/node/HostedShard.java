@@ -177,11 +177,11 @@ public final class HostedShard implements EtcdStore {
         new CorruptionRepair(
             env, limits, host, replica, stored.engine(), site.isDefault(), stored.discarded());
     var scans = corruptionRepair.scans();
-    keyspaceReads = new KeyspaceReads(env, config, stateMachine, corruptionRepair::stateDamaged);
-    var answers = keyspaceReads.answers();
+    keyspaceReads =
+        new KeyspaceReads(env, config, site.keyspace(), stateMachine, damage()::stateDamaged);
     quota = new StorageQuota(scans, identity.member(), limits.quotaBytes(), stateMachine, writes);
     var keyspaceWrites =
-        new KeyspaceWrites(config.mvcc(), store, answers, writes, quota, this::isWitness);
+        new KeyspaceWrites(config.mvcc(), store, keyspaceReads, writes, quota, this::isWitness);
     compactionWaiters = new CompactionWaiters(config, clock, stateMachine);
     keyspace =
         new KeyspaceRequests(

@@ -1,6 +1,7 @@
 package io.concordkv.node;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
@@ -16,9 +17,10 @@ import java.util.List;
 /// The place of a shard on a node, and the beginning of its log.
 ///
 /// @param id the id of the shard and of its Raft group
+/// @param keyspace the id of its keyspace
 /// @param directory the directory of the shard in the data directory: empty, or with a final slash
 /// @param first the first log entry, which all founders write alike; empty on a node that joins
-record ShardSite(long id, String directory, ConfigurationEntry first) {
+record ShardSite(long id, int keyspace, String directory, ConfigurationEntry first) {
   /// The first entry of a node that joins.
   static final ConfigurationEntry JOINS = new ConfigurationEntry(Configuration.EMPTY, Bytes.EMPTY);
 
@@ -27,13 +29,18 @@ record ShardSite(long id, String directory, ConfigurationEntry first) {
 
   /// The default shard has its files where nodes without keyspaces have them.
   static ShardSite ofDefault(MemberIdentity identity) {
-    return new ShardSite(ShardMap.DEFAULT_SHARD, "", identity.firstEntry(ShardMap.DEFAULT_SHARD));
+    return new ShardSite(
+        ShardMap.DEFAULT_SHARD,
+        KeyspaceDescriptor.DEFAULT.id(),
+        "",
+        identity.firstEntry(ShardMap.DEFAULT_SHARD));
   }
 
   /// @param founds whether this node starts the Raft group together with the other founders
   static ShardSite of(ShardDescriptor shard, boolean founds) {
     return new ShardSite(
         shard.id(),
+        shard.keyspace(),
         directory(shard.id()),
         founds ? firstEntry(shard.id(), shard.founders()) : JOINS);
   }

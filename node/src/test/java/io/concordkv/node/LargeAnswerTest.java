@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
@@ -12,6 +13,7 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,7 +31,7 @@ final class LargeAnswerTest {
 
   private static final RangeQuery ALL = RangeQuery.of(Span.prefix(Bytes.of("key")));
 
-  private final TestNodes nodes = TestNodes.found(3, config());
+  private final TestNodes nodes = TestNodes.found(3, config(), 2L << 30);
   private final TestNodes.One asked = nodes.follower();
   private final List<Answer<Result>> done = new ArrayList<>();
   private final List<ErrorCode> failed = new ArrayList<>();
@@ -117,6 +119,9 @@ final class LargeAnswerTest {
 
   @Test
   void large_answers_wait_until_others_have_left() {
+    var others =
+        asked.env.memory().account(MemoryUse.ANSWERS, "#" + KeyspaceDescriptor.DEFAULT.id());
+    others.open().charge(others.freeBytes() - ANSWER_BYTES);
     var sent = new ArrayList<Runnable>();
     var read = new ArrayList<Answer<Result.Ranged>>();
     for (int i = 0; i < 5; i++) {
@@ -130,6 +135,22 @@ final class LargeAnswerTest {
     nodes.until("the last one is refused", () -> !failed.isEmpty());
     assertThat(failed).containsExactly(ErrorCode.TOO_MANY_REQUESTS);
     nodes.put(asked, "writes go on");
+  }
+
+  @Test
+  void an_old_revision_with_more_keys_than_the_present_one_reserves_their_memory() {
+    long old = revision();
+    var delete = new Operation.DeleteRange(ALL.span(), false);
+    nodes.<Result>ask(reply -> asked.node().write(delete, reply));
+    var read = new ArrayList<Answer<Result.Ranged>>();
+    var sent = new ArrayList<Runnable>();
+    asked.node().range(ALL.at(old), true, new Slow(read, sent));
+    nodes.until("it is answered", () -> !read.isEmpty());
+    assertThat(read.getFirst().value().pairs()).hasSize(KEYS);
+    assertThat(asked.env.memory().usedBytes(MemoryUse.ANSWERS))
+        .isGreaterThan(KEYS * VALUE_BYTES * 7 / 8);
+    sent.forEach(Runnable::run);
+    nodes.until("it is released", () -> asked.env.memory().usedBytes(MemoryUse.ANSWERS) == 0);
   }
 
   /// A client that reads its answer when it is told to.

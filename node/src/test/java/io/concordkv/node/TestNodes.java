@@ -36,6 +36,7 @@ public final class TestNodes {
 
   public final Simulation simulation;
   private final NodeConfig config;
+  private long heapBytes;
 
   /// Settings of single nodes, in place of `config`, from their next start.
   final TreeMap<String, NodeConfig> configs = new TreeMap<>();
@@ -125,7 +126,13 @@ public final class TestNodes {
 
   /// Founds a cluster and waits until it serves and its members count as healthy.
   public static TestNodes found(int size, NodeConfig config) {
+    return found(size, config, 0);
+  }
+
+  /// As [#found(int, NodeConfig)], with the memory of a heap of `heapBytes`; 0: unlimited.
+  static TestNodes found(int size, NodeConfig config, long heapBytes) {
     var all = new TestNodes(config);
+    all.heapBytes = heapBytes;
     for (int i = 0; i < size; i++) {
       all.founders.put("n" + i, List.of(url("n" + i)));
     }
@@ -171,6 +178,9 @@ public final class TestNodes {
 
   private One open(String name, Bootstrap bootstrap) {
     var env = simulation.env(name);
+    if (heapBytes > 0) {
+      env.limitMemory(heapBytes);
+    }
     var one = new One(network, env);
     nodes.put(name, one);
     one.node = Node.open(env, configs.getOrDefault(name, config), bootstrap, one);

@@ -8,7 +8,9 @@ import io.concordkv.server.audit.AuditLog;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
+import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.keyspace.SelectedKeyspace;
+import io.concordkv.server.memory.LimitTrailer;
 import io.concordkv.server.metrics.CallCounts;
 import io.concordkv.server.metrics.MetricsPage;
 import io.concordkv.server.rpc.EtcdServices;
@@ -69,7 +71,7 @@ public final class ConcordServer implements AutoCloseable {
   /// null for none.
   public static ConcordServer open(
       Node node, ServerConfig config, IoLoop loop, @Nullable AuditLog audit) {
-    var arrivals = ArrivalMemory.ofHeap();
+    var arrivals = ArrivalMemory.of(node.memory());
     var keyspaces = new HostedKeyspaces(node);
     var methods = new KeyspaceMethods();
     var connections = new ClientConnections(arrivals);
@@ -86,7 +88,11 @@ public final class ConcordServer implements AutoCloseable {
     services.closeNewKeyspaces(config.keyspaces().closeNew());
     var gateway =
         config.httpRules().gateway()
-            ? new JsonGateway(services.methods(), config.limits().receiveBytes(), loop::schedule)
+            ? new JsonGateway(
+                services.methods(),
+                config.limits().receiveBytes(),
+                services.memoryOf(KeyspaceSelector.DEFAULT).requests(),
+                loop::schedule)
             : null;
     var rules = config.httpRules();
     var calls = new CallCounts(services.definitions(), rules.extensiveMetrics());
@@ -168,6 +174,7 @@ public final class ConcordServer implements AutoCloseable {
             .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)
             .addStreamTracerFactory(arriving)
             .intercept(arriving)
+            .intercept(new LimitTrailer())
             .fallbackHandlerRegistry(routes.methods(listen.keyspace()));
     if (rules.pings()) {
       builder

@@ -77,7 +77,7 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
     node.observeMembers(members::refresh);
     urls = new KeyspaceUrls(config.keyspaces().domain());
     channels = new NodeChannels(members, this::dial);
-    proxy = new RequestProxy(channels);
+    proxy = new RequestProxy(channels, node.memory());
   }
 
   KeyspaceRoutes routes() {
@@ -94,25 +94,25 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
   private KeyspaceHandlers create(String name, KeyspaceLocation place) {
     return switch (place) {
       case KeyspaceLocation.Here(var store, var closed) ->
-          hosted(store, services.ofKeyspace(name, store, closed, membersOf(name)));
+          hosted(name, store, services.ofKeyspace(name, store, closed, membersOf(name)));
       case KeyspaceLocation.Part(var store, var range) ->
-          hosted(store, services.ofShard(name, store, range, membersOf(name)));
+          hosted(name, store, services.ofShard(name, store, range, membersOf(name)));
       case KeyspaceLocation.Sharded(var router) -> {
         var sharded = services.ofShardedKeyspace(name, router, node, membersOf(name));
         var methods = sharded.methods();
-        yield new KeyspaceHandlers(methods, front(methods), null, sharded);
+        yield new KeyspaceHandlers(methods, front(name, methods), null, sharded);
       }
       case KeyspaceLocation.Elsewhere(var nodes) -> {
         var definitions = services.definitions();
         var parsed = proxy.methods(definitions, name, nodes, false);
         yield new KeyspaceHandlers(
-            proxy.methods(definitions, name, nodes, true), front(parsed), parsed, null);
+            proxy.methods(definitions, name, nodes, true), front(name, parsed), parsed, null);
       }
       case KeyspaceLocation.Closing() -> refuse(ErrorCode.KEYSPACE_CLOSING);
     };
   }
 
-  private KeyspaceHandlers hosted(EtcdStore store, EtcdServices own) {
+  private KeyspaceHandlers hosted(String name, EtcdStore store, EtcdServices own) {
     var methods = own.methods();
     var paths =
         new HttpPaths(
@@ -121,7 +121,7 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
             own::hasLeader,
             metrics,
             config.httpRules(),
-            gateway(methods),
+            gateway(name, methods),
             this.paths.arrivals());
     return new KeyspaceHandlers(methods, paths.front(), null, own);
   }
@@ -140,11 +140,11 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
   }
 
   /// The HTTP paths of a keyspace without a replica here.
-  private HttpFront front(LocalMethods methods) {
+  private HttpFront front(String name, LocalMethods methods) {
     var health = new PassedHealth(methods);
     return new HttpFront(
         config.httpRules(),
-        gateway(methods),
+        gateway(name, methods),
         (verb, uri, then) -> {
           if (HEALTH.matcher(uri).lookingAt()) {
             health.check(problem -> then.accept(HttpPaths.health(problem)));
@@ -171,17 +171,22 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
         methods,
         new HttpFront(
             config.httpRules(),
-            gateway(methods),
+            gateway("", methods),
             (_, _, then) -> then.accept(HttpAnswer.error(http, why.message()))),
         null,
         null);
   }
 
-  private @Nullable JsonGateway gateway(LocalMethods methods) {
+  private @Nullable JsonGateway gateway(String name, LocalMethods methods) {
     if (!config.httpRules().gateway()) {
       return null;
     }
-    var gateway = new JsonGateway(methods, config.limits().receiveBytes(), loop::schedule);
+    var gateway =
+        new JsonGateway(
+            methods,
+            config.limits().receiveBytes(),
+            services.memoryOf(name).requests(),
+            loop::schedule);
     gateway.countWith(calls);
     return gateway;
   }

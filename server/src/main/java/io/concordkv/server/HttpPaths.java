@@ -1,6 +1,8 @@
 package io.concordkv.server;
 
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.node.EtcdStore;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Answer;
@@ -36,7 +38,6 @@ final class HttpPaths {
   private final boolean profiling;
   private final HttpFront front;
   private volatile Supplier<String> remark = () -> "";
-  private final BodyMemory bodies = new BodyMemory();
   private final ArrivalMemory arrivals;
 
   /// @param store the keyspace whose health counts
@@ -73,8 +74,8 @@ final class HttpPaths {
   }
 
   /// The memory of request bodies.
-  BodyMemory bodies() {
-    return bodies;
+  MemoryAccount bodies() {
+    return node.memory().account(MemoryUse.REQUESTS, "HTTP bodies");
   }
 
   void answer(String method, String uri, Consumer<HttpAnswer> answered) {

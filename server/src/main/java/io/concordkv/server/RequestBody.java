@@ -1,6 +1,7 @@
 package io.concordkv.server;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.server.arrival.ArrivingRequest;
 import io.concordkv.server.wire.NetworkLimits;
 import io.netty.buffer.ByteBuf;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class RequestBody {
   private static final int HEADER_BYTES = 32;
 
-  private final BodyMemory memory;
+  private final MemoryReservation memory;
   private final ArrivingRequest arrival;
   private final long limitBytes;
 
@@ -23,13 +24,9 @@ final class RequestBody {
 
   private long receivedBytes;
 
-  // The fields below are guarded by this.
-  private long heldBytes;
-  private boolean released;
-
   RequestBody(HttpPaths paths, String uri, ArrivingRequest arrival) {
     this.arrival = arrival;
-    memory = paths.bodies();
+    memory = paths.bodies().open();
     content = paths.front().readsBody(uri) ? new ByteArrayOutputStream() : null;
     limitBytes = content == null ? NetworkLimits.HTTP_BODY_BYTES : paths.front().bodyLimitBytes();
   }
@@ -79,22 +76,17 @@ final class RequestBody {
   }
 
   /// Returns false, without a change, if the request may not have `bytes` more.
-  synchronized boolean hold(long bytes) {
-    boolean fits = !released && memory.add(bytes);
-    heldBytes += fits ? bytes : 0;
-    return fits;
+  boolean hold(long bytes) {
+    return memory.tryAdd(bytes);
   }
 
-  synchronized void free(long bytes) {
-    long freed = Math.min(bytes, heldBytes);
-    memory.remove(freed);
-    heldBytes -= freed;
+  void free(long bytes) {
+    memory.release(bytes);
   }
 
   /// The response is sent, or the client has left.
   synchronized void release() {
     discard();
-    released = true;
-    free(heldBytes);
+    memory.close();
   }
 }

@@ -4,6 +4,7 @@ import io.concordkv.base.Check;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import java.util.EnumMap;
+import java.util.Map;
 import java.util.Objects;
 
 /// The memory that all holders of a process share. Any thread may call it.
@@ -28,6 +29,7 @@ public final class MemoryBudget {
   private final long totalBytes;
   private final long poolBytes;
   private final EnumMap<MemoryUse, Account> accounts = new EnumMap<>(MemoryUse.class);
+  private final Map<MemoryUse, MemoryAccounts> owners = new EnumMap<>(MemoryUse.class);
   private long borrowed;
 
   private static final class Account {
@@ -53,6 +55,12 @@ public final class MemoryBudget {
   /// A budget that counts and refuses nothing.
   public static MemoryBudget unlimited() {
     return UNLIMITED;
+  }
+
+  /// The account of `owner` for `use`. Accounts with equal owners have the same bytes.
+  public synchronized MemoryAccount account(MemoryUse use, String owner) {
+    return new MemoryAccount(
+        owners.computeIfAbsent(use, _ -> new MemoryAccounts(this, use)), owner);
   }
 
   public long totalBytes() {

@@ -12,15 +12,6 @@ record RequestLimit(int bytes, String problem) {
   /// command, its frame, its log record, and its pair in the engine.
   private static final int HEAP_SHARE = 8;
 
-  /// Heap that caches and memtables need.
-  private static final long ENGINE_BYTES = 160 << 20;
-
-  /// Returns the maximum size of an answer for a heap of `heapBytes`. Encoding a large value takes
-  /// up to twice its size.
-  static long answerBytes(long heapBytes) {
-    return Math.max(heapBytes / HEAP_SHARE, (heapBytes - ENGINE_BYTES) / 2);
-  }
-
   /// Explains why the limit of operations is lower than `--max-txn-ops`; empty if it is not.
   static String operationsProblem(int flag) {
     return flag <= NodeConfig.MAX_TXN_OPERATIONS

@@ -1,5 +1,7 @@
 package io.concordkv.cli.process;
 
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.crypt.EncryptedFileSystem;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
@@ -87,7 +89,7 @@ final class RunningServer implements AutoCloseable {
     if (!operations.isEmpty()) {
       LOG.warn(operations);
     }
-    var config = nodeConfig(options, requests.bytes());
+    var config = nodeConfig(options, requests.bytes(), env.memory());
     var bootstrap = bootstrap(options, env.files(), peerTls);
     var measured = new MeasuredEnv(env, options.http().metrics());
     var node = onLoop(measured, config, bootstrap, new PeerDialer(env, options, peerTls, expelled));
@@ -142,7 +144,8 @@ final class RunningServer implements AutoCloseable {
     return Runtime.getRuntime().maxMemory();
   }
 
-  private static NodeConfig nodeConfig(ServerOptions options, int requestBytes) {
+  private static NodeConfig nodeConfig(
+      ServerOptions options, int requestBytes, MemoryBudget memory) {
     var base = NodeConfig.DEFAULT;
     var config =
         new NodeConfig(
@@ -158,7 +161,7 @@ final class RunningServer implements AutoCloseable {
             base.raft(),
             base.wal(),
             base.lsm(),
-            base.mvcc().withMaxAnswerBytes(RequestLimit.answerBytes(heapBytes())),
+            base.mvcc().withMaxAnswerBytes(memory.limitBytes(MemoryUse.ANSWERS)),
             base.watch().withProgressInterval(options.watchProgress()),
             new MemberRules(
                 options.strictReconfigCheck(),

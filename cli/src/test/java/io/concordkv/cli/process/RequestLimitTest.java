@@ -42,12 +42,6 @@ final class RequestLimitTest {
   }
 
   @Test
-  void an_answer_leaves_memory_for_the_engine() {
-    assertThat(RequestLimit.answerBytes(128L * MIB)).isEqualTo(16 * MIB);
-    assertThat(RequestLimit.answerBytes(1024L * MIB)).isEqualTo(432 * MIB);
-  }
-
-  @Test
   void logs_and_frames_accept_the_largest_command() {
     assertThat(NodeConfig.DEFAULT.wal().maxRecordBytes() - NodeConfig.MAX_ENTRY_BYTES)
         .isGreaterThan(MIB);

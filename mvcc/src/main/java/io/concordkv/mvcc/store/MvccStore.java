@@ -120,13 +120,18 @@ public final class MvccStore {
   /// Throws [io.concordkv.base.ConcordException]: compacted, future revision, or a timeout while
   /// the store reloads.
   public RangeRead range(RangeQuery query) {
+    return range(query, options.maxAnswerBytes());
+  }
+
+  /// As [#range(RangeQuery)]. The reading fails if it reads more than `mostBytes` from the engine.
+  public RangeRead range(RangeQuery query, long mostBytes) {
     available();
     var wrong = RangeArrangement.wrong(query, revision(), compactRevision());
     if (wrong != null) {
       throw new ConcordException(wrong);
     }
     if (query.revision() > 0 && query.revision() < revision()) {
-      return new OldReading(query, revision(), engine.view(), format, options.maxAnswerBytes());
+      return new OldReading(query, revision(), engine.view(), format, mostBytes);
     }
     var live = keyspace.live.now();
     long count = live.count(query.span());
@@ -141,20 +146,13 @@ public final class MvccStore {
           keyspace.live.freeze(),
           values ? engine.view() : null,
           format,
-          options.maxAnswerBytes());
+          mostBytes);
     }
     var entries = live.entries(query.span(), fetches);
     var pairs = values ? recent(entries) : keysOnly(entries);
     return pairs == null
         ? new LatestReading(
-            query,
-            revision(),
-            count,
-            entries,
-            null,
-            engine.view(),
-            format,
-            options.maxAnswerBytes())
+            query, revision(), count, entries, null, engine.view(), format, mostBytes)
         : new ResidentReading(query, pairs, count, revision());
   }
 
@@ -194,13 +192,18 @@ public final class MvccStore {
   /// Like [#range], for a guarded commit that writes nothing (ranges and compares only). Its branch
   /// may depend on stored values, so the supplier throws the [io.concordkv.base.ConcordException].
   public Supplier<Result.Committed> read(Operation.GuardedCommit readOnly) {
+    return read(readOnly, options.maxAnswerBytes());
+  }
+
+  /// As [#read(Operation.GuardedCommit)], with a limit as in [#range(RangeQuery, long)].
+  public Supplier<Result.Committed> read(Operation.GuardedCommit readOnly, long mostBytes) {
     available();
     return new ReadOnlyCommit(
         readOnly,
         keyspace.live.freeze(),
         engine.view(),
         format,
-        options.maxAnswerBytes(),
+        mostBytes,
         revision(),
         compactRevision());
   }

@@ -1,5 +1,7 @@
 package io.concordkv.mvcc.watch;
 
+import org.jspecify.annotations.Nullable;
+
 /// Receives the answers of a watch stream. Called on the loop.
 public interface WatchSink {
   /// Whether the sink can take another answer without unbounded buffering. After it returned false,
@@ -7,4 +9,13 @@ public interface WatchSink {
   boolean ready();
 
   void send(WatchAnswer answer);
+
+  /// Reserves the memory of a new watch. Returns the reason if there is none, and else null.
+  default @Nullable String reserve(long bytes) {
+    return null;
+  }
+
+  /// Returns the memory of a cancelled watch. The owner of the sink returns the rest when it closes
+  /// the stream.
+  default void release(long bytes) {}
 }

@@ -24,6 +24,9 @@ public final class WatchStream implements AutoCloseable {
   private static final long ANSWER_BYTES = 32;
   private static final long PAIR_BYTES = 40;
 
+  /// Memory of a watch without its keys, with its places in the indexes of the hub.
+  private static final long WATCH_BYTES = 560;
+
   private final WatchHub hub;
   private final WatchSink sink;
   private final TreeMap<Long, RegisteredWatch> watches = new TreeMap<>();
@@ -66,6 +69,15 @@ public final class WatchStream implements AutoCloseable {
     } else if (request.watchId() != 0 && watches.containsKey(request.watchId())) {
       refuse(DUPLICATE);
     } else {
+      register(span, request);
+    }
+  }
+
+  private void register(Span span, WatchRequest request) {
+    var lack = sink.reserve(bytes(span));
+    if (lack != null) {
+      refuse(lack);
+    } else {
       var watch = new RegisteredWatch(this, id(request), span, request);
       watches.put(watch.id, watch);
       send(watch.id, true, false, "");
@@ -80,6 +92,7 @@ public final class WatchStream implements AutoCloseable {
     var watch = closed ? null : watches.remove(watchId);
     if (watch != null) {
       hub.stop(watch);
+      sink.release(bytes(watch.span));
       send(watchId, false, true, "");
     }
   }
@@ -202,6 +215,10 @@ public final class WatchStream implements AutoCloseable {
     if (wanted) {
       scheduleProgress();
     }
+  }
+
+  private static long bytes(Span watched) {
+    return WATCH_BYTES + watched.key().length() + 2L * watched.end().length();
   }
 
   private static long bytes(List<Event> events) {

@@ -30,6 +30,15 @@ public abstract class Caller {
   /// Reports a delay of the latest request, before its answer. A fast write reports none.
   public void delayed(RequestDelay step, long nanos) {}
 
+  /// Lets a caller that assembles several answers provide the memory of the next one. It replaces
+  /// the memory of an earlier call of this method.
+  ///
+  /// @return false if the node must reserve the memory
+  /// @throws io.concordkv.base.ConcordException if the caller lacks the memory
+  public boolean providesAnswerMemory(long bytes) {
+    return false;
+  }
+
   /// The proved user of the latest request.
   public final Principal principal() {
     return principal;

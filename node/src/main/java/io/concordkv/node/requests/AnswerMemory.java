@@ -2,150 +2,134 @@ package io.concordkv.node.requests;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.env.Clock;
-import io.concordkv.node.api.Caller;
+import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.base.budget.MemoryReservation;
+import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.base.env.Env;
+import io.concordkv.base.env.Scheduler;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
-import java.util.LinkedHashSet;
+import io.concordkv.node.api.RequestStep;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 
-/// Limits the memory of large answers, from the read until the answer is sent.
+/// Reserves the memory of the large answers of a shard, from the read until the answer is sent. All
+/// shards share the limit [MemoryUse#ANSWERS].
 ///
 /// A request without free memory waits, first in, first out. It has not read or changed anything,
 /// so it can still be refused. Small answers are not counted.
 public final class AnswerMemory {
   /// Maximum size of a small answer.
-  private static final long SMALL_BYTES = 16 << 10;
+  public static final long SMALL_BYTES = 16 << 10;
 
   private final NodeConfig config;
-  private final Clock clock;
-  private final long limit;
-  private final LinkedHashSet<Waiting> waiting = new LinkedHashSet<>();
-  private long taken;
+  private final Scheduler loop;
+  private final MemoryAccount account;
+
+  /// The waiting requests, each with the task that fails it.
+  private final Map<MemoryReservation, Consumer<ConcordException>> waiting = new LinkedHashMap<>();
+
   private boolean closed;
 
-  private static final class Waiting {
-    final long bytes;
-    final Reply<?> reply;
-    final Runnable next;
-    final long startNanos;
-
-    Waiting(long bytes, Reply<?> reply, Runnable next, long startNanos) {
-      this.bytes = bytes;
-      this.reply = reply;
-      this.next = next;
-      this.startNanos = startNanos;
-    }
+  /// Releases the memory of an answer.
+  private static <T> Reply<T> holding(MemoryReservation memory, Reply<T> reply) {
+    return new RequestStep<>(
+        reply,
+        answer -> {
+          reply.done(answer);
+          reply.whenSent(memory::close);
+        },
+        error -> {
+          memory.close();
+          reply.failed(error);
+        });
   }
 
-  /// Releases the memory of an answer, once.
-  private final class Holding<T> implements Reply<T> {
-    private final Reply<T> reply;
-    private long bytes;
-
-    Holding(long bytes, Reply<T> reply) {
-      this.bytes = bytes;
-      this.reply = reply;
-    }
-
-    @Override
-    public void done(T answer) {
-      reply.done(answer);
-      reply.whenSent(this::release);
-    }
-
-    @Override
-    public void failed(ConcordException error) {
-      reply.failed(error);
-      release();
-    }
-
-    @Override
-    public Caller caller() {
-      return reply.caller();
-    }
-
-    @Override
-    public boolean cancelled() {
-      return reply.cancelled();
-    }
-
-    @Override
-    public void whenCancelled(Runnable task) {
-      reply.whenCancelled(task);
-    }
-
-    private void release() {
-      taken -= bytes;
-      bytes = 0;
-      startWaiting();
-    }
-  }
-
-  AnswerMemory(NodeConfig config, Clock clock) {
+  AnswerMemory(NodeConfig config, Env env, int keyspace) {
     this.config = config;
-    this.clock = clock;
-    limit = config.mvcc().maxAnswerBytes();
+    loop = env.loop();
+    account = env.memory().account(MemoryUse.ANSWERS, "#" + keyspace);
+  }
+
+  /// The limit of one answer.
+  long limitBytes() {
+    return Math.min(config.mvcc().maxAnswerBytes(), account.limitBytes());
   }
 
   /// Runs `next`, with the reply to use, once there is memory for an answer of `bytes`.
   <T> void reserve(long bytes, Reply<T> reply, Consumer<Reply<T>> next) {
-    if (bytes <= SMALL_BYTES) {
+    if (bytes > limitBytes()) {
+      reply.failed(tooLarge(bytes, limitBytes()));
+      return;
+    }
+    boolean provided;
+    try {
+      provided = reply.caller().providesAnswerMemory(bytes);
+    } catch (ConcordException refused) {
+      reply.failed(refused);
+      return;
+    }
+    if (provided || bytes <= SMALL_BYTES) {
       next.accept(reply);
-    } else if (closed) {
+      return;
+    }
+    var memory = account.open();
+    if (closed) {
       reply.failed(new ConcordException(ErrorCode.STOPPED));
-    } else if (bytes > limit) {
-      reply.failed(tooLarge(bytes, limit));
-    } else if (waiting.isEmpty() && taken + bytes <= limit) {
-      start(bytes, reply, next);
+    } else if (memory.tryAdd(bytes)) {
+      next.accept(holding(memory, reply));
     } else if (waiting.size() >= config.maxPending()) {
-      reply.failed(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));
+      reply.failed(account.refusal(bytes));
     } else {
-      var request = new Waiting(bytes, reply, () -> start(bytes, reply, next), clock.nanos());
-      waiting.add(request);
-      reply.whenCancelled(() -> fail(request, ErrorCode.CANCELED));
+      await(memory, bytes, reply, next);
     }
   }
 
-  static ConcordException tooLarge(long bytes, long limit) {
+  private <T> void await(
+      MemoryReservation memory, long bytes, Reply<T> reply, Consumer<Reply<T>> next) {
+    var timer = loop.after(config.requestTimeout(), () -> fail(memory, account.refusal(bytes)));
+    waiting.put(
+        memory,
+        error -> {
+          timer.cancel();
+          reply.failed(error);
+        });
+    reply.whenCancelled(() -> fail(memory, new ConcordException(ErrorCode.CANCELED)));
+    memory.await(
+        bytes,
+        bytes,
+        result ->
+            loop.post(() -> {
+              if (result != MemoryReservation.WaitResult.GRANTED) {
+                fail(memory, tooLarge(bytes, Math.min(bytes - 1, account.freeBytes())));
+              } else if (waiting.remove(memory) != null) {
+                timer.cancel();
+                next.accept(holding(memory, reply));
+              }
+            }));
+  }
+
+  /// The error for an answer of `bytes` that no wait can help.
+  public static ConcordException tooLarge(long bytes, long limit) {
     return new ConcordException(
         ErrorCode.ANSWER_TOO_LARGE,
-        "%s: it takes %d bytes of memory, and %d are allowed"
+        "%s: it takes %d bytes of memory, and %d are allowed by the limit for answers"
             .formatted(ErrorCode.ANSWER_TOO_LARGE.message(), bytes, limit));
   }
 
-  private <T> void start(long bytes, Reply<T> reply, Consumer<Reply<T>> next) {
-    taken += bytes;
-    next.accept(new Holding<>(bytes, reply));
-  }
-
-  private void startWaiting() {
-    while (!waiting.isEmpty() && taken + waiting.getFirst().bytes <= limit) {
-      waiting.removeFirst().next.run();
-    }
-  }
-
-  private void fail(Waiting request, ErrorCode why) {
-    if (waiting.remove(request)) {
-      request.reply.failed(new ConcordException(why));
-      startWaiting();
-    }
-  }
-
-  /// Refuses requests that have waited too long.
-  public void sweep() {
-    long now = clock.nanos();
-    while (!waiting.isEmpty()
-        && now - waiting.getFirst().startNanos >= config.requestTimeout().toNanos()) {
-      fail(waiting.getFirst(), ErrorCode.TOO_MANY_REQUESTS);
+  private void fail(MemoryReservation memory, ConcordException why) {
+    var failure = waiting.remove(memory);
+    if (failure != null) {
+      memory.close();
+      failure.accept(why);
     }
   }
 
   public void close() {
     closed = true;
-    var all = List.copyOf(waiting);
-    waiting.clear();
-    all.forEach(request -> request.reply.failed(new ConcordException(ErrorCode.STOPPED)));
+    List.copyOf(waiting.keySet())
+        .forEach(memory -> fail(memory, new ConcordException(ErrorCode.STOPPED)));
   }
 }

@@ -17,11 +17,15 @@ import io.concordkv.node.api.RequestStep;
 import io.concordkv.node.intent.StoredTransactions;
 import io.concordkv.node.shard.ShardStateMachine;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// Reads the local state. Data in memory is returned at once; a worker reads the rest.
 public final class KeyspaceReads {
+  /// Factor of the reservation for a read that has exceeded the previous one.
+  private static final int GROWTH = 4;
+
   private final Env env;
   private final MvccStore store;
   private final StoredTransactions transactions;
@@ -34,26 +38,30 @@ public final class KeyspaceReads {
 
   private final Consumer<CorruptionError> damaged;
 
+  /// @param keyspace the id of the keyspace, which owns the memory of the answers
   /// @param damaged receives the error if a read finds damaged data; the request fails
   public KeyspaceReads(
-      Env env, NodeConfig config, ShardStateMachine shard, Consumer<CorruptionError> damaged) {
+      Env env,
+      NodeConfig config,
+      int keyspace,
+      ShardStateMachine shard,
+      Consumer<CorruptionError> damaged) {
     this.env = env;
     store = shard.store();
     transactions = shard.transactions();
     locked = new LockedReads(config, env, transactions);
-    memory = new AnswerMemory(config, env.clock());
+    memory = new AnswerMemory(config, env, keyspace);
     maxReading = config.maxPending();
     this.damaged = damaged;
   }
 
-  /// The memory for all large answers of this node.
-  public AnswerMemory answers() {
+  /// The memory for all large answers of this shard.
+  AnswerMemory answers() {
     return memory;
   }
 
   /// Fails the requests that have waited too long.
   public void sweep() {
-    memory.sweep();
     locked.sweep();
   }
 
@@ -70,21 +78,44 @@ public final class KeyspaceReads {
 
   /// @param serializable whether the read may miss the pending writes of committed transactions
   public void range(RangeQuery query, boolean serializable, Reply<Result.Ranged> reply) {
-    memory.reserve(
+    reserve(
         store.footprint(query).answerBytes(),
         reply,
-        held ->
+        (held, mostBytes) ->
             locked.await(
                 () -> !serializable && transactions.reader(query) != null,
                 () -> List.of(query.span()),
                 held,
-                () -> read(query, held)));
+                () -> read(query, mostBytes, held)));
   }
 
-  private void read(RangeQuery query, Reply<Result.Ranged> reply) {
+  /// Runs `read` with the memory for an answer of about `bytes`, and with its limit.
+  ///
+  /// The estimate comes from the present keys. An old revision can have more, and keys can arrive
+  /// while the read waits. A read that exceeds its limit starts again with a larger reservation.
+  private <T> void reserve(long bytes, Reply<T> reply, BiConsumer<Reply<T>, Long> read) {
+    long limit = memory.limitBytes();
+    long mostBytes = Math.min(limit, bytes + bytes / 8 + AnswerMemory.SMALL_BYTES);
+    var first =
+        new RequestStep<T>(
+            reply,
+            reply::done,
+            error -> {
+              // The errors of reservations have a detail.
+              if (ErrorCode.ANSWER_TOO_LARGE.message().equals(error.getMessage())
+                  && mostBytes < limit) {
+                reserve(Math.min(limit, mostBytes * GROWTH), reply, read);
+              } else {
+                reply.failed(error);
+              }
+            });
+    memory.reserve(bytes, first, held -> read.accept(held, mostBytes));
+  }
+
+  private void read(RangeQuery query, long mostBytes, Reply<Result.Ranged> reply) {
     RangeRead read;
     try {
-      read = store.range(query);
+      read = store.range(query, mostBytes);
     } catch (ConcordException refused) {
       reply.failed(refused);
       return;
@@ -111,25 +142,25 @@ public final class KeyspaceReads {
   ///
   /// @param serializable as for [#range]
   public void commit(Operation.GuardedCommit commit, boolean serializable, Reply<Result> reply) {
-    memory.reserve(
+    reserve(
         store.footprint(commit).answerBytes(),
         reply,
-        held ->
+        (held, mostBytes) ->
             locked.await(
                 () -> !serializable && transactions.holder(commit) != null,
                 () -> ReadSpans.of(commit),
                 held,
-                () -> read(commit, held)));
+                () -> read(commit, mostBytes, held)));
   }
 
-  private void read(Operation.GuardedCommit commit, Reply<Result> reply) {
+  private void read(Operation.GuardedCommit commit, long mostBytes, Reply<Result> reply) {
     if (reading >= maxReading) {
       reply.failed(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));
       return;
     }
     Supplier<Result.Committed> read;
     try {
-      read = store.read(commit);
+      read = store.read(commit, mostBytes);
     } catch (ConcordException refused) {
       reply.failed(refused);
       return;

@@ -23,13 +23,13 @@ public final class KeyspaceWrites {
   public KeyspaceWrites(
       MvccOptions options,
       MvccStore store,
-      AnswerMemory memory,
+      KeyspaceReads reads,
       PendingWrites writes,
       ChangeGuard guard,
       BooleanSupplier witness) {
     this.options = options;
     this.store = store;
-    this.memory = memory;
+    memory = reads.answers();
     this.writes = writes;
     this.guard = guard;
     this.witness = witness;

@@ -1,5 +1,8 @@
 package io.concordkv.server.arrival;
 
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryUse;
 import io.netty.channel.Channel;
 import java.time.Duration;
 import java.util.Comparator;
@@ -12,18 +15,17 @@ import org.slf4j.LoggerFactory;
 /// Limits the memory of all requests that have not arrived completely. Their senders are not known
 /// yet, so permissions do not protect it.
 ///
-/// 1. A connection may hold as many bytes as are free for the others. So one connection gets at
-///    most half of the limit, and nine greedy ones leave a tenth to the others.
-/// 2. If more than half of the limit is used, [#tick()] disconnects clients whose requests have
-///    been incomplete for five seconds, the largest first.
+/// 1. A connection leaves as many bytes free for the others as it holds, up to a quarter of the
+///    limit. So nine greedy ones leave about a tenth to the others.
+/// 2. If they hold more than is free, [#tick()] disconnects clients whose requests have been
+///    incomplete for five seconds, the largest first.
 ///
 /// Used only by the I/O thread of the server.
 public final class ArrivalMemory {
   private static final Logger LOG = LoggerFactory.getLogger(ArrivalMemory.class);
-  private static final int HEAP_SHARE = 4;
-  private static final long LEAST_BYTES = 64 << 20;
   private static final long PERIOD_NANOS = Duration.ofSeconds(5).toNanos();
 
+  private final MemoryBudget budget;
   private final long limitBytes;
   private final LongSupplier nanos;
   private final Set<ConnectionArrivals> connections = new LinkedHashSet<>();
@@ -32,16 +34,16 @@ public final class ArrivalMemory {
   private int period;
   private long periodStartNanos;
 
-  ArrivalMemory(long limitBytes, LongSupplier nanos) {
-    this.limitBytes = limitBytes;
+  ArrivalMemory(MemoryBudget budget, LongSupplier nanos) {
+    this.budget = budget;
+    limitBytes = budget.limitBytes(MemoryUse.REQUESTS);
     this.nanos = nanos;
     periodStartNanos = nanos.getAsLong();
   }
 
-  /// Creates a limit of a quarter of the maximum heap, at least 64 MiB.
-  public static ArrivalMemory ofHeap() {
-    return new ArrivalMemory(
-        Math.max(LEAST_BYTES, Runtime.getRuntime().maxMemory() / HEAP_SHARE), System::nanoTime);
+  /// Reserves from the limit for requests.
+  public static ArrivalMemory of(MemoryBudget budget) {
+    return new ArrivalMemory(budget, System::nanoTime);
   }
 
   /// Returns the memory of a connection. It counts until `channel` is closed.
@@ -61,7 +63,9 @@ public final class ArrivalMemory {
 
   /// Returns false, without a change, if a connection that holds `held` bytes may not have `more`.
   boolean add(long held, long more) {
-    if (held + more > limitBytes - bytes) {
+    long spare = Math.min(held, limitBytes / 4);
+    if (spare + more > budget.freeBytes(MemoryUse.REQUESTS)
+        || !budget.tryReserve(MemoryUse.REQUESTS, more)) {
       refusals++;
       return false;
     }
@@ -71,6 +75,12 @@ public final class ArrivalMemory {
 
   void remove(long freed) {
     bytes -= freed;
+    budget.release(MemoryUse.REQUESTS, freed);
+  }
+
+  /// The error for a request that may not have more bytes.
+  ConcordException refusal(long more) {
+    return budget.account(MemoryUse.REQUESTS, "").refusal(more);
   }
 
   /// The number of the current period of five seconds.
@@ -86,13 +96,13 @@ public final class ArrivalMemory {
     }
     if (refusals > 0) {
       LOG.warn(
-          "refused calls={}: incomplete requests hold bytes={} of limit={}",
+          "refused calls={}: incomplete requests hold bytes={} of the limit for requests={}",
           refusals,
           bytes,
           limitBytes);
       refusals = 0;
     }
-    if (bytes > limitBytes / 2) {
+    if (bytes > budget.freeBytes(MemoryUse.REQUESTS)) {
       disconnectSlow();
     }
     periodStartNanos = now;
@@ -106,9 +116,10 @@ public final class ArrivalMemory {
             .filter(each -> each.earlierBytes() > 0)
             .sorted(Comparator.comparingLong(ConnectionArrivals::earlierBytes).reversed())
             .toList();
+    long half = (bytes + budget.freeBytes(MemoryUse.REQUESTS)) / 2;
     long left = bytes;
     for (var each : slow) {
-      if (left <= limitBytes / 2) {
+      if (left <= half) {
         return;
       }
       left -= each.bytes();

@@ -1,5 +1,6 @@
 package io.concordkv.server.arrival;
 
+import io.concordkv.server.memory.KeyspaceMemory;
 import io.grpc.Attributes;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.InternalMetadata;
@@ -50,7 +51,7 @@ public final class ArrivingCalls extends ServerStreamTracer.Factory implements S
     }
     connection.starting(null);
     if (arriving.refused()) {
-      call.close(ArrivingCall.refusal(), new Metadata());
+      call.close(connection.refusal(KeyspaceMemory.CALL_BYTES), new Metadata());
       return new ServerCall.Listener<>() {};
     }
     var listener = next.startCall(call, headers);

@@ -1,5 +1,7 @@
 package io.concordkv.server.arrival;
 
+import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.Status;
 import io.netty.channel.Channel;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +53,11 @@ public final class ConnectionArrivals {
     memory.remove(freed);
     bytes -= freed;
     earlierBytes -= earlier ? freed : 0;
+  }
+
+  /// The status for a call that may not have `more` bytes.
+  Status refusal(long more) {
+    return ErrorStatuses.of(memory.refusal(bytes + more));
   }
 
   int period() {

@@ -55,7 +55,7 @@ public final class AuditedCalls implements ServerInterceptor {
       @Override
       public void onMessage(Q message) {
         audited.received(
-            message instanceof ReceivedMessage.Message<?>(var value, _) ? value : message);
+            message instanceof ReceivedMessage.Message<?>(var value, _, _) ? value : message);
         super.onMessage(message);
       }
 

@@ -3,6 +3,8 @@ package io.concordkv.server.call;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.ServerCall;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Detects that a client has ended its call: by cancellation, by a closed connection or by a passed
@@ -17,8 +19,9 @@ public final class CallEnd {
   /// Written by the node's loop, read by the I/O thread.
   private volatile @Nullable Runnable task;
 
-  private volatile @Nullable Runnable closing;
-  private volatile boolean closed;
+  // Guarded by `this`.
+  private final List<Runnable> closing = new ArrayList<>(0);
+  private boolean closed;
 
   /// Create it where gRPC starts the call, because the context of that thread has the deadline.
   public CallEnd(ServerCall<?, ?> call) {
@@ -50,20 +53,25 @@ public final class CallEnd {
   }
 
   /// Runs `next` when this process has released all resources of the call, or immediately if it
-  /// already has. As with [#then], `next` may run twice but is never lost.
+  /// already has.
   void whenClosed(Runnable next) {
-    closing = next;
-    if (closed) {
-      next.run();
+    synchronized (this) {
+      if (!closed) {
+        closing.add(next);
+        return;
+      }
     }
+    next.run();
   }
 
   /// Called when gRPC has sent the whole answer or has discarded it.
   void closed() {
-    closed = true;
-    var next = closing;
-    if (next != null) {
-      next.run();
+    synchronized (this) {
+      if (closed) {
+        return;
+      }
+      closed = true;
     }
+    closing.forEach(Runnable::run);
   }
 }

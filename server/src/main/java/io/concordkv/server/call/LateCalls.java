@@ -66,7 +66,7 @@ public final class LateCalls {
 
     @Override
     public void onMessage(Q message) {
-      if (message instanceof ReceivedMessage.Message<?>(MessageLite request, _)) {
+      if (message instanceof ReceivedMessage.Message<?>(MessageLite request, _, _)) {
         inner.onMessage(request.toByteArray());
       } else if (message instanceof ReceivedMessage.Refused<?>(var why)) {
         inner.onCancel();

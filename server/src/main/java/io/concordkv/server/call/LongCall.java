@@ -69,7 +69,7 @@ public abstract class LongCall<Q, A> extends ServerCall.Listener<ReceivedMessage
   public final void onMessage(ReceivedMessage<Q> message) {
     switch (message) {
       case ReceivedMessage.Refused<Q>(var why) -> end(why);
-      case ReceivedMessage.Message<Q>(var request, _) -> received(request);
+      case ReceivedMessage.Message<Q>(var request, _, _) -> received(request);
     }
   }
 

@@ -51,10 +51,12 @@ public abstract class PacedCall<Q, A> extends LongCall<Q, A> {
     }
   }
 
-  /// Sends a message as soon as the client can take one.
+  /// Sends a message as soon as the client can take one. Returns when the client has most of it, so
+  /// the reservation of the caller covers the buffered message.
   protected final void sendPaced(A message) throws StatusException {
     awaitRoom();
     boolean _ = send(message);
+    awaitRoom();
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.concordkv.server.call;
 
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.server.auth.AuthOptions;
 import io.concordkv.server.auth.PasswordHasher;
 import io.concordkv.server.wire.SlowCallRules;
@@ -8,23 +9,23 @@ import java.util.function.Consumer;
 
 /// The limits of this process, which the services of all keyspaces share.
 ///
-/// @param inspections separate limit for requests of operators
 /// @param unsentEvents events that clients have not read
 /// @param passwords the threads that hash passwords
 /// @param slowCalls logs slow calls
 public record ProcessLimits(
-    OpenRequests requests,
-    OpenRequests inspections,
+    MemoryBudget budget,
     UnsentAnswers unsentEvents,
     PasswordHasher passwords,
     SlowCalls slowCalls) {
   /// @param disconnect closes the connection of a client that does not read its answers
   public static ProcessLimits of(
-      AuthOptions auth, SlowCallRules slowCalls, Consumer<SocketAddress> disconnect) {
+      MemoryBudget budget,
+      AuthOptions auth,
+      SlowCallRules slowCalls,
+      Consumer<SocketAddress> disconnect) {
     return new ProcessLimits(
-        OpenRequests.ofHeap(),
-        OpenRequests.ofHeap(),
-        UnsentAnswers.ofHeap(disconnect),
+        budget,
+        new UnsentAnswers(budget, System::nanoTime, disconnect),
         new PasswordHasher(auth.bcryptCost()),
         new SlowCalls(slowCalls));
   }

@@ -5,7 +5,8 @@ import io.grpc.Status;
 /// A received message, or the reason to end the call immediately.
 public sealed interface ReceivedMessage<Q> {
   /// @param bytes size on the wire
-  record Message<Q>(Q value, int bytes) implements ReceivedMessage<Q> {}
+  /// @param memoryBytes estimated size in the heap
+  record Message<Q>(Q value, int bytes, long memoryBytes) implements ReceivedMessage<Q> {}
 
   record Refused<Q>(Status why) implements ReceivedMessage<Q> {}
 }

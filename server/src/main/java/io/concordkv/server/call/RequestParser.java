@@ -1,9 +1,13 @@
 package io.concordkv.server.call;
 
+import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.ExtensionRegistryLite;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
+import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.memory.MessageWeight;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
@@ -29,9 +33,14 @@ public final class RequestParser<Q> implements MethodDescriptor.Marshaller<Recei
           "grpc: error unmarshalling request: proto: cannot parse invalid wire-format data");
 
   private final Parser<Q> parser;
+  private final Descriptor type;
   private final int limitBytes;
+  private final MemoryAccount memory;
 
-  RequestParser(Parser<Q> parser, int limitBytes) {
+  /// @param memory refuses a message that it cannot hold, before the message takes the memory
+  RequestParser(Parser<Q> parser, Descriptor type, int limitBytes, MemoryAccount memory) {
+    this.type = type;
+    this.memory = memory;
     this.parser = parser;
     this.limitBytes = limitBytes;
   }
@@ -67,13 +76,17 @@ public final class RequestParser<Q> implements MethodDescriptor.Marshaller<Recei
 
   private ReceivedMessage<Q> parse(byte[] bytes) {
     try {
+      long weight = MessageWeight.of(bytes, type);
+      if (weight > KeyspaceMemory.CALL_BYTES && weight > memory.freeBytes()) {
+        return new ReceivedMessage.Refused<>(ErrorStatuses.of(memory.refusal(weight)));
+      }
       var input = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
       input.enableAliasing(true);
       input.setRecursionLimit(NetworkLimits.MESSAGE_DEPTH);
       var message = parser.parseFrom(input, ExtensionRegistryLite.getEmptyRegistry());
       input.checkLastTagWas(0);
-      return new ReceivedMessage.Message<>(message, bytes.length);
-    } catch (InvalidProtocolBufferException e) {
+      return new ReceivedMessage.Message<>(message, bytes.length, weight);
+    } catch (IOException e) {
       return new ReceivedMessage.Refused<>(MALFORMED);
     }
   }

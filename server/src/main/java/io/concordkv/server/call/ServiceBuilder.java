@@ -1,9 +1,13 @@
 package io.concordkv.server.call;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.concordkv.server.auth.CallPermission;
 import io.concordkv.server.auth.CallPermissions;
+import io.concordkv.server.memory.KeyspaceMemory;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
@@ -16,7 +20,7 @@ public final class ServiceBuilder {
   private final LeaderRule leaderRule;
   private final MemberTypeRule memberTypeRule;
   private final PermissionRule permissionRule;
-  private final OpenRequests requests;
+  private final KeyspaceMemory memory;
   private final SlowCalls slowCalls;
   private final int limitBytes;
 
@@ -25,14 +29,14 @@ public final class ServiceBuilder {
       LeaderRule leaderRule,
       MemberTypeRule memberTypeRule,
       PermissionRule permissionRule,
-      OpenRequests requests,
+      KeyspaceMemory memory,
       SlowCalls slowCalls,
       int limitBytes) {
     this.service = ServerServiceDefinition.builder(name);
     this.leaderRule = leaderRule;
     this.memberTypeRule = memberTypeRule;
     this.permissionRule = permissionRule;
-    this.requests = requests;
+    this.memory = memory;
     this.slowCalls = slowCalls;
     this.limitBytes = limitBytes;
   }
@@ -59,7 +63,7 @@ public final class ServiceBuilder {
             permissionRule,
             permission(method),
             check,
-            requests,
+            memory,
             slowCalls));
   }
 
@@ -84,18 +88,25 @@ public final class ServiceBuilder {
 
   private <Q, A> ServerCallHandler<ReceivedMessage<Q>, A> guarded(
       MethodDescriptor<Q, A> method, ServerCallHandler<ReceivedMessage<Q>, A> handler) {
-    return permissionRule.guard(permission(method), handler);
+    return new StreamMemory<>(memory.of(method), permissionRule.guard(permission(method), handler));
   }
 
   private <Q extends MessageLite, A> ServiceBuilder add(
       MethodDescriptor<Q, A> method,
       Parser<Q> parser,
       ServerCallHandler<ReceivedMessage<Q>, A> handler) {
-    service.addMethod(
-        method.toBuilder(new RequestParser<>(parser, limitBytes), method.getResponseMarshaller())
-            .build(),
-        handler);
+    var requests = new RequestParser<>(parser, type(parser), limitBytes, memory.requests());
+    service.addMethod(method.toBuilder(requests, method.getResponseMarshaller()).build(), handler);
     return this;
+  }
+
+  private static Descriptor type(Parser<?> parser) {
+    try {
+      return ((com.google.protobuf.Message) parser.parseFrom(ByteString.EMPTY))
+          .getDescriptorForType();
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("the empty message is valid for every type", e);
+    }
   }
 
   public ServerServiceDefinition build() {

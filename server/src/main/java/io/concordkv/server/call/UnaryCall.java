@@ -1,11 +1,17 @@
 package io.concordkv.server.call;
 
+import com.google.protobuf.MessageLite;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestDelay;
+import io.concordkv.node.requests.AnswerMemory;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.v1.ReadResponse;
+import io.concordkv.server.memory.AssembledAnswer;
+import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -23,6 +29,7 @@ public final class UnaryCall<A> extends Caller {
   private final Metadata headers;
   private final int requestBytes;
   private final CallEnd end;
+  private final KeyspaceMemory memory;
   private final SlowCalls.Measured measured;
 
   UnaryCall(
@@ -30,7 +37,9 @@ public final class UnaryCall<A> extends Caller {
       Metadata headers,
       int requestBytes,
       CallEnd end,
-      SlowCalls.Measured measured) {
+      SlowCalls.Measured measured,
+      KeyspaceMemory memory) {
+    this.memory = memory;
     this.measured = measured;
     this.call = call;
     this.headers = headers;
@@ -85,7 +94,53 @@ public final class UnaryCall<A> extends Caller {
     return requestBytes;
   }
 
+  /// Runs `task` when the answer has left this process, or the call has ended without one.
+  public void whenSent(Runnable task) {
+    end.whenClosed(task);
+  }
+
+  /// Returns the memory for an answer from several shards. It ends with the call.
+  public AssembledAnswer assemble() {
+    var assembled = new AssembledAnswer(memory.answers());
+    whenSent(assembled::close);
+    return assembled;
+  }
+
+  @Override
+  public boolean providesAnswerMemory(long bytes) {
+    var part = AssembledAnswer.part(call.getAttributes());
+    if (part != null) {
+      part.resize(bytes);
+    }
+    return part != null;
+  }
+
+  /// Counts a large answer until it has left. Answers with pairs are counted from their read on.
+  /// Returns false if it has refused the call.
+  private boolean hold(MessageLite message) {
+    var method = call.getMethodDescriptor();
+    long bytes = message.getSerializedSize();
+    if (bytes <= AnswerMemory.SMALL_BYTES
+        || KVGrpc.SERVICE_NAME.equals(method.getServiceName())
+        || message instanceof ReadResponse
+        || message instanceof io.concordkv.proto.v1.LockResponse) {
+      return true;
+    }
+    var held = memory.answers().open();
+    whenSent(held::close);
+    if (!KeyspaceMemory.onlyReads(method)) {
+      held.charge(bytes);
+    } else if (!held.tryAdd(bytes)) {
+      fail(ErrorStatuses.of(memory.answers().refusal(bytes)));
+      return false;
+    }
+    return true;
+  }
+
   public void answer(A message) {
+    if (!hold((MessageLite) message)) {
+      return;
+    }
     measure(Status.OK);
     if (call.isCancelled()) {
       return;

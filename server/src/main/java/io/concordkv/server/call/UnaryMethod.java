@@ -3,10 +3,12 @@ package io.concordkv.server.call;
 import com.google.protobuf.Message;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.server.auth.CallPermission;
 import io.concordkv.server.auth.CallPermissions;
+import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -36,7 +38,7 @@ public final class UnaryMethod<Q, A> implements ServerCallHandler<ReceivedMessag
   private final PermissionRule permissionRule;
   private final CallPermission permission;
   private final Consumer<Q> check;
-  private final OpenRequests requests;
+  private final KeyspaceMemory memory;
   private final SlowCalls slowCalls;
 
   /// @param permission the permission that the method needs
@@ -48,7 +50,7 @@ public final class UnaryMethod<Q, A> implements ServerCallHandler<ReceivedMessag
       PermissionRule permissionRule,
       CallPermission permission,
       Consumer<Q> check,
-      OpenRequests requests,
+      KeyspaceMemory memory,
       SlowCalls slowCalls) {
     this.method = method;
     this.slowCalls = slowCalls;
@@ -57,7 +59,7 @@ public final class UnaryMethod<Q, A> implements ServerCallHandler<ReceivedMessag
     this.check = check;
     this.leaderRule = leaderRule;
     this.memberTypeRule = memberTypeRule;
-    this.requests = requests;
+    this.memory = memory;
   }
 
   @Override
@@ -75,8 +77,8 @@ public final class UnaryMethod<Q, A> implements ServerCallHandler<ReceivedMessag
     private @Nullable ReceivedMessage<Q> request;
     private boolean ended;
 
-    /// Size of the request while it counts as open, else -1.
-    private int openBytes = -1;
+    /// The memory of the request, from its admission until the answer has left.
+    private @Nullable MemoryReservation open;
 
     Listener(ServerCall<ReceivedMessage<Q>, A> call, Metadata headers) {
       this.call = call;
@@ -101,19 +103,33 @@ public final class UnaryMethod<Q, A> implements ServerCallHandler<ReceivedMessag
       switch (request) {
         case null -> end(Status.INTERNAL.withDescription("Half-closed without a request"));
         case ReceivedMessage.Refused<Q>(var why) -> end(why);
-        case ReceivedMessage.Message<Q>(var value, int bytes) -> {
+        case ReceivedMessage.Message<Q>(var value, int bytes, long memoryBytes) -> {
           ended = true;
           // It may contain a password.
           request = null;
-          var unary = new UnaryCall<>(call, headers, bytes, end, slowCalls.start(loggable(value)));
-          if (requests.open(bytes)) {
-            openBytes = bytes;
+          var unary =
+              new UnaryCall<>(call, headers, bytes, end, slowCalls.start(loggable(value)), memory);
+          if (admit(memoryBytes, unary)) {
             run(value, unary);
-          } else {
-            unary.fail(ErrorCode.TOO_MANY_REQUESTS);
           }
         }
       }
+    }
+
+    /// A request beyond the limit is refused before any work is done for it.
+    private boolean admit(long requestBytes, UnaryCall<A> unary) {
+      var descriptor = call.getMethodDescriptor();
+      // A call that waits has copies of its keys.
+      int copies = KeyspaceMemory.waits(descriptor) ? 3 : 1;
+      long bytes =
+          KeyspaceMemory.CALL_BYTES + KeyspaceMemory.bytes(headers) + copies * requestBytes;
+      var account = memory.of(descriptor);
+      open = account.open();
+      boolean admitted = open.tryAdd(bytes);
+      if (!admitted) {
+        unary.fail(ErrorStatuses.of(account.refusal(bytes)));
+      }
+      return admitted;
     }
 
     @Override
@@ -129,9 +145,8 @@ public final class UnaryMethod<Q, A> implements ServerCallHandler<ReceivedMessag
     }
 
     private void closed() {
-      if (openBytes >= 0) {
-        requests.closed(openBytes);
-        openBytes = -1;
+      if (open != null) {
+        open.close();
       }
     }
 

@@ -1,106 +1,147 @@
 package io.concordkv.server.call;
 
+import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryReservation;
+import io.concordkv.base.budget.MemoryUse;
 import io.grpc.Grpc;
 import io.grpc.ServerCall;
 import java.net.SocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/// Tracks the answers of all calls that are buffered in this process because clients have not read
-/// them.
+/// Tracks the events that are buffered in this process because clients have not read them.
 ///
-/// Above the limit, streams pause, and [#tick()] disconnects the client with the most buffered data
-/// among those that have not read for a minute. This keeps slow clients from blocking the others.
+/// The streams of a keyspace pause while its events have a quarter of the limit for watches, or
+/// find no free memory. [#tick()] then disconnects the client with the most buffered data among
+/// those that have not read for a minute. This keeps slow clients from blocking the others.
 public final class UnsentAnswers {
   private static final long PATIENCE_NANOS = Duration.ofMinutes(1).toNanos();
-  private static final int HEAP_SHARE = 4;
-  private static final long LEAST_BYTES = 32 << 20;
+  private static final int KEYSPACE_SHARE = 4;
 
+  private final MemoryBudget budget;
   private final long limitBytes;
   private final LongSupplier nanos;
   private final Consumer<SocketAddress> disconnect;
-  private final AtomicLong bytes = new AtomicLong();
-  private final Map<ServerCall<?, ?>, Unsent> calls = new ConcurrentHashMap<>();
 
-  /// Tasks that resume the paused calls.
-  private final Map<ServerCall<?, ?>, Runnable> held = new ConcurrentHashMap<>();
+  /// Only keyspaces with unsent events. Changes need the lock of `this`.
+  private final Map<String, Backlog> backlogs = new ConcurrentHashMap<>();
 
   private record Unsent(long bytes, long sinceNanos) {}
 
-  /// @param disconnect closes the connection of a client
-  UnsentAnswers(long limitBytes, LongSupplier nanos, Consumer<SocketAddress> disconnect) {
-    this.limitBytes = limitBytes;
-    this.nanos = nanos;
-    this.disconnect = disconnect;
+  private final class Backlog {
+    final MemoryAccount account;
+    final MemoryReservation memory;
+    final Map<ServerCall<?, ?>, Unsent> calls = new HashMap<>();
+
+    /// Tasks that resume the paused calls.
+    final Map<ServerCall<?, ?>, Runnable> paused = new HashMap<>();
+
+    Backlog(String keyspace) {
+      account = budget.account(MemoryUse.WATCHES, keyspace + " events");
+      memory = account.open();
+    }
+
+    boolean isFull() {
+      return !calls.isEmpty() && (memory.bytes() >= limitBytes || account.freeBytes() == 0);
+    }
+
+    List<Runnable> resumable() {
+      if (paused.isEmpty() || isFull()) {
+        return List.of();
+      }
+      var tasks = List.copyOf(paused.values());
+      paused.clear();
+      return tasks;
+    }
   }
 
-  static UnsentAnswers ofHeap(Consumer<SocketAddress> disconnect) {
-    return new UnsentAnswers(
-        Math.max(LEAST_BYTES, Runtime.getRuntime().maxMemory() / HEAP_SHARE),
-        System::nanoTime,
-        disconnect);
+  /// @param disconnect closes the connection of a client
+  UnsentAnswers(MemoryBudget budget, LongSupplier nanos, Consumer<SocketAddress> disconnect) {
+    this.budget = budget;
+    this.nanos = nanos;
+    this.disconnect = disconnect;
+    limitBytes = budget.limitBytes(MemoryUse.WATCHES) / KEYSPACE_SHARE;
   }
 
   /// Returns the limit of buffered bytes for one of `calls` streams, between `least` and `most`.
   public long share(int calls, long least, long most) {
-    return Math.clamp(limitBytes / 4 / (calls + 1), least, most);
+    return Math.clamp(limitBytes / (calls + 1), least, most);
   }
 
   /// Adds an answer of `size` bytes to the unread ones of `call`.
-  public void add(ServerCall<?, ?> call, long size) {
-    calls.merge(
+  public synchronized void add(String keyspace, ServerCall<?, ?> call, long size) {
+    var backlog = backlogs.computeIfAbsent(keyspace, Backlog::new);
+    backlog.calls.merge(
         call,
         new Unsent(size, nanos.getAsLong()),
         (before, more) -> new Unsent(before.bytes + more.bytes, before.sinceNanos));
-    bytes.addAndGet(size);
+    backlog.memory.charge(size);
   }
 
   /// Removes all answers of `call`: its client has read them, or the call has ended.
-  public void remove(ServerCall<?, ?> call) {
-    var unsent = calls.remove(call);
-    if (unsent != null && bytes.addAndGet(-unsent.bytes) < limitBytes) {
-      resume();
+  public void remove(String keyspace, ServerCall<?, ?> call) {
+    List<Runnable> resumed;
+    synchronized (this) {
+      var backlog = backlogs.get(keyspace);
+      if (backlog == null) {
+        return;
+      }
+      var unsent = backlog.calls.remove(call);
+      if (unsent != null) {
+        backlog.memory.release(unsent.bytes);
+      }
+      if (call.isCancelled()) {
+        backlog.paused.remove(call);
+      }
+      resumed = backlog.resumable();
+      if (backlog.calls.isEmpty()) {
+        backlogs.remove(keyspace);
+      }
     }
+    resumed.forEach(Runnable::run);
   }
 
   /// Returns whether `call` must pause. If so, `resume` runs on any thread when there is room
   /// again.
-  public boolean full(ServerCall<?, ?> call, Runnable resume) {
-    if (bytes.get() < limitBytes) {
+  public boolean full(String keyspace, ServerCall<?, ?> call, Runnable resume) {
+    if (!backlogs.containsKey(keyspace)) {
       return false;
     }
-    held.put(call, resume);
-    if (bytes.get() < limitBytes) {
-      resume();
+    synchronized (this) {
+      var backlog = backlogs.get(keyspace);
+      if (backlog == null || !backlog.isFull()) {
+        return false;
+      }
+      backlog.paused.put(call, resume);
+      return true;
     }
-    return true;
   }
 
   /// Call it periodically, always on the same thread.
   public void tick() {
     long now = nanos.getAsLong();
-    if (bytes.get() < limitBytes) {
-      return;
-    }
-    calls.entrySet().stream()
-        .filter(each -> now - each.getValue().sinceNanos >= PATIENCE_NANOS)
-        .max(Comparator.comparingLong(each -> each.getValue().bytes))
-        .map(each -> each.getKey().getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
-        .ifPresent(disconnect);
-  }
-
-  private void resume() {
-    for (var call : List.copyOf(held.keySet())) {
-      var next = held.remove(call);
-      if (next != null) {
-        next.run();
+    var tasks = new ArrayList<Runnable>();
+    synchronized (this) {
+      for (var backlog : backlogs.values()) {
+        // Other holders may have returned memory.
+        tasks.addAll(backlog.resumable());
+        if (backlog.isFull()) {
+          backlog.calls.entrySet().stream()
+              .filter(each -> now - each.getValue().sinceNanos >= PATIENCE_NANOS)
+              .max(Comparator.comparingLong(each -> each.getValue().bytes))
+              .map(each -> each.getKey().getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
+              .ifPresent(client -> tasks.add(() -> disconnect.accept(client)));
+        }
       }
     }
+    tasks.forEach(Runnable::run);
   }
 }

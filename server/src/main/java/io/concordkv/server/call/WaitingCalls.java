@@ -1,6 +1,7 @@
 package io.concordkv.server.call;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.server.coordination.CallerRequests;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -19,10 +20,17 @@ public final class WaitingCalls {
 
   private final LocalMethods methods;
   private final OpenStreams streams;
+  private final MemoryAccount memory;
 
-  public WaitingCalls(LocalMethods methods, OpenStreams streams) {
+  public WaitingCalls(LocalMethods methods, OpenStreams streams, MemoryAccount memory) {
+    this.memory = memory;
     this.methods = methods;
     this.streams = streams;
+  }
+
+  /// The account for the threads and the answers of streams.
+  public MemoryAccount memory() {
+    return memory;
   }
 
   public OpenStreams streams() {
@@ -52,7 +60,8 @@ public final class WaitingCalls {
 
   /// The errors of inner requests have the code `UNKNOWN`, as in etcd.
   public static Status unknown(StatusException error) {
-    return Status.UNKNOWN.withDescription(error.getStatus().getDescription());
+    var inner = error.getStatus();
+    return Status.UNKNOWN.withDescription(inner.getDescription()).withCause(inner.getCause());
   }
 
   private static final class Waiting implements OpenStreams.Stream {

@@ -1,5 +1,6 @@
 package io.concordkv.server.gateway;
 
+import io.concordkv.server.memory.LimitTrailer;
 import io.grpc.Status;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -25,6 +26,10 @@ final class GatewayErrors {
     headers.put("Content-Type", "application/json");
     if (status.getCode() == Status.Code.UNAUTHENTICATED) {
       headers.put("WWW-Authenticate", message(status));
+    }
+    var limit = LimitTrailer.of(status);
+    if (limit != null) {
+      headers.put("Grpc-Trailer-" + LimitTrailer.NAME, limit);
     }
     return headers;
   }

@@ -3,8 +3,12 @@ package io.concordkv.server.gateway;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.server.local.LocalAnswers;
 import io.concordkv.server.local.LocalMethods;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -19,6 +23,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,14 +35,23 @@ public final class JsonGateway {
   /// Text is longer than the bytes that it stands for.
   private static final long BODY_FACTOR = 2;
 
+  /// The strings and the bytes that are made of a body.
+  private static final int BODY_COPIES = 2;
+
+  /// The memory of an element of a list or an object, once it is parsed.
+  private static final int ELEMENT_BYTES = 160;
+
   /// A sequence of requests.
   public interface Requests {
     /// Waits for the next request. Returns null at the end.
-    @Nullable Message next(Descriptor type) throws JsonException;
+    ///
+    /// @param admit gets each text before it is parsed, and may throw [ConcordException]
+    @Nullable Message next(Descriptor type, Consumer<byte[]> admit) throws JsonException;
   }
 
   private final LocalMethods methods;
   private final long bodyLimitBytes;
+  private final MemoryAccount memory;
   private final BiConsumer<Duration, Runnable> timer;
   private volatile ServerStreamTracer.Factory counts = new Uncounted();
 
@@ -49,8 +63,14 @@ public final class JsonGateway {
   }
 
   /// @param messageBytes limit of a message of the methods
+  /// @param memory has the bodies of open requests
   /// @param timer runs a task after a time
-  public JsonGateway(LocalMethods methods, int messageBytes, BiConsumer<Duration, Runnable> timer) {
+  public JsonGateway(
+      LocalMethods methods,
+      int messageBytes,
+      MemoryAccount memory,
+      BiConsumer<Duration, Runnable> timer) {
+    this.memory = memory;
     this.methods = methods;
     this.bodyLimitBytes = Math.max(NetworkLimits.HTTP_BODY_BYTES, BODY_FACTOR * messageBytes);
     this.timer = timer;
@@ -68,19 +88,49 @@ public final class JsonGateway {
 
   /// Runs the method of `request` with the requests in `body`.
   public void serve(GatewayRequest request, byte[] body, GatewayResponse response) {
-    serve(request, new JsonRequests(body)::next, response);
+    var held = memory.open();
+    try {
+      hold(body, held);
+    } catch (ConcordException e) {
+      GatewayErrors.send(response, ErrorStatuses.of(e));
+      return;
+    }
+    var requests = new JsonRequests(body);
+    serve(request, (type, _) -> requests.next(type), response, held);
+  }
+
+  /// Replaces the memory of the previous body by that of `body`.
+  private void hold(byte[] body, MemoryReservation held) {
+    long elements = 0;
+    for (byte each : body) {
+      elements += each == ',' || each == '{' ? 1 : 0;
+    }
+    long bytes =
+        (long) BODY_COPIES * body.length
+            + ELEMENT_BYTES * Math.min(elements, 2L * JsonRequests.MAX_ELEMENTS);
+    held.release(Long.MAX_VALUE);
+    if (!held.tryAdd(bytes)) {
+      throw memory.refusal(bytes);
+    }
   }
 
   /// Runs the method of `request` with `requests`.
   public void serve(GatewayRequest request, Requests requests, GatewayResponse response) {
+    serve(request, requests, response, memory.open());
+  }
+
+  private void serve(
+      GatewayRequest request, Requests requests, GatewayResponse response, MemoryReservation held) {
     var name = GatewayPaths.method(request.path());
     var method = name == null ? null : methods.find(name);
     if (method == null) {
+      held.close();
       GatewayErrors.send(response, Status.NOT_FOUND.withDescription("Not Found"));
     } else if (!request.method().equals("POST")) {
+      held.close();
       GatewayErrors.send(response, Status.UNIMPLEMENTED.withDescription("Method Not Allowed"));
     } else {
-      var _ = Thread.startVirtualThread(() -> run(method, request, requests, response));
+      var _ = Thread.startVirtualThread(() -> run(method, request, requests, response, held));
     }
   }
 
@@ -88,18 +138,21 @@ public final class JsonGateway {
       ServerMethodDefinition<?, ?> method,
       GatewayRequest request,
       Requests requests,
-      GatewayResponse response) {
+      GatewayResponse response,
+      MemoryReservation held) {
+    Consumer<byte[]> admit = body -> hold(body, held);
     var name = method.getMethodDescriptor().getFullMethodName();
     boolean unary = method.getMethodDescriptor().getType() == MethodType.UNARY;
     var json = new JsonAnswer(response);
     var metadata = CallMetadata.of(request);
     var count = counts.newServerStreamTracer(name, metadata);
     var end = new AtomicBoolean();
-    try (var answers = new LocalAnswers()) {
+    try (held;
+        var answers = new LocalAnswers()) {
       response.whenGone(answers::close);
       limitTime(answers, CallMetadata.timeout(request));
       var type = requestType(method);
-      var first = unary ? requests.next(type) : null;
+      var first = unary ? requests.next(type, admit) : null;
       answers.start(methods, name, metadata, connection(request));
       if (unary) {
         var message = first == null ? DynamicMessage.getDefaultInstance(type) : first;
@@ -110,7 +163,7 @@ public final class JsonGateway {
         ended(end, count, Status.OK);
         json.only(answer);
       } else {
-        var _ = Thread.startVirtualThread(() -> send(requests, type, answers, count));
+        var _ = Thread.startVirtualThread(() -> send(requests, type, admit, answers, count));
         while (true) {
           json.next(sent(count, answers.next()));
         }
@@ -122,6 +175,10 @@ public final class JsonGateway {
     } catch (StatusException e) {
       ended(end, count, e.getStatus());
       end(unary, e.getStatus(), json, response);
+    } catch (ConcordException e) {
+      var status = ErrorStatuses.of(e);
+      ended(end, count, status);
+      GatewayErrors.send(response, status);
     } catch (IOException e) {
       LOG.debug("response ended path={} cause={}", request.path(), e.getMessage());
     } catch (RuntimeException e) {
@@ -164,10 +221,14 @@ public final class JsonGateway {
 
   /// Passes the requests of a stream to its method. A wrong request ends them, as in etcd.
   private static void send(
-      Requests requests, Descriptor type, LocalAnswers answers, ServerStreamTracer count) {
+      Requests requests,
+      Descriptor type,
+      Consumer<byte[]> admit,
+      LocalAnswers answers,
+      ServerStreamTracer count) {
     try {
       while (answers.awaitDemand()) {
-        var next = requests.next(type);
+        var next = requests.next(type, admit);
         if (next == null) {
           break;
         }
@@ -177,6 +238,8 @@ public final class JsonGateway {
     } catch (JsonException e) {
       // The message quotes the request, which may be long and contain values.
       LOG.debug("request of a stream is wrong: {}", e.getMessage());
+    } catch (ConcordException e) {
+      answers.end(ErrorStatuses.of(e));
     }
     answers.halfClose();
   }

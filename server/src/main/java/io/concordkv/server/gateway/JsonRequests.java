@@ -33,7 +33,7 @@ final class JsonRequests {
 
   /// Limit of the elements of all lists in a request. The element `{}` becomes an object, which
   /// needs far more memory than its text, and a body may have 16 MiB.
-  private static final int MAX_ELEMENTS = 100_000;
+  static final int MAX_ELEMENTS = 100_000;
 
   private final byte[] text;
 

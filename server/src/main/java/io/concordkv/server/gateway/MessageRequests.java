@@ -4,6 +4,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Message;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Consumer;
 
 /// Requests that arrive in messages, each of which has one or more of them. One thread adds the
 /// messages, another one reads the requests.
@@ -35,13 +36,15 @@ public final class MessageRequests implements JsonGateway.Requests {
 
   /// Fails at the end. So a call without any request does not start with an empty one.
   @Override
-  public Message next(Descriptor type) throws JsonException {
+  public Message next(Descriptor type, Consumer<byte[]> admit) throws JsonException {
     while (true) {
       var next = current.next(type);
       if (next != null) {
         return next;
       }
-      current = new JsonRequests(take());
+      var message = take();
+      admit.accept(message);
+      current = new JsonRequests(message);
       taken.run();
     }
   }

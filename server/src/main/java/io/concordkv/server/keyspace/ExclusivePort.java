@@ -72,7 +72,7 @@ public final class ExclusivePort {
   private static @Nullable Status refusal(ReceivedMessage<?> request, String keyspace) {
     return switch (request) {
       case ReceivedMessage.Refused<?>(var why) -> why;
-      case ReceivedMessage.Message<?>(var value, _) ->
+      case ReceivedMessage.Message<?>(var value, _, _) ->
           namesOther(value, keyspace) ? ErrorStatuses.of(ErrorCode.PORT_OF_OTHER_KEYSPACE) : null;
     };
   }

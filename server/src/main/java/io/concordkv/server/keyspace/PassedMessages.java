@@ -27,7 +27,12 @@ final class PassedMessages implements MethodDescriptor.Marshaller<byte[]> {
   @Override
   public byte[] parse(InputStream stream) {
     try {
-      return stream.readAllBytes();
+      if (!(stream instanceof KnownLength)) {
+        return stream.readAllBytes();
+      }
+      var message = new byte[stream.available()];
+      int _ = stream.readNBytes(message, 0, message.length);
+      return message;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -1,9 +1,11 @@
 package io.concordkv.server.keyspace;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.server.local.LocalMethods;
+import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.memory.PassedMemory;
 import io.concordkv.server.wire.ErrorStatuses;
-import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -28,9 +30,11 @@ public final class RequestProxy {
       Metadata.Key.of("concord-passed-on-twice", Metadata.ASCII_STRING_MARSHALLER);
 
   private final NodeChannels channels;
+  private final MemoryBudget budget;
   private final LongAdder calls = new LongAdder();
 
-  public RequestProxy(NodeChannels channels) {
+  public RequestProxy(NodeChannels channels, MemoryBudget budget) {
+    this.budget = budget;
     this.channels = channels;
   }
 
@@ -125,7 +129,8 @@ public final class RequestProxy {
     }
     headers.put(
         received.containsKey(PASSED) ? PASSED_TWICE : PASSED, address == null ? "" : address);
-    var onward = channel.newCall(method, CallOptions.DEFAULT);
-    return new PassedCall<>(call, onward).start(headers);
+    boolean raw = method.getResponseMarshaller() instanceof PassedMessages;
+    return new PassedMemory<>(new KeyspaceMemory(budget, name.keyspace()), method, call, raw)
+        .start(channel, headers, onward -> new PassedCall<>(call, onward).start(headers));
   }
 }

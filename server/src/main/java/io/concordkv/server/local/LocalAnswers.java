@@ -15,7 +15,8 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /// The answers of one local call. A thread takes them one by one, and waits for each. The call
-/// pauses while an answer waits here. Close it to release the call.
+/// pauses while an answer waits here, and keeps the memory of an answer until the thread asks for
+/// the next one. Close it to release the call.
 public final class LocalAnswers implements LocalCall.Receiver, AutoCloseable {
   private final BlockingQueue<Object> arrived = new LinkedBlockingQueue<>();
 
@@ -23,6 +24,10 @@ public final class LocalAnswers implements LocalCall.Receiver, AutoCloseable {
   private final Semaphore demand = new Semaphore(0);
 
   private @Nullable LocalCall<?, ?> call;
+
+  /// Whether the reading thread has had an answer.
+  private boolean taken;
+
   private boolean closed;
   private boolean over;
   private Runnable sent = () -> {};
@@ -77,14 +82,15 @@ public final class LocalAnswers implements LocalCall.Receiver, AutoCloseable {
   /// As [#next(MethodDescriptor)], for any method.
   public Object next() throws StatusException {
     try {
+      if (taken && arrived.isEmpty()) {
+        started().drained();
+      }
       var next = arrived.take();
       if (next instanceof Status status) {
         arrived.add(status);
         throw status.asException();
       }
-      if (arrived.isEmpty()) {
-        started().drained();
-      }
+      taken = true;
       return next;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -133,6 +133,7 @@ public final class LocalCall<Q, A> extends ServerCall<Q, A> {
       if (!ended) {
         ended = true;
         cancelled = true;
+        event(listener::onCancel);
         receiver.closed(Status.UNKNOWN, () -> {});
       }
     }

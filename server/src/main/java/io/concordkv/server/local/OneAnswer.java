@@ -8,11 +8,18 @@ import org.jspecify.annotations.Nullable;
 public final class OneAnswer<A> implements LocalCall.Receiver {
   private final Consumer<A> done;
   private final Consumer<Status> failed;
+  private final Consumer<Runnable> whenSent;
   private @Nullable Object answer;
 
   /// @param done gets the answer
   /// @param failed gets the status of a call without one
   public OneAnswer(Consumer<A> done, Consumer<Status> failed) {
+    this(done, failed, Runnable::run);
+  }
+
+  /// @param whenSent runs a task when the answer needs no more memory
+  public OneAnswer(Consumer<A> done, Consumer<Status> failed, Consumer<Runnable> whenSent) {
+    this.whenSent = whenSent;
     this.done = done;
     this.failed = failed;
   }
@@ -32,7 +39,8 @@ public final class OneAnswer<A> implements LocalCall.Receiver {
     } else {
       done.accept((A) answer);
     }
-    sent.run();
+    answer = null;
+    whenSent.accept(sent);
   }
 
   @Override

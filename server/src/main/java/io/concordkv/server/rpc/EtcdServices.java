@@ -26,7 +26,6 @@ import io.concordkv.server.auth.AuthOptions;
 import io.concordkv.server.call.AuditedCalls;
 import io.concordkv.server.call.LeaderRule;
 import io.concordkv.server.call.MemberTypeRule;
-import io.concordkv.server.call.OpenRequests;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.PermissionRule;
 import io.concordkv.server.call.ProcessLimits;
@@ -39,8 +38,11 @@ import io.concordkv.server.call.UnknownMethods;
 import io.concordkv.server.call.WaitingCalls;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
+import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.keyspace.MemberHeader;
+import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.LocalMethods;
+import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.sharded.ShardAccess;
 import io.concordkv.server.sharded.ShardedCalls;
 import io.concordkv.server.sharded.ShardedRules;
@@ -74,6 +76,7 @@ public final class EtcdServices implements KeyspaceStreams {
   private final PermissionRule permissionRule;
   private final OpenStreams streams;
   private final ProcessLimits process;
+  private final KeyspaceMemory memory;
   private final RequestLimits limits;
   private final AuthOptions auth;
   private final @Nullable AuditLog audit;
@@ -108,7 +111,7 @@ public final class EtcdServices implements KeyspaceStreams {
         limits,
         auth,
         audit,
-        ProcessLimits.of(auth, slowCalls, disconnect),
+        ProcessLimits.of(node.memory(), auth, slowCalls, disconnect),
         services -> services.wholeCluster(node, keyspaces),
         "",
         (_, service) -> service);
@@ -133,6 +136,7 @@ public final class EtcdServices implements KeyspaceStreams {
     this.auth = auth;
     this.audit = audit;
     this.process = process;
+    memory = memoryOf(keyspace.isEmpty() ? KeyspaceSelector.DEFAULT : keyspace);
     leaderRule =
         new LeaderRule(observer -> {
           // The first call of another keyspace creates its services. It does not wait for the node,
@@ -156,10 +160,11 @@ public final class EtcdServices implements KeyspaceStreams {
                     WatchGrpc.getWatchMethod(),
                     WatchRequest.parser(),
                     (call, headers) ->
-                        WatchCall.start(call, headers, store, streams, process.unsentEvents()))
+                        WatchCall.start(
+                            call, headers, store, streams, memory, process.unsentEvents()))
                 .build(),
             new LeaseService(store, streams).bind(service(LeaseGrpc.SERVICE_NAME)));
-    var waits = new WaitingCalls(new LocalMethods(data), streams);
+    var waits = new WaitingCalls(new LocalMethods(data), streams, memory.watches());
     var etcd =
         List.of(
             new LockService(waits).bind(service(LockGrpc.SERVICE_NAME)),
@@ -167,7 +172,7 @@ public final class EtcdServices implements KeyspaceStreams {
             new AuthService(store.accounts(), logins).bind(service(AuthGrpc.SERVICE_NAME)),
             new MaintenanceService(store, limits, streams)
                 .bind(inspections(MaintenanceGrpc.SERVICE_NAME)),
-            new StoreService(gateway, store.access(), limits, streams, keyspace)
+            new StoreService(gateway, store.access(), limits, streams, memory, keyspace)
                 .bind(service(StoreGrpc.SERVICE_NAME)),
             new HealthService(streams).bind(inspections(HealthGrpc.SERVICE_NAME)));
     definitions =
@@ -242,7 +247,8 @@ public final class EtcdServices implements KeyspaceStreams {
         new ShardedRules(router),
         new ShardedCalls(gateway.methods(), name),
         new KeyspaceClusterService(node.membership(), members),
-        new StoreService(gateway, node.access(), limits, streams, name),
+        new StoreService(gateway, node.access(), limits, streams, memoryOf(name), name),
+        memoryOf(name),
         process,
         limits,
         service ->
@@ -290,17 +296,22 @@ public final class EtcdServices implements KeyspaceStreams {
         guard);
   }
 
+  /// The memory for the calls to a keyspace, or to a shard of it.
+  public KeyspaceMemory memoryOf(String name) {
+    return new KeyspaceMemory(process.budget(), ShardName.parse(name).keyspace());
+  }
+
   private ServiceBuilder service(String name) {
-    return service(name, process.requests());
+    return service(name, memory);
   }
 
   /// As [#service(String)], for requests of operators. A separate limit lets them pass while
   /// clients overload the server.
   private ServiceBuilder inspections(String name) {
-    return service(name, process.inspections());
+    return service(name, memory.ofOperators());
   }
 
-  private ServiceBuilder service(String name, OpenRequests open) {
+  private ServiceBuilder service(String name, KeyspaceMemory open) {
     return new ServiceBuilder(
         name,
         leaderRule,

@@ -25,6 +25,7 @@ import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
+import io.concordkv.server.local.OneAnswer;
 import io.concordkv.server.sharded.ShardCompaction;
 import io.concordkv.server.sharded.ShardedCalls;
 import io.grpc.ServerServiceDefinition;
@@ -154,7 +155,11 @@ final class KeyspaceService {
             long shard = map.shardsOf(keyspace.id()).getFirst().id();
             var method = KeyspacesGrpc.getResetRootMethod();
             hosted.whenServed(
-                map, name, () -> requests.pass(shard, method, request, call::answer, call::fail));
+                map,
+                name,
+                () ->
+                    requests.pass(
+                        shard, method, request, new OneAnswer<>(call::answer, call::fail)));
           }
         }));
   }

@@ -1,25 +1,25 @@
 package io.concordkv.server.rpc;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.proto.v3electionpb.LeaderRequest;
 import io.concordkv.proto.v3electionpb.LeaderResponse;
-import io.concordkv.server.call.LongCall;
+import io.concordkv.server.call.PacedCall;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.WaitingCalls;
 import io.concordkv.server.coordination.CallerRequests;
 import io.concordkv.server.coordination.ClientElection;
+import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.StatusException;
-import java.util.concurrent.Semaphore;
 
 /// A stream of the leaders of an election. While the client does not read, no further changes are
 /// read for it.
-final class ObserveCall extends LongCall<LeaderRequest, LeaderResponse> {
+final class ObserveCall extends PacedCall<LeaderRequest, LeaderResponse> {
   private final CallerRequests requests;
-  private final Semaphore ready = new Semaphore(0);
-  private volatile boolean ended;
+  private final MemoryAccount memory;
 
   ObserveCall(
       ServerCall<ReceivedMessage<LeaderRequest>, LeaderResponse> call,
@@ -27,42 +27,37 @@ final class ObserveCall extends LongCall<LeaderRequest, LeaderResponse> {
       WaitingCalls calls) {
     super(call, headers, calls.streams());
     requests = calls.requests(headers, call.getAttributes());
+    memory = calls.memory();
   }
 
   @Override
   protected void received(LeaderRequest request) {
     open();
-    var _ =
-        Thread.startVirtualThread(() -> {
-          try {
-            new ClientElection(requests, request.getName()).observe(this::changed);
-          } catch (StatusException e) {
-            end(WaitingCalls.unknown(e));
-          }
-        });
+    start(() -> {
+      try {
+        new ClientElection(requests, request.getName()).observe(this::changed);
+      } catch (StatusException e) {
+        end(WaitingCalls.unknown(e));
+      }
+    });
   }
 
   private void changed(LeaderResponse leader) {
-    while (!call().isReady() && !ended) {
-      ready.acquireUninterruptibly();
+    long bytes = leader.getSerializedSize();
+    try (var unsent = memory.open()) {
+      if (bytes <= KeyspaceMemory.STREAM_BYTES || unsent.tryAdd(bytes)) {
+        sendPaced(leader);
+      } else {
+        end(ErrorStatuses.of(memory.refusal(bytes)));
+      }
+    } catch (StatusException e) {
+      end(e.getStatus());
     }
-    boolean _ = send(leader);
-  }
-
-  @Override
-  public void onReady() {
-    ready.release();
-  }
-
-  @Override
-  public void onCancel() {
-    end(ErrorStatuses.of(ErrorCode.CANCELED));
   }
 
   @Override
   protected void ended() {
-    ended = true;
+    super.ended();
     requests.end(ErrorStatuses.of(ErrorCode.CANCELED));
-    ready.release();
   }
 }

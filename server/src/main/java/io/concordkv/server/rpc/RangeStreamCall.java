@@ -58,6 +58,11 @@ final class RangeStreamCall extends ServerCall.Listener<ReceivedMessage<RangeReq
   private @Nullable ResponseHeader header;
   private boolean waiting;
 
+  /// Releases the memory of the page that the client has not read.
+  private Runnable sent = () -> {};
+
+  private boolean closed;
+
   /// Written under the lock of this call, which also guards sending.
   private volatile boolean ended;
 
@@ -109,7 +114,7 @@ final class RangeStreamCall extends ServerCall.Listener<ReceivedMessage<RangeReq
     switch (request) {
       case null -> end(Status.INTERNAL.withDescription("Half-closed without a request"));
       case ReceivedMessage.Refused<RangeRequest>(var why) -> end(why);
-      case ReceivedMessage.Message<RangeRequest>(var value, _) -> begin(value);
+      case ReceivedMessage.Message<RangeRequest>(var value, _, _) -> begin(value);
     }
   }
 
@@ -159,7 +164,7 @@ final class RangeStreamCall extends ServerCall.Listener<ReceivedMessage<RangeReq
 
   @Override
   public void failed(ConcordException error) {
-    end(ErrorStatuses.of(error.code()));
+    end(ErrorStatuses.of(error));
   }
 
   @Override
@@ -181,6 +186,22 @@ final class RangeStreamCall extends ServerCall.Listener<ReceivedMessage<RangeReq
   public void onCancel() {
     streams.remove(this);
     end.cancelled();
+    onComplete();
+  }
+
+  @Override
+  public synchronized void onComplete() {
+    closed = true;
+    sent.run();
+  }
+
+  @Override
+  public synchronized void whenSent(Runnable task) {
+    if (!closed && (waiting || ended)) {
+      sent = task;
+    } else {
+      task.run();
+    }
   }
 
   private void send(@Nullable ResponseHeader header, Result.Ranged page) {
@@ -241,6 +262,7 @@ final class RangeStreamCall extends ServerCall.Listener<ReceivedMessage<RangeReq
   public synchronized void onReady() {
     if (waiting) {
       waiting = false;
+      sent.run();
       readPage();
     }
   }

@@ -1,6 +1,9 @@
 package io.concordkv.server.rpc;
 
+import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
@@ -11,8 +14,9 @@ import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.PacedCall;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.keyspace.KeyspaceShards;
+import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.sharded.ShardRequests;
-import io.concordkv.server.sharded.ShardWatch;
+import io.concordkv.server.sharded.ShardWatches;
 import io.concordkv.server.store.KeyspaceCalls;
 import io.concordkv.server.store.StoreGateway;
 import io.concordkv.server.wire.ByteStrings;
@@ -23,6 +27,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -48,6 +53,11 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
 
   private final StoreGateway gateway;
   private final KeyspaceCalls calls;
+  private final MemoryAccount account;
+
+  /// Has the threads, one for each shard.
+  private final MemoryReservation memory;
+
   private final List<WatchPosition> begun = new ArrayList<>();
   private final CountDownLatch all = new CountDownLatch(1);
   private volatile @Nullable ShardRequests requests;
@@ -58,9 +68,12 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
       Metadata headers,
       OpenStreams streams,
       StoreGateway gateway,
+      MemoryAccount account,
       String selected) {
     super(call, headers, streams);
     this.gateway = gateway;
+    this.account = account;
+    memory = account.open();
     calls = new KeyspaceCalls(gateway.methods(), selected, headers, call.getAttributes(), _ -> {});
     open();
   }
@@ -83,6 +96,11 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
   private void begin(WatchRangeRequest request, KeyspaceShards keyspace, ShardRequests requests) {
     var range = request.getRange();
     var shards = keyspace.router().shards(KvRequests.span(range.getKey(), range.getRangeEnd()));
+    long bytes = KeyspaceMemory.STREAM_BYTES * shards.size();
+    if (!memory.tryAdd(bytes)) {
+      end(ErrorStatuses.of(account.refusal(bytes)));
+      return;
+    }
     var watch =
         WatchCreateRequest.newBuilder()
             .setKey(range.getKey())
@@ -97,10 +115,13 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
         end(OTHER_KEYSPACE);
         return;
       }
-      var one = new ShardWatch(requests, shard.id(), watch.setStartRevision(start).build());
-      works.add(() ->
-          one.run(response -> {
-            var position = position(keyspace.id(), shard, one.position());
+      var one = new ShardWatches(requests, shard.id());
+      works.add(one::run);
+      one.add(
+          1,
+          watch.setStartRevision(start).build(),
+          (response, revision) -> {
+            var position = position(keyspace.id(), shard, revision);
             if (response.getCanceled()) {
               throw canceled(response).asException();
             } else if (response.getCreated()) {
@@ -112,7 +133,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
                       .addCursor(position)
                       .build());
             }
-          }));
+          });
     }
     if (works.isEmpty()) {
       end(EMPTY_RANGE);
@@ -163,15 +184,25 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
     }
   }
 
+  /// A shard has only a text for the end of a watch. It ends with the text of the error.
   private static Status canceled(WatchResponse response) {
-    return response.getCompactRevision() > 0
-        ? COMPACTED
-        : Status.FAILED_PRECONDITION.withDescription(response.getCancelReason());
+    var reason = response.getCancelReason();
+    if (reason.startsWith(ErrorCode.MEMORY_LIMIT.message())) {
+      return ErrorStatuses.of(new ConcordException(ErrorCode.TOO_MANY_REQUESTS, reason));
+    } else if (response.getCompactRevision() > 0) {
+      return COMPACTED;
+    }
+    return Arrays.stream(ErrorCode.values())
+        .filter(code -> reason.endsWith(code.message()))
+        .map(ErrorStatuses::of)
+        .findFirst()
+        .orElse(Status.FAILED_PRECONDITION.withDescription(reason));
   }
 
   @Override
   protected void ended() {
     super.ended();
+    memory.close();
     var sent = requests;
     if (sent != null) {
       sent.end(ErrorStatuses.of(ErrorCode.CANCELED));

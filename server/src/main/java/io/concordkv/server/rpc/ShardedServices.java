@@ -18,6 +18,7 @@ import io.concordkv.server.call.ProcessLimits;
 import io.concordkv.server.call.RefusedCalls;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.local.LocalMethods;
+import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.sharded.ShardedCalls;
 import io.concordkv.server.sharded.ShardedKvService;
 import io.concordkv.server.sharded.ShardedMaintenance;
@@ -44,6 +45,7 @@ public final class ShardedServices implements KeyspaceStreams {
   private final PermissionRule permissionRule = PermissionRule.none();
   private final OpenStreams streams = new OpenStreams(leaderRule);
   private final ProcessLimits process;
+  private final KeyspaceMemory memory;
   private final RequestLimits limits;
   private final List<ServerServiceDefinition> definitions;
 
@@ -57,10 +59,12 @@ public final class ShardedServices implements KeyspaceStreams {
       ShardedCalls calls,
       KeyspaceClusterService members,
       StoreService store,
+      KeyspaceMemory memory,
       ProcessLimits process,
       RequestLimits limits,
       UnaryOperator<ServerServiceDefinition> guard) {
     this.process = process;
+    this.memory = memory;
     this.limits = limits;
     definitions =
         defaults.stream()
@@ -68,13 +72,15 @@ public final class ShardedServices implements KeyspaceStreams {
               var name = service.getServiceDescriptor().getName();
               return switch (name) {
                 case KVGrpc.SERVICE_NAME ->
-                    new ShardedKvService(rules, calls, limits, streams).bind(service(name));
+                    new ShardedKvService(rules, calls, limits, streams, memory).bind(service(name));
                 case WatchGrpc.SERVICE_NAME ->
                     service(name).stream(
                             WatchGrpc.getWatchMethod(),
                             WatchRequest.parser(),
                             (call, headers) ->
-                                new ShardedWatchCall(call, headers, streams, rules, calls).begin())
+                                new ShardedWatchCall(
+                                        call, headers, streams, rules, calls, memory.watches())
+                                    .begin())
                         .build();
                 case ClusterGrpc.SERVICE_NAME -> members.bind(service(name));
                 case StoreGrpc.SERVICE_NAME -> store.bind(service(name));
@@ -103,7 +109,7 @@ public final class ShardedServices implements KeyspaceStreams {
         leaderRule,
         memberTypeRule,
         permissionRule,
-        process.requests(),
+        memory,
         process.slowCalls(),
         limits.receiveBytes());
   }

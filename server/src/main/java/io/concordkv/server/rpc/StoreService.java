@@ -1,5 +1,6 @@
 package io.concordkv.server.rpc;
 
+import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.node.access.AccessControl;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.CommitResponse;
@@ -20,6 +21,8 @@ import io.concordkv.server.call.RefusedCalls;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.keyspace.KeyspaceSelector;
+import io.concordkv.server.memory.AssembledAnswer;
+import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.store.KeyspaceCalls;
 import io.concordkv.server.store.LockedRead;
 import io.concordkv.server.store.PointRead;
@@ -27,7 +30,10 @@ import io.concordkv.server.store.StoreGateway;
 import io.concordkv.server.wire.RequestLimits;
 import io.grpc.Context;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.StatusException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /// Reads and commits over several keyspaces.
 final class StoreService {
@@ -35,12 +41,13 @@ final class StoreService {
   private static final long COMMIT_MILLIS = 10_000;
 
   /// Size of an answer from which a separate thread encodes it.
-  private static final int LARGE_PAIRS = 1000;
+  private static final int LARGE_BYTES = 128 << 10;
 
   private final StoreGateway gateway;
   private final AccessControl access;
   private final RequestLimits limits;
   private final OpenStreams streams;
+  private final MemoryAccount watches;
   private final String keyspace;
 
   /// @param keyspace the keyspace whose services include this one; empty: the default one
@@ -49,9 +56,11 @@ final class StoreService {
       AccessControl access,
       RequestLimits limits,
       OpenStreams streams,
+      KeyspaceMemory memory,
       String keyspace) {
     this.gateway = gateway;
     this.streams = streams;
+    watches = memory.watches();
     this.access = access;
     this.limits = limits;
     this.keyspace = keyspace.isEmpty() ? KeyspaceSelector.DEFAULT : keyspace;
@@ -65,7 +74,7 @@ final class StoreService {
             StoreGrpc.getWatchMethod(),
             WatchRangeRequest.parser(),
             (call, headers) ->
-                new RangeWatchCall(call, headers, streams, gateway, keyspace).begin())
+                new RangeWatchCall(call, headers, streams, gateway, watches, keyspace).begin())
         .unary(StoreGrpc.getLockMethod(), LockRequest.parser(), this::lock)
         .unary(StoreGrpc.getReleaseMethod(), ReleaseRequest.parser(), this::release)
         .unary(StoreGrpc.getListTransactionsMethod(), ListTransactionsRequest.parser(), this::list)
@@ -79,16 +88,31 @@ final class StoreService {
   }
 
   private void read(ReadRequest request, UnaryCall<ReadResponse> call) {
-    var calls = calls(call);
+    read(request, call, call.assemble());
+  }
+
+  private void read(ReadRequest request, UnaryCall<ReadResponse> call, AssembledAnswer memory) {
+    var context = Context.current();
+    Consumer<Status> failed =
+        status -> {
+          if (memory.lacks()) {
+            var _ =
+                Thread.startVirtualThread(context.wrap(() -> retry(request, call, memory, status)));
+          } else {
+            call.fail(status);
+          }
+        };
+    var calls =
+        new KeyspaceCalls(gateway.methods(), keyspace, call.headers(), call.attributes(), failed);
     call.whenCancelled(calls::end);
     new PointRead(
             calls,
             gateway,
             request,
             limits.txnOperations(),
+            memory,
             response -> {
-              if (response.getResultsList().stream()
-                  .anyMatch(result -> result.getPairsCount() > LARGE_PAIRS)) {
+              if (response.getSerializedSize() > LARGE_BYTES) {
                 var _ = Thread.startVirtualThread(() -> call.answer(response));
               } else {
                 call.answer(response);
@@ -96,6 +120,16 @@ final class StoreService {
             },
             call::fail)
         .start();
+  }
+
+  private void retry(
+      ReadRequest request, UnaryCall<ReadResponse> call, AssembledAnswer memory, Status failure) {
+    try {
+      memory.awaitRetry(failure);
+      read(request, call, memory);
+    } catch (StatusException e) {
+      call.fail(e.getStatus());
+    }
   }
 
   private void commit(CommitRequest request, UnaryCall<CommitResponse> call) {
@@ -120,6 +154,7 @@ final class StoreService {
                     gateway.methods(), keyspace, call.headers(), call.attributes(), failed),
             request.getReadsList(),
             limits.txnOperations(),
+            call.assemble(),
             call::answer);
     gateway.lock(
         request,

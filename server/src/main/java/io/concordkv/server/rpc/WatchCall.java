@@ -1,6 +1,8 @@
 package io.concordkv.server.rpc;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.mvcc.watch.WatchAnswer;
 import io.concordkv.mvcc.watch.WatchSink;
 import io.concordkv.node.EtcdStore;
@@ -12,11 +14,14 @@ import io.concordkv.server.call.LongCall;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.UnsentAnswers;
+import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.WatchMessages;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /// One watch stream. It passes the messages of the client to the watch handle of the node, and the
 /// events of the node to the client. A half-close by the client does not end the stream, as in
@@ -28,25 +33,35 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
 
   private static final int LEAST_READY_BYTES = 32 << 10;
 
-  /// New watches that may delay other calls. A client may create ten thousand at a time.
-  private static final int CREATED_AT_ONCE = 16;
+  /// Requests that may delay other calls. A client may create ten thousand watches at a time.
+  private static final int REQUESTS_AT_ONCE = 16;
 
   private final EtcdStore store;
   private final UnsentAnswers unsent;
+  private final String keyspace;
+  private final MemoryAccount account;
+  private final MemoryReservation watches;
   private final WatchHandle handle;
   private final WatchAnswerQueue answers = new WatchAnswerQueue(this::send, this::resume);
 
-  private int created;
+  private int requests;
+
+  /// Whether the next request waits until the client reads.
+  private final AtomicBoolean stalled = new AtomicBoolean();
 
   private WatchCall(
       ServerCall<ReceivedMessage<WatchRequest>, WatchResponse> call,
       Metadata headers,
       EtcdStore store,
       OpenStreams streams,
+      KeyspaceMemory memory,
       UnsentAnswers unsent) {
     super(call, headers, streams);
     this.store = store;
     this.unsent = unsent;
+    keyspace = memory.keyspace();
+    account = memory.watches();
+    watches = account.open();
     call.setOnReadyThreshold((int) unsent.share(streams.size(), LEAST_READY_BYTES, READY_BYTES));
     open();
     this.handle = store.watch(this, sender());
@@ -57,49 +72,70 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
       Metadata headers,
       EtcdStore store,
       OpenStreams streams,
+      KeyspaceMemory memory,
       UnsentAnswers unsent) {
-    return new WatchCall(call, headers, store, streams, unsent).begin();
+    return new WatchCall(call, headers, store, streams, memory, unsent).begin();
   }
 
   @Override
   protected void received(WatchRequest request) {
     switch (request.getRequestUnionCase()) {
-      case CREATE_REQUEST -> {
-        handle.create(WatchMessages.create(request.getCreateRequest()));
-        if (++created % CREATED_AT_ONCE == 0) {
-          handle.after(this::next);
-          return;
-        }
-      }
+      case CREATE_REQUEST -> handle.create(WatchMessages.create(request.getCreateRequest()));
       case CANCEL_REQUEST -> handle.cancel(request.getCancelRequest().getWatchId());
       case PROGRESS_REQUEST -> handle.progress();
       case REQUESTUNION_NOT_SET -> {
         // Ignore request types that this API level does not know.
       }
     }
-    next();
+    if (++requests % REQUESTS_AT_ONCE == 0
+        || request.getSerializedSize() > KeyspaceMemory.STREAM_BYTES) {
+      handle.after(() -> {
+        stalled.set(true);
+        readOn();
+      });
+    } else {
+      next();
+    }
+  }
+
+  /// Requests have answers, so a client that does not read cannot send more of them.
+  private void readOn() {
+    if (call().isReady() && stalled.compareAndSet(true, false)) {
+      next();
+    }
+  }
+
+  @Override
+  public @Nullable String reserve(long bytes) {
+    return watches.tryAdd(bytes) ? null : account.refusal(bytes).getMessage();
+  }
+
+  @Override
+  public void release(long bytes) {
+    watches.release(bytes);
   }
 
   @Override
   public void onReady() {
-    unsent.remove(call());
+    unsent.remove(keyspace, call());
+    readOn();
     handle.drained();
   }
 
   @Override
   public void onComplete() {
-    unsent.remove(call());
+    unsent.remove(keyspace, call());
   }
 
   @Override
   public void onCancel() {
-    unsent.remove(call());
+    unsent.remove(keyspace, call());
     end(ErrorStatuses.of(ErrorCode.WATCH_CANCELED));
   }
 
   @Override
   public boolean ready() {
-    return answers.isEmpty() && call().isReady() && !unsent.full(call(), handle::drained);
+    return answers.isEmpty() && call().isReady() && !unsent.full(keyspace, call(), handle::drained);
   }
 
   @Override
@@ -114,10 +150,10 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
   private void send(Header header, WatchAnswer answer) {
     var message = WatchMessages.answer(AnswerHeaders.of(header), answer);
     if (send(message) && !call().isReady()) {
-      unsent.add(call(), message.getSerializedSize());
+      unsent.add(keyspace, call(), message.getSerializedSize());
       // The client may have read everything in the meantime, or the call may have ended.
       if (call().isReady() || call().isCancelled()) {
-        unsent.remove(call());
+        unsent.remove(keyspace, call());
       }
     }
   }
@@ -125,5 +161,6 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
   @Override
   protected void ended() {
     handle.close();
+    watches.close();
   }
 }

@@ -6,6 +6,7 @@ import io.concordkv.proto.etcdserverpb.DeleteRangeResponse;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.server.memory.AssembledAnswer;
 import io.grpc.StatusException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -21,11 +22,11 @@ public final class MergedDelete {
 
   /// Blocks, so use it on a virtual thread.
   public static DeleteRangeResponse run(
-      ShardRequests requests, List<Long> shards, DeleteRangeRequest request)
+      ShardRequests requests, List<Long> shards, DeleteRangeRequest request, AssembledAnswer memory)
       throws StatusException {
     List<DeleteRangeResponse> answers;
     try {
-      answers = requests.all(shards, KVGrpc.getDeleteRangeMethod(), request);
+      answers = requests.all(shards, KVGrpc.getDeleteRangeMethod(), request, memory);
     } catch (StatusException e) {
       var status = e.getStatus();
       throw status

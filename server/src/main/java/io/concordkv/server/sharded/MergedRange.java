@@ -1,14 +1,13 @@
 package io.concordkv.server.sharded;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.base.ErrorCode;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest.SortOrder;
 import io.concordkv.proto.etcdserverpb.RangeRequest.SortTarget;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.mvccpb.KeyValue;
-import io.concordkv.server.wire.ErrorStatuses;
+import io.concordkv.server.memory.AssembledAnswer;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.util.ArrayList;
@@ -29,9 +28,6 @@ public final class MergedRange {
   private static final Comparator<KeyValue> BY_KEY =
       Comparator.comparing(KeyValue::getKey, BY_BYTES);
 
-  /// Limit of the pairs in an answer.
-  private static final long MOST_BYTES = Math.max(64L << 20, Runtime.getRuntime().maxMemory() / 8);
-
   private static final int MAX_ATTEMPTS = 3;
 
   private final ShardRequests requests;
@@ -39,9 +35,11 @@ public final class MergedRange {
   private final RangeRequest request;
   private final RangeResponse.Builder answer =
       RangeResponse.newBuilder().setHeader(ResponseHeader.getDefaultInstance());
-  private long bytes;
+  private final AssembledAnswer memory;
 
-  private MergedRange(ShardRequests requests, List<Long> shards, RangeRequest request) {
+  private MergedRange(
+      ShardRequests requests, List<Long> shards, RangeRequest request, AssembledAnswer memory) {
+    this.memory = memory;
     this.requests = requests;
     this.shards = shards;
     this.request = request;
@@ -50,15 +48,19 @@ public final class MergedRange {
   /// Blocks, so use it on a virtual thread.
   ///
   /// @param request has passed [ShardedRules#check(RangeRequest)]
-  public static RangeResponse read(ShardRequests requests, List<Long> shards, RangeRequest request)
+  public static RangeResponse read(
+      ShardRequests requests, List<Long> shards, RangeRequest request, AssembledAnswer memory)
       throws StatusException {
-    for (int attempt = 1; ; attempt++) {
+    int attempt = 1;
+    while (true) {
       try {
-        return new MergedRange(requests, shards, request).read();
+        return new MergedRange(requests, shards, request, memory).read();
       } catch (StatusException e) {
         // A compaction between two pages of a shard.
-        if (e.getStatus().getCode() != Status.Code.OUT_OF_RANGE || attempt == MAX_ATTEMPTS) {
-          throw e;
+        if (e.getStatus().getCode() == Status.Code.OUT_OF_RANGE && attempt++ < MAX_ATTEMPTS) {
+          memory.clear();
+        } else {
+          memory.awaitRetry(e.getStatus());
         }
       }
     }
@@ -91,22 +93,14 @@ public final class MergedRange {
   private List<KeyValue> scan(long limit) throws StatusException {
     var plain = part().clearSortOrder().clearSortTarget().setLimit(limit).build();
     var pairs = new ArrayList<KeyValue>();
-    try (var scan = new MergedScan(requests, shards, plain)) {
+    try (var scan = new MergedScan(requests, shards, plain, memory, true)) {
       answer.setCount(scan.count());
       while (scan.hasNext() && (limit <= 0 || pairs.size() < limit)) {
-        pairs.add(counted(scan.next()));
+        pairs.add(scan.next());
       }
       answer.setMore(scan.hasNext());
     }
     return pairs;
-  }
-
-  private KeyValue counted(KeyValue pair) throws StatusException {
-    bytes += pair.getSerializedSize();
-    if (bytes > MOST_BYTES) {
-      throw ErrorStatuses.of(ErrorCode.ANSWER_TOO_LARGE).asException();
-    }
-    return pair;
   }
 
   /// Sends the request to all shards, and returns the pairs of all answers.
@@ -118,15 +112,13 @@ public final class MergedRange {
       for (long shard : shards) {
         var read = new ShardRead(requests, shard);
         reads.add(read);
-        read.send(part);
+        read.send(part, memory.part());
       }
       for (var read : reads) {
         var received = read.receive();
         answer.setCount(answer.getCount() + received.getCount());
         answer.setMore(answer.getMore() || received.getMore());
-        for (var pair : received.getKvsList()) {
-          pairs.add(counted(pair));
-        }
+        pairs.addAll(received.getKvsList());
       }
     } finally {
       reads.forEach(ShardRead::close);

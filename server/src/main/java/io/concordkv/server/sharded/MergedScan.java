@@ -1,9 +1,11 @@
 package io.concordkv.server.sharded;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.server.memory.AssembledAnswer;
 import io.grpc.StatusException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -19,9 +21,12 @@ import java.util.PriorityQueue;
 /// The methods block, so use them on a virtual thread.
 final class MergedScan implements AutoCloseable {
   /// Target size of the pages of all shards together. The number of keys per page adapts to it.
-  private static final int BYTES = 4 << 20;
+  static final int BYTES = 4 << 20;
 
   private static final int LARGEST_PAGE = 10_000;
+
+  /// A page of several keys that exceeds the target size by this factor is read again with fewer.
+  private static final int EXCESS = 4;
 
   /// Limit of the keys in the first page, while the size of the values is unknown.
   private static final int FIRST_PAGE = 16;
@@ -37,6 +42,8 @@ final class MergedScan implements AutoCloseable {
       ByteString.unsignedLexicographicalComparator();
 
   private final ShardRequests requests;
+  private final AssembledAnswer memory;
+  private final boolean keepsPairs;
   private final int pageBytes;
   private final List<Pages> all = new ArrayList<>();
   private final PriorityQueue<Pages> unread =
@@ -47,7 +54,16 @@ final class MergedScan implements AutoCloseable {
   ///
   /// @param range without a revision and a sort order. The limit is a hint for the size of the
   ///   pages
-  MergedScan(ShardRequests requests, List<Long> shards, RangeRequest range) throws StatusException {
+  /// @param keepsPairs whether the memory of a page stays reserved behind its last pair
+  MergedScan(
+      ShardRequests requests,
+      List<Long> shards,
+      RangeRequest range,
+      AssembledAnswer memory,
+      boolean keepsPairs)
+      throws StatusException {
+    this.memory = memory;
+    this.keepsPairs = keepsPairs;
     this.requests = requests;
     pageBytes = BYTES / shards.size();
     long share = range.getLimit() <= 0 ? FIRST_PAGE : range.getLimit() / shards.size();
@@ -100,6 +116,7 @@ final class MergedScan implements AutoCloseable {
   private final class Pages {
     private final ShardRead read;
     private RangeRequest request;
+    private AssembledAnswer.Part part;
     private List<KeyValue> page = List.of();
     private int place;
     private boolean more;
@@ -107,11 +124,35 @@ final class MergedScan implements AutoCloseable {
     Pages(long shard, RangeRequest request) {
       read = new ShardRead(requests, shard);
       this.request = request;
-      read.send(request);
+      part = send();
+    }
+
+    private AssembledAnswer.Part send() {
+      var next = request.getLimit() > 1 ? memory.part((long) EXCESS * pageBytes) : memory.part();
+      read.send(request, next);
+      return next;
+    }
+
+    private RangeResponse receive() throws StatusException {
+      while (true) {
+        try {
+          return read.receive();
+        } catch (StatusException e) {
+          var text = String.valueOf(e.getStatus().getDescription());
+          if (request.getLimit() == 1
+              || memory.lacks()
+              || !text.startsWith(ErrorCode.ANSWER_TOO_LARGE.message())) {
+            throw e;
+          }
+          request = request.toBuilder().setLimit(Math.max(1, request.getLimit() / GROWTH)).build();
+          part.release();
+          part = send();
+        }
+      }
     }
 
     RangeResponse open() throws StatusException {
-      var first = read.receive();
+      var first = receive();
       request = request.toBuilder().setRevision(first.getHeader().getRevision()).build();
       turn(first);
       return first;
@@ -133,7 +174,9 @@ final class MergedScan implements AutoCloseable {
     }
 
     private long sizeAfter(RangeResponse last) {
-      long size = (long) pageBytes * last.getKvsCount() / last.getSerializedSize();
+      long bytes =
+          last.getSerializedSize() + (long) AssembledAnswer.PAIR_BYTES * last.getKvsCount();
+      long size = (long) pageBytes * last.getKvsCount() / bytes;
       return Math.clamp(size, 1, Math.min(LARGEST_PAGE, request.getLimit() * GROWTH));
     }
 
@@ -144,8 +187,12 @@ final class MergedScan implements AutoCloseable {
     void advance() throws StatusException {
       place++;
       if (place == page.size() && more) {
-        read.send(request);
-        turn(read.receive());
+        page = List.of();
+        if (!keepsPairs) {
+          part.release();
+        }
+        part = send();
+        turn(receive());
       }
     }
   }

@@ -1,9 +1,12 @@
 package io.concordkv.server.sharded;
 
+import io.concordkv.base.ConcordException;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.etcdserverpb.RangeStreamResponse;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
+import io.concordkv.server.memory.AssembledAnswer;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.StatusException;
 import java.util.List;
 
@@ -18,15 +21,40 @@ public final class RangeChunks {
     void send(RangeStreamResponse message) throws StatusException;
   }
 
+  /// The memory with which a stream begins. It cannot wait for more behind its first message.
+  private static final int STREAM_BYTES = 2 * MergedScan.BYTES;
+
   private RangeChunks() {}
+
+  private static MergedScan open(
+      ShardRequests requests, List<Long> shards, RangeRequest request, AssembledAnswer memory)
+      throws StatusException {
+    var plain = request.toBuilder().clearSortOrder().clearSortTarget().build();
+    while (true) {
+      try {
+        var spare = memory.part();
+        spare.resize(STREAM_BYTES);
+        var scan = new MergedScan(requests, shards, plain, memory, false);
+        spare.resize(2 * CHUNK_BYTES);
+        return scan;
+      } catch (ConcordException e) {
+        memory.awaitRetry(ErrorStatuses.of(e));
+      } catch (StatusException e) {
+        memory.awaitRetry(e.getStatus());
+      }
+    }
+  }
 
   /// Blocks, so use it on a virtual thread.
   public static void read(
-      ShardRequests requests, List<Long> shards, RangeRequest request, Sink sink)
+      ShardRequests requests,
+      List<Long> shards,
+      RangeRequest request,
+      AssembledAnswer memory,
+      Sink sink)
       throws StatusException {
-    var plain = request.toBuilder().clearSortOrder().clearSortTarget().build();
     long left = request.getLimit() <= 0 ? Long.MAX_VALUE : request.getLimit();
-    try (var scan = new MergedScan(requests, shards, plain)) {
+    try (var scan = open(requests, shards, request, memory)) {
       var chunk = RangeResponse.newBuilder();
       long bytes = 0;
       while (!request.getCountOnly() && scan.hasNext() && left > 0) {

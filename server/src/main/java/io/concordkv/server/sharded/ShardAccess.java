@@ -85,7 +85,7 @@ public final class ShardAccess {
 
         @Override
         public void onMessage(Q message) {
-          if (message instanceof ReceivedMessage.Message<?>(var request, _)
+          if (message instanceof ReceivedMessage.Message<?>(var request, _, _)
               && !RequestSpans.of(request).stream().allMatch(range::mayHave)) {
             refused = true;
             call.close(ErrorStatuses.of(ErrorCode.KEY_OF_OTHER_SHARD), new Metadata());

@@ -3,7 +3,9 @@ package io.concordkv.server.sharded;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
+import io.concordkv.server.memory.AssembledAnswer;
 import io.grpc.StatusException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Sends range requests to one shard, one after the other. Sending does not wait for the answer, so
@@ -14,6 +16,7 @@ final class ShardRead implements AutoCloseable {
   private final ShardRetries attempts;
   private RangeRequest request = RangeRequest.getDefaultInstance();
   private ShardRequests.@Nullable Answers<RangeResponse> sent;
+  private AssembledAnswer.@Nullable Part part;
   private @Nullable StatusException unsent;
 
   ShardRead(ShardRequests requests, long shard) {
@@ -22,12 +25,14 @@ final class ShardRead implements AutoCloseable {
     attempts = new ShardRetries(requests);
   }
 
-  void send(RangeRequest next) {
+  /// @param memory has the answer
+  void send(RangeRequest next, AssembledAnswer.Part memory) {
     close();
+    part = memory;
     request = next;
     unsent = null;
     try {
-      sent = requests.start(shard, KVGrpc.getRangeMethod(), next);
+      sent = requests.start(shard, KVGrpc.getRangeMethod(), next, memory);
     } catch (StatusException e) {
       unsent = e;
     }
@@ -38,11 +43,12 @@ final class ShardRead implements AutoCloseable {
     while (true) {
       try {
         var answer = answer();
+        close();
         attempts.succeeded();
         return answer;
       } catch (StatusException e) {
         attempts.await(e);
-        send(request);
+        send(request, Objects.requireNonNull(part));
       }
     }
   }

@@ -1,11 +1,15 @@
 package io.concordkv.server.sharded;
 
 import com.google.protobuf.MessageLite;
+import io.concordkv.base.ConcordException;
+import io.concordkv.proto.v1.IdentifyRequest;
+import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.LocalAnswers;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.local.OneAnswer;
+import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -19,7 +23,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The requests of one client call to the shards of a keyspace, with the headers and the connection
@@ -41,16 +44,31 @@ public final class ShardRequests {
   /// The open request of a shard. Its methods block, so use them on a virtual thread.
   public final class Answers<A> implements AutoCloseable {
     private final MethodDescriptor<?, A> method;
+    private final AssembledAnswer.@Nullable Part part;
     private final LocalAnswers answers = new LocalAnswers();
     private final Runnable stop = answers::close;
 
-    private Answers(MethodDescriptor<?, A> method) {
+    private Answers(MethodDescriptor<?, A> method, AssembledAnswer.@Nullable Part part) {
+      this.part = part;
       this.method = method;
     }
 
     /// Returns the next answer, or throws the status of the request if it has ended.
     public A next() throws StatusException {
-      return answers.next(method);
+      var next = answers.next(method);
+      if (part != null) {
+        try {
+          part.keep(next);
+        } catch (ConcordException e) {
+          throw ErrorStatuses.of(e).asException();
+        }
+      }
+      return next;
+    }
+
+    /// Sends a further request of a stream. Returns at once.
+    public void send(MessageLite request) {
+      answers.send(request);
     }
 
     @Override
@@ -81,16 +99,11 @@ public final class ShardRequests {
 
   /// Sends a request with one answer. Returns at once.
   public <A> void pass(
-      long shard,
-      MethodDescriptor<?, A> method,
-      MessageLite request,
-      Consumer<A> done,
-      Consumer<Status> failed) {
+      long shard, MethodDescriptor<?, A> method, MessageLite request, OneAnswer<A> answer) {
     methods.find(
         ShardName.of(keyspace, shard),
         found ->
             context.run(() -> {
-              var answer = new OneAnswer<>(done, failed);
               var call = found.start(method.getFullMethodName(), headers(), connection, answer);
               if (add(call::cancel) == null) {
                 call.send(LocalAnswers.encoded(request));
@@ -99,21 +112,53 @@ public final class ShardRequests {
                 call.cancel();
               }
             }),
-        refused -> failed.accept(ErrorStatuses.of(refused)));
+        refused -> answer.closed(ErrorStatuses.of(refused), () -> {}));
   }
 
   /// Sends a request and returns without its answers. Close the result.
   public <A> Answers<A> start(long shard, MethodDescriptor<?, A> method, MessageLite request)
       throws StatusException {
-    var found = find(shard);
-    var answers = new Answers<>(method);
+    return start(ShardName.of(keyspace, shard), method, request, null);
+  }
+
+  /// As [#start(long, MethodDescriptor, MessageLite)], for a part of an assembled answer.
+  <A> Answers<A> start(
+      long shard, MethodDescriptor<?, A> method, MessageLite request, AssembledAnswer.Part part)
+      throws StatusException {
+    return start(ShardName.of(keyspace, shard), method, request, part);
+  }
+
+  /// Opens a stream without a request. Close the result.
+  <A> Answers<A> open(long shard, MethodDescriptor<?, A> method) throws StatusException {
+    return start(ShardName.of(keyspace, shard), method, null, null);
+  }
+
+  /// Fails if the client may no longer use the keyspace.
+  void checkAccess() throws StatusException {
+    var request = IdentifyRequest.getDefaultInstance();
+    try (var answer = start(keyspace, StoreGrpc.getIdentifyMethod(), request, null)) {
+      var _ = answer.next();
+    }
+  }
+
+  private <A> Answers<A> start(
+      String name,
+      MethodDescriptor<?, A> method,
+      @Nullable MessageLite request,
+      AssembledAnswer.@Nullable Part part)
+      throws StatusException {
+    var found = find(name);
+    var answers = new Answers<>(method, part);
     var ended = add(answers.stop);
     if (ended != null) {
       throw ended.asException();
     }
+    var attributes = part == null ? connection : part.with(connection);
     context.run(() -> {
-      answers.answers.start(found, method.getFullMethodName(), headers(), connection);
-      answers.answers.send(request);
+      answers.answers.start(found, method.getFullMethodName(), headers(), attributes);
+      if (request != null) {
+        answers.answers.send(request);
+      }
       if (method.getType().clientSendsOneMessage()) {
         answers.answers.halfClose();
       }
@@ -121,14 +166,25 @@ public final class ShardRequests {
     return answers;
   }
 
-  /// Sends the same request to several shards at once, and returns their answers in this order.
+  /// Sends the same request to several shards, and returns their small answers in this order.
   /// Blocks, so use it on a virtual thread.
   public <A> List<A> all(List<Long> shards, MethodDescriptor<?, A> method, MessageLite request)
+      throws StatusException {
+    return all(shards, method, request, null);
+  }
+
+  /// As [#all(List, MethodDescriptor, MessageLite)], for answers that count in `memory`.
+  <A> List<A> all(
+      List<Long> shards,
+      MethodDescriptor<?, A> method,
+      MessageLite request,
+      @Nullable AssembledAnswer memory)
       throws StatusException {
     var sent = new ArrayList<Answers<A>>(shards.size());
     try {
       for (long shard : shards) {
-        sent.add(start(shard, method, request));
+        var part = memory == null ? null : memory.part();
+        sent.add(start(ShardName.of(keyspace, shard), method, request, part));
       }
       var answers = new ArrayList<A>(shards.size());
       for (var each : sent) {
@@ -140,10 +196,10 @@ public final class ShardRequests {
     }
   }
 
-  private LocalMethods find(long shard) throws StatusException {
+  private LocalMethods find(String name) throws StatusException {
     var methods = new CompletableFuture<LocalMethods>();
     this.methods.find(
-        ShardName.of(keyspace, shard),
+        name,
         methods::complete,
         refused -> methods.completeExceptionally(ErrorStatuses.of(refused).asException()));
     try {

@@ -3,6 +3,7 @@ package io.concordkv.server.sharded;
 import com.google.protobuf.MessageLite;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.DeleteRangeResponse;
@@ -19,6 +20,9 @@ import io.concordkv.server.call.PacedCall;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.local.OneAnswer;
+import io.concordkv.server.memory.AssembledAnswer;
+import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.KvRequests;
 import io.concordkv.server.wire.RequestChecks;
@@ -43,14 +47,20 @@ public final class ShardedKvService {
   private final ShardedCalls calls;
   private final RequestLimits limits;
   private final OpenStreams streams;
+  private final MemoryAccount answers;
 
   /// The work of a call that needs several shards. It blocks.
   private interface Work<A> {
-    A run(ShardRequests requests) throws StatusException;
+    A run(ShardRequests requests, AssembledAnswer memory) throws StatusException;
   }
 
   public ShardedKvService(
-      ShardedRules rules, ShardedCalls calls, RequestLimits limits, OpenStreams streams) {
+      ShardedRules rules,
+      ShardedCalls calls,
+      RequestLimits limits,
+      OpenStreams streams,
+      KeyspaceMemory memory) {
+    answers = memory.answers();
     this.rules = rules;
     this.calls = calls;
     this.limits = limits;
@@ -81,7 +91,7 @@ public final class ShardedKvService {
       pass(shards.getFirst(), KVGrpc.getRangeMethod(), request, call);
     } else {
       ShardedRules.check(request);
-      work(call, requests -> MergedRange.read(requests, shards, request));
+      work(call, (requests, memory) -> MergedRange.read(requests, shards, request, memory));
     }
   }
 
@@ -97,7 +107,7 @@ public final class ShardedKvService {
     if (shards.size() == 1) {
       pass(shards.getFirst(), KVGrpc.getDeleteRangeMethod(), request, call);
     } else {
-      work(call, requests -> MergedDelete.run(requests, shards, request));
+      work(call, (requests, memory) -> MergedDelete.run(requests, shards, request, memory));
     }
   }
 
@@ -109,15 +119,19 @@ public final class ShardedKvService {
   private <A> void pass(
       long shard, MethodDescriptor<?, A> method, MessageLite request, UnaryCall<A> call) {
     var requests = calls.of(call);
-    requests.pass(shard, method, request, call::answer, call::fail);
+    requests.pass(
+        shard, method, request, new OneAnswer<>(call::answer, call::fail, call::whenSent));
   }
 
   private <A> void work(UnaryCall<A> call, Work<A> work) {
     var requests = calls.of(call);
+    var memory = call.assemble();
     var _ =
         Thread.startVirtualThread(() -> {
           try {
-            call.answer(work.run(requests));
+            var answer = work.run(requests, memory);
+            memory.trim();
+            call.answer(answer);
           } catch (StatusException e) {
             call.fail(e.getStatus());
           }
@@ -126,6 +140,7 @@ public final class ShardedKvService {
 
   private final class RangeStream extends PacedCall<RangeRequest, RangeStreamResponse> {
     private final ShardRequests requests;
+    private final AssembledAnswer memory = new AssembledAnswer(answers);
 
     RangeStream(
         ServerCall<ReceivedMessage<RangeRequest>, RangeStreamResponse> call, Metadata headers) {
@@ -163,13 +178,12 @@ public final class ShardedKvService {
 
     private void read(RangeRequest request, List<Long> shards) throws StatusException {
       if (shards.size() > 1) {
-        RangeChunks.read(requests, shards, request, this::sendPaced);
+        RangeChunks.read(requests, shards, request, memory, this::sendPaced);
         return;
       }
-      try (var answers =
-          requests.start(shards.getFirst(), KVGrpc.getRangeStreamMethod(), request)) {
+      try (var pages = requests.start(shards.getFirst(), KVGrpc.getRangeStreamMethod(), request)) {
         while (true) {
-          sendPaced(answers.next());
+          sendPaced(pages.next());
         }
       } catch (StatusException e) {
         if (!e.getStatus().isOk()) {
@@ -181,6 +195,7 @@ public final class ShardedKvService {
     @Override
     protected void ended() {
       super.ended();
+      memory.close();
       requests.end(ErrorStatuses.of(ErrorCode.CANCELED));
     }
   }

@@ -1,6 +1,8 @@
 package io.concordkv.server.sharded;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
@@ -8,12 +10,17 @@ import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.PacedCall;
 import io.concordkv.server.call.ReceivedMessage;
+import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.wire.ErrorStatuses;
+import io.concordkv.server.wire.WatchMessages;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.StatusException;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -23,6 +30,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// shards gets their events in the order of each shard. Its answers have no revision to continue
 /// from: after a lost connection, etcd's clients send the revision of the last event, and the
 /// keyspace refuses it. So they report an error instead of missing events.
+///
+/// The stream has one call and one thread for each watched shard. It creates one watch at a time.
 public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchResponse> {
   private static final long REFUSED = -1;
 
@@ -32,68 +41,93 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
 
   private static final String DUPLICATE = "mvcc: duplicate watch ID provided on the WatchStream";
 
+  /// Memory of a watch here, and for each of its shards. The shards count their own.
+  private static final int WATCH_BYTES = 320;
+
+  private static final int PART_BYTES = 112;
+
   private final ShardedRules rules;
-  private final ShardedCalls calls;
-  private final Metadata headers;
+  private final ShardRequests requests;
+  private final MemoryAccount account;
+  private final MemoryReservation memory;
+  private final Map<Long, ShardWatches> parts = new ConcurrentHashMap<>();
 
   /// Guarded by itself.
   private final TreeMap<Long, Watching> watches = new TreeMap<>();
 
   private long nextId;
 
+  /// The id of the latest watch in the shards. A client may use its own ids again.
+  private long serial;
+
   public ShardedWatchCall(
       ServerCall<ReceivedMessage<WatchRequest>, WatchResponse> call,
       Metadata headers,
       OpenStreams streams,
       ShardedRules rules,
-      ShardedCalls calls) {
+      ShardedCalls calls,
+      MemoryAccount account) {
     super(call, headers, streams);
     this.rules = rules;
-    this.calls = calls;
-    this.headers = headers;
+    this.account = account;
+    requests = calls.of(call, headers);
+    memory = account.open();
     open();
   }
 
   @Override
   protected void received(WatchRequest request) {
-    switch (request.getRequestUnionCase()) {
-      case CREATE_REQUEST -> create(request.getCreateRequest());
-      case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId());
-      case PROGRESS_REQUEST -> {
-        end(ErrorStatuses.of(ShardedRules.noProgress()));
-        return;
-      }
-      case REQUESTUNION_NOT_SET -> {
-        // Ignore request types that this API level does not know.
-      }
-    }
-    next();
+    Work work =
+        switch (request.getRequestUnionCase()) {
+          case CREATE_REQUEST -> create(request.getCreateRequest());
+          case CANCEL_REQUEST -> cancel(request.getCancelRequest().getWatchId());
+          case PROGRESS_REQUEST ->
+              () -> {
+                throw ErrorStatuses.of(ShardedRules.noProgress()).asException();
+              };
+          // Ignore request types that this API level does not know.
+          case REQUESTUNION_NOT_SET -> () -> {};
+        };
+    start(() -> {
+      work.run();
+      // Requests have answers, so a client that does not read cannot send more of them.
+      awaitRoom();
+      next();
+    });
   }
 
-  private void create(WatchCreateRequest request) {
+  /// Reserves the memory of a watch, and returns the work that starts it.
+  private Work create(WatchCreateRequest request) {
     var shards = rules.shards(request);
     var refusal = shards.size() > 1 ? ShardedRules.refusal(request) : null;
     if (refusal != null) {
-      refuse(refusal);
-      return;
+      return () -> refuse(refusal);
     }
+    long bytes = WATCH_BYTES + request.getSerializedSize() + (long) PART_BYTES * shards.size();
+    long threads = shards.stream().filter(shard -> !parts.containsKey(shard)).count();
+    long needed = bytes + threads * KeyspaceMemory.STREAM_BYTES;
     Watching watching;
     synchronized (watches) {
       long id = request.getWatchId();
       if (id != 0 && watches.containsKey(id)) {
-        refuse(DUPLICATE);
-        return;
+        return () -> refuse(DUPLICATE);
+      } else if (!memory.tryAdd(needed)) {
+        return () -> refuse(String.valueOf(account.refusal(needed).getMessage()));
       }
       while (id == 0 && watches.containsKey(nextId)) {
         nextId++;
       }
-      watching = new Watching(id == 0 ? nextId++ : id, shards, calls.of(call(), headers));
+      watching = new Watching(id == 0 ? nextId++ : id, ++serial, shards, bytes);
       watches.put(watching.id, watching);
     }
-    var part = request.toBuilder().clearWatchId().build();
-    for (long shard : shards) {
-      start(() -> watching.run(new ShardWatch(watching.requests, shard, part)));
-    }
+    var own = WatchMessages.detached(request);
+    return () -> watching.begin(own);
+  }
+
+  private ShardWatches follow(long shard) {
+    var part = new ShardWatches(requests, shard);
+    start(part::run);
+    return part;
   }
 
   private void refuse(String reason) {
@@ -108,70 +142,79 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
                 .build());
   }
 
-  private void cancel(long id) {
-    Watching canceled;
-    synchronized (watches) {
-      canceled = watches.remove(id);
-    }
-    if (canceled != null) {
-      canceled.end(WatchResponse.newBuilder().setHeader(CREATED).setCanceled(true).build());
-    }
+  private Work cancel(long id) {
+    return () -> {
+      Watching canceled;
+      synchronized (watches) {
+        canceled = watches.get(id);
+      }
+      if (canceled != null) {
+        canceled.end(WatchResponse.newBuilder().setHeader(CREATED).setCanceled(true).build());
+      }
+    };
   }
 
   @Override
   protected void ended() {
     super.ended();
-    List<Watching> all;
+    requests.end(ErrorStatuses.of(ErrorCode.CANCELED));
+    memory.close();
     synchronized (watches) {
-      all = List.copyOf(watches.values());
+      watches.values().forEach(watching -> watching.created.countDown());
     }
-    all.forEach(Watching::stop);
   }
 
   /// One watch of the client.
   private final class Watching {
     private final long id;
+    private final long partId;
     private final List<Long> shards;
-    private final ShardRequests requests;
+    private final long bytes;
     private final AtomicInteger missing;
     private final CountDownLatch created = new CountDownLatch(1);
-    private boolean over;
+    private boolean canceled;
 
-    Watching(long id, List<Long> shards, ShardRequests requests) {
+    Watching(long id, long partId, List<Long> shards, long bytes) {
       this.id = id;
+      this.partId = partId;
       this.shards = shards;
-      this.requests = requests;
+      this.bytes = bytes;
       missing = new AtomicInteger(shards.size());
     }
 
-    void run(ShardWatch watch) throws StatusException {
-      try {
-        watch.run(this::received);
-      } catch (StatusException e) {
-        if (!requests.ended()) {
-          throw e;
-        }
+    /// Returns when the client has the first answer.
+    void begin(WatchCreateRequest request) throws StatusException {
+      requests.checkAccess();
+      ShardWatches.Sink sink = (response, _) -> received(response);
+      var all =
+          shards.stream()
+              .map(shard -> parts.computeIfAbsent(shard, ShardedWatchCall.this::follow))
+              .toList();
+      synchronized (this) {
+        all.forEach(part -> part.add(partId, request, sink));
       }
+      awaitCreated();
     }
 
     private void received(WatchResponse response) throws StatusException {
       if (response.getCanceled()) {
         end(response);
+      } else if (response.getCreated()) {
+        // The client must miss no event after this answer, and get none before it.
+        if (missing.decrementAndGet() == 0) {
+          var all = WatchResponse.newBuilder().setHeader(CREATED).setCreated(true).build();
+          pass(shards.size() == 1 ? response : all);
+          created.countDown();
+        }
+        awaitCreated();
       } else if (shards.size() == 1) {
         pass(response);
-      } else if (response.getCreated()) {
-        awaitAll();
       } else if (response.getEventsCount() > 0) {
         pass(response.toBuilder().clearHeader().clearFragment().build());
       }
     }
 
-    /// Waits until all shards have begun, so that the client misses no event after the answer.
-    private void awaitAll() throws StatusException {
-      if (missing.decrementAndGet() == 0) {
-        pass(WatchResponse.newBuilder().setHeader(CREATED).setCreated(true).build());
-        created.countDown();
-      }
+    private void awaitCreated() throws StatusException {
       try {
         created.await();
       } catch (InterruptedException e) {
@@ -183,31 +226,32 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
     private void pass(WatchResponse response) throws StatusException {
       awaitRoom();
       synchronized (this) {
-        if (!over) {
+        if (!canceled) {
           boolean _ = send(response.toBuilder().setWatchId(id).build());
         }
       }
+      // The shard counts the memory of the response until this returns.
+      awaitRoom();
     }
 
     /// Ends the watch with its last answer.
     private void end(WatchResponse last) {
       synchronized (this) {
-        if (over) {
+        if (canceled) {
           return;
         }
-        over = true;
-        boolean refused = last.getCreated();
-        boolean _ = send(last.toBuilder().setWatchId(refused ? REFUSED : id).build());
+        canceled = true;
+        synchronized (watches) {
+          watches.remove(id, this);
+        }
+        boolean refused = last.getCreated() && created.getCount() > 0;
+        boolean _ =
+            send(last.toBuilder().setCreated(refused).setWatchId(refused ? REFUSED : id).build());
       }
-      synchronized (watches) {
-        // A client may have used the id again.
-        watches.remove(id, this);
+      for (long shard : shards) {
+        Objects.requireNonNull(parts.get(shard)).cancel(partId);
       }
-      stop();
-    }
-
-    private void stop() {
-      requests.end(ErrorStatuses.of(ErrorCode.CANCELED));
+      memory.release(bytes);
       created.countDown();
     }
   }

@@ -8,6 +8,7 @@ import io.concordkv.server.local.LocalAnswers;
 import io.concordkv.server.local.LocalCall;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.local.OneAnswer;
+import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
 import io.grpc.Context;
@@ -82,9 +83,47 @@ public final class KeyspaceCalls {
       MethodDescriptor<?, A> method,
       MessageLite request,
       Consumer<A> done) {
+    call(keyspace, shard, method, request, connection, done);
+  }
+
+  /// As [#call(String, long, MethodDescriptor, MessageLite, Consumer)], for a part of an answer.
+  <A> void read(
+      String keyspace,
+      long shard,
+      MethodDescriptor<?, A> method,
+      MessageLite request,
+      AssembledAnswer.Part part,
+      Consumer<A> done) {
+    call(
+        keyspace,
+        shard,
+        method,
+        request,
+        part.with(connection),
+        answer -> {
+          try {
+            part.keep(answer);
+          } catch (ConcordException e) {
+            refuse(keyspace, e);
+            return;
+          }
+          done.accept(answer);
+        });
+  }
+
+  private <A> void call(
+      String keyspace,
+      long shard,
+      MethodDescriptor<?, A> method,
+      MessageLite request,
+      Attributes attributes,
+      Consumer<A> done) {
+    if (isOver()) {
+      return;
+    }
     methods.find(
         shard == ShardQueries.ONLY ? keyspace : ShardName.of(keyspace, shard),
-        found -> context.run(() -> start(found, keyspace, method, request, done)),
+        found -> context.run(() -> start(found, keyspace, method, request, attributes, done)),
         error -> refuse(keyspace, error));
   }
 
@@ -104,12 +143,13 @@ public final class KeyspaceCalls {
       String keyspace,
       MethodDescriptor<?, A> method,
       MessageLite request,
+      Attributes attributes,
       Consumer<A> done) {
     var call =
         found.start(
             method.getFullMethodName(),
             headers(keyspace),
-            connection,
+            attributes,
             new OneAnswer<A>(answer -> received(answer, done), status -> fail(keyspace, status)));
     synchronized (this) {
       if (!over) {

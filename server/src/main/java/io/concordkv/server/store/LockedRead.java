@@ -3,6 +3,7 @@ package io.concordkv.server.store;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.LockResponse;
 import io.concordkv.proto.v1.ReadRequest;
+import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.txn.TransactionRank;
 import io.grpc.Status;
 import java.util.List;
@@ -11,11 +12,13 @@ import java.util.function.Function;
 
 /// The read that a request for locks contains. It begins when the transaction has its locks. If it
 /// fails, the answer has no results, and the client reads again: it must learn that it has locks.
+/// So this read does not wait for memory either.
 public final class LockedRead {
   private final StoreGateway gateway;
   private final KeyspaceCalls calls;
   private final List<KeyRange> ranges;
   private final int operations;
+  private final AssembledAnswer memory;
   private final Consumer<LockResponse> done;
   private LockResponse locked = LockResponse.getDefaultInstance();
 
@@ -29,11 +32,13 @@ public final class LockedRead {
       Function<Consumer<Status>, KeyspaceCalls> calls,
       List<KeyRange> ranges,
       int operations,
+      AssembledAnswer memory,
       Consumer<LockResponse> done) {
     this.gateway = gateway;
     this.calls = calls.apply(_ -> done.accept(locked));
     this.ranges = ranges;
     this.operations = operations;
+    this.memory = memory;
     this.done = done;
   }
 
@@ -49,6 +54,7 @@ public final class LockedRead {
             gateway,
             ReadRequest.newBuilder().addAllRanges(ranges).build(),
             operations,
+            memory,
             read -> done.accept(locked.toBuilder().addAllResults(read.getResultsList()).build()),
             _ -> done.accept(locked))
         .start();

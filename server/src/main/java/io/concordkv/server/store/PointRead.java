@@ -9,6 +9,7 @@ import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.ReadRequest;
 import io.concordkv.proto.v1.ReadResponse;
 import io.concordkv.proto.v1.ReadVersion;
+import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.wire.KvRequests;
 import io.grpc.Status;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -41,6 +43,9 @@ public final class PointRead {
   /// Maximum number of times that the read starts.
   private static final int MAX_ROUNDS = 5;
 
+  /// Estimated memory of the requests, answers and versions for one range in one shard.
+  private static final int QUERY_BYTES = 512;
+
   private static final Status ALWAYS_CHANGED =
       Status.ABORTED.withDescription(
           "concordkv: other clients changed the keys during each of "
@@ -51,6 +56,7 @@ public final class PointRead {
   private final StoreGateway gateway;
   private final ReadRequest request;
   private final int operations;
+  private final AssembledAnswer memory;
   private final Consumer<ReadResponse> done;
   private final Consumer<Status> failed;
 
@@ -79,41 +85,49 @@ public final class PointRead {
       StoreGateway gateway,
       ReadRequest request,
       int operations,
+      AssembledAnswer memory,
       Consumer<ReadResponse> done,
       Consumer<Status> failed) {
     this.calls = calls;
     this.gateway = gateway;
     this.request = request;
     this.operations = operations;
+    this.memory = memory;
     this.done = done;
     this.failed = failed;
   }
 
   public void start() {
-    var keyspaces =
-        Stream.concat(
-                request.getRangesList().stream(),
-                request.getValidateList().stream().map(ReadVersion::getRange))
-            .map(this::keyspace)
-            .distinct()
-            .toList();
-    route(keyspaces.iterator());
+    route(ranges().map(this::keyspace).distinct().iterator());
   }
 
-  /// Finds the shards of all keyspaces, and then begins to read.
+  /// The ranges to read and to check.
+  private Stream<KeyRange> ranges() {
+    return Stream.concat(
+        request.getRangesList().stream(),
+        request.getValidateList().stream().map(ReadVersion::getRange));
+  }
+
+  /// Finds the shards of all keyspaces, one after the other, and then begins to read.
   private void route(Iterator<String> keyspaces) {
-    if (!keyspaces.hasNext()) {
-      read();
-      return;
+    while (keyspaces.hasNext()) {
+      var name = keyspaces.next();
+      // The search or this loop continues, whichever comes second. So the stack does not grow.
+      var second = new AtomicBoolean();
+      gateway.shards(
+          name,
+          found -> {
+            routers.put(name, found.router());
+            if (second.getAndSet(true)) {
+              route(keyspaces);
+            }
+          },
+          error -> calls.refuse(name, error));
+      if (!second.getAndSet(true)) {
+        return;
+      }
     }
-    var name = keyspaces.next();
-    gateway.shards(
-        name,
-        found -> {
-          routers.put(name, found.router());
-          route(keyspaces);
-        },
-        error -> calls.refuse(name, error));
+    read();
   }
 
   /// The shards that can have keys of a range, at least one.
@@ -151,6 +165,14 @@ public final class PointRead {
 
   private void read() {
     callCount = 0;
+    readings = List.of();
+    memory.clear();
+    try {
+      memory.part().resize(QUERY_BYTES * ranges().mapToLong(range -> shards(range).size()).sum());
+    } catch (ConcordException e) {
+      calls.refuse(calls.keyspace(""), e);
+      return;
+    }
     readings =
         request.getRangesList().stream()
             .map(range ->
@@ -170,7 +192,7 @@ public final class PointRead {
 
   private void send(ShardQueries queries) {
     callCount += queries.calls();
-    queries.send(calls, this::received);
+    queries.send(calls, memory, this::received);
   }
 
   private void received(List<RangeResponse> answers) {
@@ -205,7 +227,7 @@ public final class PointRead {
     if (callCount > 1 && revisions.isEmpty()) {
       readings.forEach(reading -> ask(reading.version(), queries, versions));
     }
-    queries.send(calls, now -> checked(versions, now, earlier));
+    queries.send(calls, memory, now -> checked(versions, now, earlier));
   }
 
   /// Adds a request to each shard of the version, and the part of the version in that shard.
@@ -220,6 +242,7 @@ public final class PointRead {
   /// @param earlier the number of versions that belong to earlier reads of the client
   private void checked(List<ReadVersion> versions, List<RangeResponse> now, int earlier) {
     if (allUnchanged(versions, now, earlier, versions.size())) {
+      memory.trim();
       done.accept(
           ReadResponse.newBuilder()
               .addAllResults(readings.stream().map(RangeReading::result).toList())
@@ -237,14 +260,8 @@ public final class PointRead {
   /// Finds a point in time at which other clients change nothing. If that is impossible, because a
   /// keyspace takes no part in transactions, the read tries again without locks.
   private void lock() {
-    var ranges =
-        Stream.concat(
-                request.getRangesList().stream(),
-                request.getValidateList().stream().map(ReadVersion::getRange))
-            .distinct()
-            .toList();
     gateway.pointInTime(
-        ranges,
+        ranges().distinct().toList(),
         calls,
         found -> {
           revisions = found;

@@ -5,6 +5,7 @@ import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
+import io.concordkv.server.memory.AssembledAnswer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -56,7 +57,7 @@ final class ShardQueries {
   }
 
   /// Sends the requests. `all` gets the answers in the order of the requests.
-  void send(KeyspaceCalls calls, Consumer<List<RangeResponse>> all) {
+  void send(KeyspaceCalls calls, AssembledAnswer memory, Consumer<List<RangeResponse>> all) {
     var parts = parts();
     var answers = new RangeResponse[requests.size()];
     var missing = new AtomicInteger(parts.size());
@@ -66,11 +67,12 @@ final class ShardQueries {
     for (var part : parts) {
       if (part.places().size() == 1) {
         int place = part.places().getFirst();
-        calls.call(
+        calls.read(
             part.shard().keyspace(),
             part.shard().id(),
             KVGrpc.getRangeMethod(),
             requests.get(place),
+            memory.part(),
             answer -> {
               answers[place] = answer(place, answer);
               received(answers, missing, all);
@@ -81,11 +83,12 @@ final class ShardQueries {
       for (int place : part.places()) {
         txn.addSuccess(RequestOp.newBuilder().setRequestRange(requests.get(place)));
       }
-      calls.call(
+      calls.read(
           part.shard().keyspace(),
           part.shard().id(),
           KVGrpc.getTxnMethod(),
           txn.build(),
+          memory.part(),
           answer -> {
             for (int i = 0; i < part.places().size(); i++) {
               int place = part.places().get(i);

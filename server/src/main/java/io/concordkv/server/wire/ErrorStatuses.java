@@ -23,10 +23,15 @@ public final class ErrorStatuses {
   }
 
   /// As [#of(ErrorCode)]. If the message of `error` adds a detail to the text of the code, the
-  /// status has it too.
+  /// status has it too. The name of the limit behind `too many requests` is in the cause.
   public static Status of(ConcordException error) {
     var status = of(error.code());
     var message = error.getMessage();
+    if (message != null
+        && error.code() == ErrorCode.TOO_MANY_REQUESTS
+        && message.startsWith(ErrorCode.MEMORY_LIMIT.message())) {
+      return status.withCause(error);
+    }
     return message != null && message.startsWith(error.code().message() + ": ")
         ? status.withDescription(message)
         : status;

@@ -1,7 +1,9 @@
 package io.concordkv.server.wire;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.Event;
+import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.watch.WatchAnswer;
 import io.concordkv.mvcc.watch.WatchRequest;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
@@ -20,7 +22,8 @@ public final class WatchMessages {
   public static WatchRequest create(WatchCreateRequest request) {
     var key = request.getKey().isEmpty() ? FIRST_KEY : request.getKey();
     return new WatchRequest(
-        KvRequests.span(key, request.getRangeEnd()),
+        // Copies, since a watch must not keep its whole message in memory.
+        new Span(Bytes.wrap(key.toByteArray()), Bytes.wrap(request.getRangeEnd().toByteArray())),
         request.getStartRevision(),
         request.getWatchId(),
         request.getPrevKv(),
@@ -28,6 +31,21 @@ public final class WatchMessages {
         request.getFragment(),
         request.getFiltersList().contains(FilterType.NOPUT),
         request.getFiltersList().contains(FilterType.NODELETE));
+  }
+
+  /// A copy that does not keep the received message in memory.
+  public static WatchCreateRequest detached(WatchCreateRequest request) {
+    return request.toBuilder()
+        .setKey(ByteString.copyFrom(request.getKey().asReadOnlyByteBuffer()))
+        .setRangeEnd(ByteString.copyFrom(request.getRangeEnd().asReadOnlyByteBuffer()))
+        .clearFilters()
+        .addAllFiltersValue(
+            request.getFiltersValueList().stream()
+                .filter(each -> FilterType.forNumber(each) != null)
+                .distinct()
+                .toList())
+        .setUnknownFields(com.google.protobuf.UnknownFieldSet.getDefaultInstance())
+        .build();
   }
 
   public static WatchResponse answer(ResponseHeader header, WatchAnswer answer) {

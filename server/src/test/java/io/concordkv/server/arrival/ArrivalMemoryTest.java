@@ -2,6 +2,8 @@ package io.concordkv.server.arrival;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryUse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -18,8 +20,15 @@ final class ArrivalMemoryTest {
   private static final int END_HEADERS = 4;
 
   private long nanos;
-  private final ArrivalMemory memory = new ArrivalMemory(LIMIT_BYTES, () -> nanos);
+  private final ArrivalMemory memory = new ArrivalMemory(budget(), () -> nanos);
   private final List<String> disconnected = new ArrayList<>();
+
+  /// A budget in which other requests leave [#LIMIT_BYTES].
+  private static MemoryBudget budget() {
+    var budget = MemoryBudget.ofHeap(128 << 20);
+    budget.charge(MemoryUse.REQUESTS, budget.freeBytes(MemoryUse.REQUESTS) - LIMIT_BYTES);
+    return budget;
+  }
 
   private ConnectionArrivals connection(String name) {
     var connection = new ConnectionArrivals(memory);

@@ -3,23 +3,48 @@ package io.concordkv.server.call;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.etcdserverpb.TxnRequest;
+import io.concordkv.server.memory.LimitTrailer;
 import io.grpc.KnownLength;
 import io.grpc.Status;
 import java.io.ByteArrayInputStream;
 import java.util.Arrays;
+import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
 final class RequestParserTest {
   private static final int LIMIT = 100;
+  private static final MemoryAccount MEMORY =
+      MemoryBudget.ofHeap(128 << 20).account(MemoryUse.REQUESTS, "default");
 
-  private final RequestParser<PutRequest> inbound = new RequestParser<>(PutRequest.parser(), LIMIT);
+  private final RequestParser<PutRequest> inbound =
+      new RequestParser<>(PutRequest.parser(), PutRequest.getDescriptor(), LIMIT, MEMORY);
 
   @Test
   void a_message_is_read_with_its_size() {
     var put = put(10);
     assertThat(inbound.parse(new Whole(put)))
-        .isEqualTo(new ReceivedMessage.Message<>(parsed(put), put.length));
+        .isEqualTo(new ReceivedMessage.Message<>(parsed(put), put.length, put.length));
+  }
+
+  @Test
+  void a_small_message_of_too_many_objects_is_refused_before_it_is_parsed() {
+    var parser =
+        new RequestParser<>(TxnRequest.parser(), TxnRequest.getDescriptor(), 2 << 20, MEMORY);
+    var compares = Collections.nCopies(1_000_000, Compare.getDefaultInstance());
+    var txn = TxnRequest.newBuilder().addAllCompare(compares).build().toByteArray();
+    assertThat(parser.parse(new Whole(txn)))
+        .isInstanceOfSatisfying(
+            ReceivedMessage.Refused.class,
+            refused -> {
+              assertThat(refused.why().getDescription()).isEqualTo("etcdserver: too many requests");
+              assertThat(LimitTrailer.of(refused.why())).contains("the limit for requests");
+            });
   }
 
   @Test

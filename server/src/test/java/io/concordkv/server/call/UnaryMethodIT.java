@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
@@ -14,6 +15,7 @@ import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.PutResponse;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.wire.SlowCallRules;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -179,6 +181,14 @@ final class UnaryMethodIT {
         .build();
   }
 
+  /// Other calls of the keyspace leave room for [#OPEN] requests.
+  private static KeyspaceMemory memory() {
+    var memory = new KeyspaceMemory(MemoryBudget.ofHeap(128 << 20), "default");
+    long room = OPEN * (KeyspaceMemory.CALL_BYTES + 2 * LIMIT);
+    memory.requests().open().charge(memory.requests().limitBytes() - room);
+    return memory;
+  }
+
   private Server server(LeaderRule rule) {
     var service =
         new ServiceBuilder(
@@ -186,7 +196,7 @@ final class UnaryMethodIT {
                 rule,
                 new MemberTypeRule(observer -> observer.accept(MemberType.VOTER)),
                 new PermissionRule(_ -> {}, (_, _, next) -> next.run()),
-                new OpenRequests(OPEN * (OpenRequests.CALL_BYTES + LIMIT)),
+                memory(),
                 new SlowCalls(SlowCallRules.DEFAULT),
                 LIMIT)
             .unary(KVGrpc.getPutMethod(), PutRequest.parser(), this::put)

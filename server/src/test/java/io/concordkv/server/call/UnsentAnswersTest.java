@@ -2,6 +2,8 @@ package io.concordkv.server.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryUse;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
@@ -19,30 +21,37 @@ import org.junit.jupiter.api.Test;
 final class UnsentAnswersTest {
   private final List<SocketAddress> closed = new ArrayList<>();
   private final List<String> resumed = new ArrayList<>();
+  private final MemoryBudget budget = MemoryBudget.ofHeap(128 << 20);
+
+  /// A hundredth of the limit of a keyspace.
+  private final long percent = budget.limitBytes(MemoryUse.WATCHES) / 400;
+
   private long now;
-  private final UnsentAnswers unsent = new UnsentAnswers(100, () -> now, closed::add);
+  private final UnsentAnswers unsent = new UnsentAnswers(budget, () -> now, closed::add);
   private final Client slow = new Client(1);
   private final Client quick = new Client(2);
 
   @Test
   void streams_pause_until_there_is_room_again() {
-    unsent.add(slow, 60);
-    assertThat(unsent.full(quick, () -> resumed.add("quick"))).isFalse();
-    unsent.add(slow, 60);
-    assertThat(unsent.full(quick, () -> resumed.add("quick"))).isTrue();
+    unsent.add("a", slow, 60 * percent);
+    assertThat(unsent.full("a", quick, () -> resumed.add("quick"))).isFalse();
+    unsent.add("a", slow, 60 * percent);
+    assertThat(unsent.full("a", quick, () -> resumed.add("quick"))).isTrue();
     assertThat(resumed).isEmpty();
-    unsent.remove(slow);
+    assertThat(unsent.full("other", quick, () -> {})).isFalse();
+    unsent.remove("a", slow);
     assertThat(resumed).containsExactly("quick");
-    assertThat(unsent.full(quick, () -> {})).isFalse();
+    assertThat(budget.usedBytes(MemoryUse.WATCHES)).isZero();
+    assertThat(unsent.full("a", quick, () -> {})).isFalse();
   }
 
   @Test
   void a_client_that_does_not_read_is_disconnected_when_memory_is_short() {
-    unsent.add(slow, 90);
+    unsent.add("a", slow, 90 * percent);
     now += Duration.ofMinutes(2).toNanos();
     unsent.tick();
     assertThat(closed).isEmpty();
-    unsent.add(quick, 95);
+    unsent.add("a", quick, 95 * percent);
     unsent.tick();
     assertThat(closed).containsExactly(slow.address);
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
@@ -35,7 +36,7 @@ final class RequestProxyIT {
       new NodeChannels(
           node -> NetworkUrl.parse("http://127.0.0.1:" + nodes.get((int) node).getPort()),
           url -> NettyChannelBuilder.forAddress(url.host(), url.port()).usePlaintext().build());
-  private final RequestProxy proxy = new RequestProxy(channels);
+  private final RequestProxy proxy = new RequestProxy(channels, MemoryBudget.unlimited());
 
   /// Answers with the length of the key.
   private static final class Replica extends KVGrpc.KVImplBase {

@@ -1,0 +1,91 @@
+package io.concordkv.base.budget;
+
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// The owners of one [MemoryUse], with their bytes and their waiting reservations. `this` guards
+/// them and all their reservations.
+final class MemoryAccounts {
+  /// The part of the guarantee that stays free for other owners.
+  private static final int SPARE_SHARE = 4;
+
+  final MemoryUse use;
+  private final MemoryBudget budget;
+
+  /// Only owners with bytes.
+  private final Map<String, Long> held = new HashMap<>();
+
+  /// Each owner has a queue, so that it delays no other one.
+  private final LinkedHashMap<String, LinkedHashSet<MemoryReservation>> waiting =
+      new LinkedHashMap<>();
+
+  MemoryAccounts(MemoryBudget budget, MemoryUse use) {
+    this.budget = budget;
+    this.use = use;
+  }
+
+  private long spareBytes() {
+    return budget.guaranteedBytes(use) / SPARE_SHARE;
+  }
+
+  long limitBytes() {
+    return budget.limitBytes(use) - spareBytes();
+  }
+
+  long freeBytes(String owner) {
+    long free = budget.freeBytes(use);
+    return Math.max(0, Math.max(free - spareBytes(), (free - held.getOrDefault(owner, 0L)) / 2));
+  }
+
+  boolean isWaiting(String owner) {
+    return waiting.containsKey(owner);
+  }
+
+  /// @param bytes negative for a release
+  void add(String owner, long bytes) {
+    if (bytes > 0) {
+      budget.charge(use, bytes);
+    } else {
+      budget.release(use, -bytes);
+    }
+    if (held.merge(owner, bytes, Long::sum) == 0) {
+      held.remove(owner);
+    }
+  }
+
+  void enqueue(String owner, MemoryReservation reservation) {
+    waiting.computeIfAbsent(owner, _ -> new LinkedHashSet<>()).add(reservation);
+  }
+
+  void dequeue(String owner, MemoryReservation reservation) {
+    var queue = waiting.get(owner);
+    if (queue != null && queue.remove(reservation) && queue.isEmpty()) {
+      waiting.remove(owner);
+    }
+  }
+
+  /// Ends the waits that can end. Call it without the lock, since it runs their tasks.
+  void resume() {
+    for (var task = nextTask(); task != null; task = nextTask()) {
+      task.run();
+    }
+  }
+
+  private synchronized @Nullable Runnable nextTask() {
+    for (var queue : waiting.entrySet()) {
+      var owner = queue.getKey();
+      var first = queue.getValue().getFirst();
+      var task = first.tryGrant(freeBytes(owner), held.isEmpty());
+      if (task != null) {
+        // The owners take turns.
+        waiting.putLast(owner, queue.getValue());
+        dequeue(owner, first);
+        return task;
+      }
+    }
+    return null;
+  }
+}

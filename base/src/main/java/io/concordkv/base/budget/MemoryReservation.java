@@ -1,0 +1,128 @@
+package io.concordkv.base.budget;
+
+import io.concordkv.base.Check;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// The bytes that one call holds in a [MemoryAccount]. Any thread may call it.
+///
+/// Only an empty reservation can wait. So calls never wait for each other in a cycle.
+public final class MemoryReservation implements AutoCloseable {
+  /// The end of a wait.
+  public enum WaitResult {
+    GRANTED,
+    /// No call holds memory, and it is still not enough.
+    TOO_LARGE,
+    CLOSED
+  }
+
+  private record Wait(long leastBytes, long wantedBytes, Consumer<WaitResult> then) {}
+
+  private final MemoryAccounts all;
+  private final String owner;
+  private long bytes;
+  private @Nullable Wait wait;
+  private boolean closed;
+
+  MemoryReservation(MemoryAccount account) {
+    all = account.all;
+    owner = account.owner;
+  }
+
+  public long bytes() {
+    synchronized (all) {
+      return bytes;
+    }
+  }
+
+  /// Adds bytes if they are free. An empty reservation does not overtake waiting ones of its owner.
+  /// A closed one gets nothing.
+  public boolean tryAdd(long more) {
+    synchronized (all) {
+      if (closed || (bytes == 0 && all.isWaiting(owner)) || more > all.freeBytes(owner)) {
+        return false;
+      }
+      add(more);
+      return true;
+    }
+  }
+
+  /// Adds bytes that cannot be refused, unless the reservation is closed.
+  public void charge(long more) {
+    synchronized (all) {
+      if (!closed) {
+        add(more);
+      }
+    }
+  }
+
+  /// Returns up to `freed` bytes.
+  public void release(long freed) {
+    synchronized (all) {
+      add(-Math.min(freed, bytes));
+    }
+    all.resume();
+  }
+
+  /// Waits for `wantedBytes`, first in, first out. If no other call holds memory, `leastBytes` are
+  /// enough.
+  ///
+  /// @param then runs once, on any thread, and must not block
+  public void await(long leastBytes, long wantedBytes, Consumer<WaitResult> then) {
+    boolean late;
+    synchronized (all) {
+      Check.that(bytes == 0 && wait == null, "only an empty reservation waits");
+      late = closed;
+      if (!late) {
+        wait = new Wait(leastBytes, wantedBytes, then);
+        all.enqueue(owner, this);
+      }
+    }
+    if (late) {
+      then.accept(WaitResult.CLOSED);
+    } else {
+      all.resume();
+    }
+  }
+
+  /// Returns the task that ends the wait; null if the wait goes on.
+  ///
+  /// @param alone whether no release can follow
+  @Nullable Runnable tryGrant(long freeBytes, boolean alone) {
+    var ended = Objects.requireNonNull(wait);
+    if (freeBytes < ended.wantedBytes && !alone) {
+      return null;
+    }
+    wait = null;
+    if (freeBytes < ended.leastBytes) {
+      return () -> ended.then.accept(WaitResult.TOO_LARGE);
+    }
+    add(Math.min(freeBytes, ended.wantedBytes));
+    return () -> ended.then.accept(WaitResult.GRANTED);
+  }
+
+  private void add(long more) {
+    if (more != 0) {
+      bytes += more;
+      all.add(owner, more);
+    }
+  }
+
+  /// Returns all bytes and ends a wait. Closing it again has no effect.
+  @Override
+  public void close() {
+    Wait ended;
+    synchronized (all) {
+      closed = true;
+      add(-bytes);
+      ended = wait;
+      wait = null;
+      all.dequeue(owner, this);
+    }
+    if (ended != null) {
+      ended.then.accept(WaitResult.CLOSED);
+    }
+    all.resume();
+  }
+}

@@ -1,0 +1,105 @@
+package io.concordkv.server.memory;
+
+import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryUse;
+import io.grpc.InternalMetadata;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/// The accounts from which the calls to one keyspace reserve. Any thread may call it.
+public final class KeyspaceMemory {
+  /// Estimated memory of a call without its headers and its request, with a small answer.
+  public static final long CALL_BYTES = 8 << 10;
+
+  /// The same for an idle stream, and for a virtual thread that waits.
+  public static final long STREAM_BYTES = 4 << 10;
+
+  /// Overhead of the name or the value of a header.
+  private static final int HEADER_BYTES = 24;
+
+  /// Methods whose calls stay open until the client or another client acts. They use another limit
+  /// than requests, so they cannot keep out the call that ends them.
+  private static final Set<String> WAITING =
+      Set.of(
+          "etcdserverpb.Watch/Watch",
+          "concordkv.v1.Store/Watch",
+          "grpc.health.v1.Health/Watch",
+          "v3electionpb.Election/Observe",
+          "v3electionpb.Election/Campaign",
+          "v3lockpb.Lock/Lock");
+
+  private static final String KEEP_ALIVE = "etcdserverpb.Lease/LeaseKeepAlive";
+
+  private static final Pattern READS =
+      Pattern.compile(
+          ".*/(Range.*|Read|List.*|.*List|.*Get|Leader|LeaseTimeToLive|LeaseLeases|Status|Snapshot)");
+
+  private final MemoryBudget budget;
+  private final String keyspace;
+  private final MemoryAccount requests;
+  private final MemoryAccount answers;
+  private final MemoryAccount watches;
+  private final MemoryAccount keepAlives;
+
+  /// @param keyspace its name, also for the calls to one of its shards
+  public KeyspaceMemory(MemoryBudget budget, String keyspace) {
+    this.budget = budget;
+    this.keyspace = keyspace;
+    requests = budget.account(MemoryUse.REQUESTS, keyspace);
+    answers = budget.account(MemoryUse.ANSWERS, keyspace);
+    watches = budget.account(MemoryUse.WATCHES, keyspace);
+    // Too many watches must not end the leases.
+    keepAlives = budget.account(MemoryUse.WATCHES, keyspace + " leases");
+  }
+
+  /// Separate accounts for the calls of operators, which pass while clients overload the member.
+  public KeyspaceMemory ofOperators() {
+    return new KeyspaceMemory(budget, keyspace + " operators");
+  }
+
+  public String keyspace() {
+    return keyspace;
+  }
+
+  public MemoryAccount requests() {
+    return requests;
+  }
+
+  public MemoryAccount answers() {
+    return answers;
+  }
+
+  public MemoryAccount watches() {
+    return watches;
+  }
+
+  /// The account for the open calls of a method.
+  public MemoryAccount of(MethodDescriptor<?, ?> method) {
+    if (method.getFullMethodName().equals(KEEP_ALIVE)) {
+      return keepAlives;
+    }
+    return waits(method) ? watches : requests;
+  }
+
+  /// Whether the calls of a method have no time limit.
+  public static boolean waits(MethodDescriptor<?, ?> method) {
+    return WAITING.contains(method.getFullMethodName());
+  }
+
+  /// Whether a method changes nothing, so that a call can be refused after its execution.
+  public static boolean onlyReads(MethodDescriptor<?, ?> method) {
+    return READS.matcher(method.getFullMethodName()).matches();
+  }
+
+  /// The memory of the headers of a call.
+  public static long bytes(Metadata headers) {
+    long bytes = 0;
+    for (var part : InternalMetadata.serialize(headers)) {
+      bytes += HEADER_BYTES + part.length;
+    }
+    return bytes;
+  }
+}

@@ -1,0 +1,79 @@
+package io.concordkv.server.memory;
+
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Names the limit behind `etcdserver: too many requests` in the trailer `concord-limit` and in the
+/// log. The text of the status has to stay, since the clients of etcd compare it.
+///
+/// Inside the process, the cause of the status has the explanation.
+public final class LimitTrailer implements ServerInterceptor {
+  public static final String NAME = "concord-limit";
+
+  private static final Metadata.Key<String> KEY =
+      Metadata.Key.of(NAME, Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final Logger LOG = LoggerFactory.getLogger(LimitTrailer.class);
+  private static final long LOG_PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
+
+  private final AtomicLong nextLogNanos = new AtomicLong(System.nanoTime());
+
+  /// The explanation of a refusal; null for other errors.
+  public static @Nullable String of(Status status) {
+    return status.getCause() instanceof ConcordException refusal ? refusal.getMessage() : null;
+  }
+
+  /// The status of another member, with the explanation in its trailers.
+  public static Status received(Status status, Metadata trailers) {
+    var limit = trailers.get(KEY);
+    return limit == null
+        ? status
+        : status.withCause(new ConcordException(ErrorCode.TOO_MANY_REQUESTS, limit));
+  }
+
+  /// The trailers for a call that ends with `status`.
+  public static Metadata trailers(Status status, Metadata trailers) {
+    var limit = of(status);
+    if (limit != null && !trailers.containsKey(KEY)) {
+      trailers.put(KEY, limit);
+    }
+    return trailers;
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    return next.startCall(
+        new SimpleForwardingServerCall<>(call) {
+          @Override
+          public void close(Status status, Metadata trailers) {
+            log(getMethodDescriptor(), of(status));
+            super.close(status, trailers(status, trailers));
+          }
+        },
+        headers);
+  }
+
+  private void log(MethodDescriptor<?, ?> method, @Nullable String limit) {
+    if (limit == null) {
+      return;
+    }
+    long now = System.nanoTime();
+    long next = nextLogNanos.get();
+    if (now - next >= 0 && nextLogNanos.compareAndSet(next, now + LOG_PAUSE_NANOS)) {
+      LOG.warn("refused a call method={} reason=\"{}\"", method.getFullMethodName(), limit);
+    }
+  }
+}

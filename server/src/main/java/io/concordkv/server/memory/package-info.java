@@ -1,0 +1,6 @@
+/// The memory of calls: their requests, streams and answers reserve from the budget of the process,
+/// in the name of their keyspace.
+@NullMarked
+package io.concordkv.server.memory;
+
+import org.jspecify.annotations.NullMarked;
