@@ -2,6 +2,12 @@
 #   docker build -t concordkv -f deploy/Dockerfile .
 FROM eclipse-temurin:25-jre
 
+# The health check needs curl, which the base image lacks. Ubuntu removes old versions, so none is pinned.
+# hadolint ignore=DL3008
+RUN apt-get update \
+  && apt-get install --yes --no-install-recommends curl \
+  && rm -rf /var/lib/apt/lists/*
+
 RUN groupadd --system --gid 10001 concordkv \
   && useradd --system --uid 10001 --gid concordkv --home-dir /data --no-create-home --shell /usr/sbin/nologin concordkv \
   && install -d -m 0700 -o concordkv -g concordkv /data

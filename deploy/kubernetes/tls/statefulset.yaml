@@ -35,6 +35,12 @@ spec:
               value: /tls/ca.crt
             - name: CONCORD_PEER_CLIENT_CERT_AUTH
               value: "true"
+            # The reverse name of a pod depends on the namespace and the cluster, and may be missing at its start.
+            # So a member is known by this name in its certificate, not by the address that it connects from.
+            - name: CONCORD_PEER_SKIP_CLIENT_SAN_VERIFICATION
+              value: "true"
+            - name: CONCORD_PEER_CERT_ALLOWED_HOSTNAME
+              value: concord-0.concord-members
           volumeMounts:
             - name: tls
               mountPath: /tls

@@ -40,9 +40,20 @@ public final class ServerUnderTest {
 
   /// As [#start(Path, List)], with the launcher of another release.
   static ServerUnderTest start(Path launcher, Path log, List<String> arguments) {
+    return start(command(launcher, arguments), log);
+  }
+
+  /// As [#start(Path, List)], with further variables of the form `NAME=value`.
+  public static ServerUnderTest start(Path log, List<String> variables, List<String> arguments) {
+    var command = new ArrayList<>(command(arguments));
+    command.addAll(1, variables);
+    return start(command, log);
+  }
+
+  private static ServerUnderTest start(List<String> command, Path log) {
     try {
       return new ServerUnderTest(
-          new ProcessBuilder(command(launcher, arguments)).redirectErrorStream(true).start(), log);
+          new ProcessBuilder(command).redirectErrorStream(true).start(), log);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
