@@ -7,8 +7,11 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.TestNodes.One;
+import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.NodeStatus;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.shard.Member;
 import io.concordkv.storage.engine.KeyRange;
@@ -106,6 +109,31 @@ class WitnessTest {
         .isEqualTo(leader.node().raftStatus().applied());
     assertThat(tables(witness)).isNotEmpty().allMatch(table -> table >= 4);
     assertThat(witness.node().shard().members()).hasSize(3).allMatch(Member::started);
+  }
+
+  @Test
+  void a_witness_gets_no_users_and_still_demands_one() {
+    nodes = TestNodes.found(2, MembershipTest.SMALL_LOG);
+    var hash = new PasswordHash(Bytes.of("hash of a password"));
+    var accounts = nodes.leader().node().accounts();
+    nodes.add(nodes.leader(), "n2", MemberType.WITNESS);
+    for (int i = 0; i < 60; i++) {
+      List<String> _ =
+          nodes.ask(reply ->
+              accounts.resetRoot(
+                  hash,
+                  true,
+                  Reply.from(
+                      roots -> reply.done(new Answer<>(nodes.leader().node().header(0), roots)),
+                      reply::failed)));
+    }
+    nodes.settle();
+    var witness = nodes.join("n2", nodes.leader());
+    nodes.settle();
+
+    assertThat(nodes.leader().node().shard().auth().userNames()).containsExactly("root");
+    assertThat(witness.node().shard().auth().enabled()).isTrue();
+    assertThat(witness.node().shard().auth().userNames()).isEmpty();
   }
 
   @Test

@@ -35,6 +35,12 @@ public final class StoredAuth {
         : ALL_ROLES.contains(key) ? "role " + key.slice(ROLES.length()).toUtf8() : null;
   }
 
+  /// Whether the pair at `key` is a user or a role. They contain hashes of passwords, and keys of
+  /// clients.
+  public static boolean isUserOrRole(Bytes key) {
+    return ALL_USERS.contains(key) || ALL_ROLES.contains(key);
+  }
+
   static Bytes user(String name) {
     return USERS.plus(Bytes.of(name));
   }

@@ -9,6 +9,7 @@ import io.concordkv.replica.SnapshotPart;
 import io.concordkv.storage.engine.Cursor;
 import io.concordkv.storage.engine.Replacement;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// A shard's state as chunks of pairs: `crc32c:u32 { key:bytes value:bytes }*`, keys ascending over
@@ -17,12 +18,16 @@ final class PairStream {
   private PairStream() {}
 
   /// The next chunk of `cursor`, about `bytes` long and named by its last key; null at the end.
-  static @Nullable SnapshotPart next(Cursor cursor, int bytes) {
+  ///
+  /// @param omitted whether the pair with a key is left out
+  static @Nullable SnapshotPart next(Cursor cursor, int bytes, Predicate<Bytes> omitted) {
     var out = new ByteWriter(bytes + bytes / 8).u32(0);
     var last = Bytes.EMPTY;
     while (out.size() < bytes && cursor.next()) {
-      last = cursor.key();
-      out.bytes(last).bytes(cursor.value());
+      if (!omitted.test(cursor.key())) {
+        last = cursor.key();
+        out.bytes(last).bytes(cursor.value());
+      }
     }
     return out.size() == 4 ? null : new SnapshotPart(last, finish(out));
   }

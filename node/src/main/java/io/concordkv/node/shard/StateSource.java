@@ -2,6 +2,7 @@ package io.concordkv.node.shard;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.Env;
+import io.concordkv.node.auth.StoredAuth;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.SnapshotPart;
 import io.concordkv.replica.SnapshotSource;
@@ -118,7 +119,9 @@ final class StateSource implements SnapshotSource {
     begun = true;
     return switch (state) {
       case Pairs(_, var cursor) ->
-          first ? new StatePart.Heading.Pairs().part() : PairStream.next(cursor, partBytes);
+          first
+              ? new StatePart.Heading.Pairs().part()
+              : PairStream.next(cursor, partBytes, key -> bare && StoredAuth.isUserOrRole(key));
       case Files(var files) -> {
         if (first) {
           description = files.description();
