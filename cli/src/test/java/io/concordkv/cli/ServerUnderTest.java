@@ -38,6 +38,14 @@ public final class ServerUnderTest {
     return start(LAUNCHER, log, arguments);
   }
 
+  /// As [#start(Path, List)], for a process that resolves host names with the file `hosts` only.
+  public static ServerUnderTest startWithHosts(Path hosts, Path log, List<String> arguments) {
+    var command = command(LAUNCHER, arguments);
+    command.replaceAll(word ->
+        word.startsWith("CONCORD_JAVA_OPTS=") ? word + " -Djdk.net.hosts.file=" + hosts : word);
+    return start(command, log);
+  }
+
   /// As [#start(Path, List)], with the launcher of another release.
   static ServerUnderTest start(Path launcher, Path log, List<String> arguments) {
     return start(command(launcher, arguments), log);

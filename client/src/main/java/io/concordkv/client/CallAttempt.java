@@ -247,7 +247,7 @@ final class CallAttempt<Q, A> {
             || wrongMember
             || (trace.answered()
                 && (MemberConnection.saysNoLeader(status)
-                    || NO_REPLICA.equals(status.getDescription())));
+                    || String.valueOf(status.getDescription()).startsWith(NO_REPLICA)));
     if (deadline.isExpired() || status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
       fail(notExecuted ? answer : late(member, status, cause));
     } else if (notExecuted || (kind.repeatable() && unavailable(status, trace))) {

@@ -30,6 +30,7 @@ import io.concordkv.node.maintenance.LogLossHorizon;
 import io.concordkv.node.maintenance.NodeSnapshots;
 import io.concordkv.node.members.ClusterMembership;
 import io.concordkv.node.members.MemberIdentity;
+import io.concordkv.node.members.MemberIntroductions;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.transaction.TransactionDriver;
 import io.concordkv.node.transaction.Transactions;
@@ -80,6 +81,7 @@ public final class Node implements EtcdStore {
   private final ClusterPlacement placement;
   private final PlacementDriver placementDriver;
   private final LogLossHorizon lossHorizon;
+  private final MemberIntroductions introductions;
   private final List<Runnable> memberObservers = new ArrayList<>();
   private boolean closed;
 
@@ -117,6 +119,7 @@ public final class Node implements EtcdStore {
         new PlacementDriver(
             env.clock(), config.members(), hosted, survey, placement, keyspaces.removal());
     lossHorizon = new LogLossHorizon(host, hosted.replica(), hosted.stateMachine());
+    introductions = new MemberIntroductions(env, id(), hosted.stateMachine()::members, transport);
     env.loop().post(this::sweep);
   }
 
@@ -169,6 +172,11 @@ public final class Node implements EtcdStore {
   /// The keyspaces of the cluster, and changes of them.
   public KeyspaceChanges keyspaces() {
     return keyspaces;
+  }
+
+  /// The exchange of cards between the servers of the members.
+  public MemberIntroductions introductions() {
+    return introductions;
   }
 
   /// Atomic commits over several keyspaces.
@@ -384,7 +392,10 @@ public final class Node implements EtcdStore {
   }
 
   private void receive(long from, Frame frame) {
-    if (!closed && !survey.receive(from, frame) && !transactions.receive(frame)) {
+    if (!closed
+        && !survey.receive(from, frame)
+        && !transactions.receive(frame)
+        && !introductions.receive(from, frame)) {
       shards.receive(from, frame);
     }
   }
@@ -392,6 +403,7 @@ public final class Node implements EtcdStore {
   private void sweep() {
     if (!closed) {
       lossHorizon.sweep();
+      introductions.sweep();
       var due = shards.sweep();
       placementDriver.sweep();
       due.forEach(shard -> transactions.sweep(HostedShards.local(shard)));

@@ -120,6 +120,7 @@ public final class ConcordServer implements AutoCloseable {
               first ->
                   builder(first, paths, routes, config, services, connections, loop)
                       .channelFactory(gate.listeners(loop.channel(first), first.secure(), false))
+                      .intercept(assembly.passedClients())
                       .addStreamTracerFactory(new SelectedKeyspace(calls)));
       long tickNanos = config.electionTimeout().toNanos();
       var ticks =

@@ -4,14 +4,19 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.NetworkUrl;
 import io.concordkv.node.EtcdStore;
 import io.concordkv.node.Node;
+import io.concordkv.server.call.AuditedCalls;
 import io.concordkv.server.call.RefusedCalls;
+import io.concordkv.server.call.RequestMessages;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceLocation;
 import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.keyspace.KeyspaceUrls;
 import io.concordkv.server.keyspace.KnownMembers;
+import io.concordkv.server.keyspace.MemberResolver;
+import io.concordkv.server.keyspace.MemberTrust;
 import io.concordkv.server.keyspace.NodeChannels;
+import io.concordkv.server.keyspace.PassedClients;
 import io.concordkv.server.keyspace.PassedHealth;
 import io.concordkv.server.keyspace.RequestProxy;
 import io.concordkv.server.keyspace.ShardName;
@@ -23,10 +28,10 @@ import io.concordkv.server.rpc.EtcdServices;
 import io.concordkv.server.rpc.KeyspaceMembers;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.NetworkLimits;
-import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;
 import io.grpc.ManagedChannel;
-import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.ServerInterceptor;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +58,8 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
   private final KeyspaceUrls urls;
   private final NodeChannels channels;
   private final RequestProxy proxy;
+  private final MemberTrust trust;
+  private final PassedClients clients;
 
   /// @param services those of the default keyspace
   /// @param paths the HTTP paths of the default keyspace
@@ -77,7 +84,22 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
     node.observeMembers(members::refresh);
     urls = new KeyspaceUrls(config.keyspaces().domain());
     channels = new NodeChannels(members, this::dial);
-    proxy = new RequestProxy(channels, node.memory());
+    var tls = config.tls();
+    var dialing = Objects.requireNonNullElse(config.keyspaces().tls(), TlsSettings.DEFAULT);
+    trust = new MemberTrust(node.introductions(), tls == null ? null : tls.context(), dialing);
+    clients = new PassedClients(node.id(), trust);
+    var messages = new RequestMessages(services.methods());
+    proxy =
+        new RequestProxy(
+            channels,
+            node.memory(),
+            clients::describe,
+            (service, name) -> AuditedCalls.ofPassed(service, services.audit(), name, messages));
+  }
+
+  /// Finds the clients of the calls that other members pass on to this one.
+  ServerInterceptor passedClients() {
+    return clients;
   }
 
   KeyspaceRoutes routes() {
@@ -193,7 +215,7 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
 
   private ManagedChannel dial(NetworkUrl url) {
     var builder =
-        NettyChannelBuilder.forAddress(url.host(), url.port())
+        MemberResolver.channel(url)
             .eventLoopGroup(loop.group())
             .channelType(loop.connecting())
             .directExecutor()
@@ -205,8 +227,7 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
             .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .idleTimeout(IDLE_MINUTES, TimeUnit.MINUTES);
     if (url.scheme().equals("https")) {
-      var tls = config.keyspaces().tls() == null ? TlsSettings.DEFAULT : config.keyspaces().tls();
-      builder.sslContext(TlsContext.client(tls, url.host(), true, _ -> {}));
+      builder.sslContext(trust.dialing(url.host()));
     } else {
       builder.usePlaintext();
     }
@@ -216,6 +237,10 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
   /// Call it once per election timeout.
   void tick() {
     members.refresh();
+    // Without other keyspaces, no member connects to another one.
+    if ((keyspaces.replicas() > 0 || proxy.calls() > 0) && trust.refresh()) {
+      channels.renew();
+    }
   }
 
   @Override

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.proto.authpb.UserAddOptions;
 import io.concordkv.proto.etcdserverpb.AuthDisableRequest;
@@ -361,6 +363,22 @@ final class TenantAccessIT {
       } finally {
         to.shutdownNow();
       }
+    }
+  }
+
+  @Test
+  void a_client_cannot_claim_that_a_member_has_passed_on_a_call_of_root() {
+    var shard = create("claimed").getShards(0);
+    var claim = new ByteWriter().u64(shard.getPlacement(0)).raw(Bytes.wrap(new byte[32]));
+    for (var header :
+        List.of(claim.text("10.0.0.1:1").text("root").finish().toArray(), new byte[3])) {
+      var headers = new Metadata();
+      headers.put(Metadata.Key.of("concord-client-bin", Metadata.BINARY_BYTE_MARSHALLER), header);
+      var forged =
+          ClientInterceptors.intercept(
+              with("concord-passed-on", "", in("claimed")),
+              MetadataUtils.newAttachHeadersInterceptor(headers));
+      assertThatThrownBy(() -> put(forged)).hasMessageContaining("the keyspace is closed");
     }
   }
 

@@ -5,7 +5,10 @@ import java.net.Socket;
 import java.security.cert.CertPathValidatorException.BasicReason;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
@@ -18,17 +21,33 @@ final class PeerCheck extends X509ExtendedTrustManager {
   private final RevocationList revoked;
   private final TlsSettings settings;
   private final String host;
+  private final Predicate<X509Certificate> known;
 
   /// @param host name or address that the certificate of a server must have; empty: any
+  /// @param known whether a certificate needs no authority, names or uses
   PeerCheck(
-      TrustedAuthorities authorities, RevocationList revoked, TlsSettings settings, String host) {
+      TrustedAuthorities authorities,
+      RevocationList revoked,
+      TlsSettings settings,
+      String host,
+      Predicate<X509Certificate> known) {
+    this.known = known;
     this.authorities = authorities;
     this.revoked = revoked;
     this.settings = settings;
     this.host = host;
   }
 
+  private boolean isKnown(X509Certificate[] chain) {
+    return known.test(chain[0])
+        && chain[0].getNotAfter().toInstant().isAfter(Instant.now())
+        && Stream.of(chain).noneMatch(revoked::contains);
+  }
+
   private void check(X509Certificate[] chain, Use use) throws CertificateException {
+    if (isKnown(chain)) {
+      return;
+    }
     ChainSearch.check(authorities, List.of(chain), use);
     for (var each : chain) {
       if (revoked.contains(each)) {
@@ -83,7 +102,7 @@ final class PeerCheck extends X509ExtendedTrustManager {
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    if (!settings.verified()) {
+    if (!settings.verified() || isKnown(chain)) {
       return;
     }
     check(chain, Use.SERVER);

@@ -14,10 +14,13 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -57,12 +60,17 @@ public final class TlsContext extends SslContext {
   private final String host;
   private final List<String> protocols;
   private final Consumer<String> problems;
+
+  /// Presented in place of the certificate in the files; null: none.
+  private final @Nullable IssuedCertificate substitute;
+
+  private volatile Predicate<X509Certificate> known = _ -> false;
   private volatile Loaded current;
   private volatile String lastProblem = "";
 
   /// A context and the content of the files that it was made of.
   private record Loaded(
-      List<PemFile> files, JdkSslContext context, @Nullable TlsIdentity identity) {
+      List<PemFile> files, JdkSslContext context, @Nullable TlsIdentity identity, PeerCheck check) {
     boolean isOf(List<PemFile> others) {
       for (int i = 0; i < files.size(); i++) {
         if (!Arrays.equals(files.get(i).bytes(), others.get(i).bytes())) {
@@ -78,7 +86,9 @@ public final class TlsContext extends SslContext {
       Side side,
       String host,
       List<String> protocols,
+      @Nullable IssuedCertificate substitute,
       Consumer<String> problems) {
+    this.substitute = substitute;
     this.settings = settings;
     this.side = side;
     this.host = host;
@@ -118,6 +128,7 @@ public final class TlsContext extends SslContext {
         strict ? Side.STRICT_SERVER : Side.OPEN_SERVER,
         "",
         List.of(HTTP_2, HTTP_1),
+        null,
         problems);
   }
 
@@ -130,7 +141,44 @@ public final class TlsContext extends SslContext {
   public static TlsContext client(
       TlsSettings settings, String host, boolean http2, Consumer<String> problems) {
     return new TlsContext(
-        settings, Side.CLIENT, host, http2 ? List.of(HTTP_2) : List.of(), problems);
+        settings, Side.CLIENT, host, http2 ? List.of(HTTP_2) : List.of(), null, problems);
+  }
+
+  /// As [#client(TlsSettings, String, boolean, Consumer)], for HTTP/2.
+  ///
+  /// @param substitute presented in place of the certificate in `settings`; null: none
+  public static TlsContext client(
+      TlsSettings settings,
+      String host,
+      @Nullable IssuedCertificate substitute,
+      Consumer<String> problems) {
+    return new TlsContext(settings, Side.CLIENT, host, List.of(HTTP_2), substitute, problems);
+  }
+
+  /// Accepts the certificates for which `known` is true, whatever their authority, names and uses.
+  /// They must be neither expired nor revoked.
+  public void alsoTrust(Predicate<X509Certificate> known) {
+    this.known = known;
+  }
+
+  /// Returns the certificate that the files have now; null: none.
+  public @Nullable X509Certificate certificate() {
+    var _ = latest();
+    var identity = current.identity;
+    return identity == null ? null : identity.certificate();
+  }
+
+  /// Whether this server refuses a client that presents the certificate of the server.
+  public boolean refusesOwnCertificate() {
+    var loaded = current;
+    try {
+      if (side == Side.STRICT_SERVER && loaded.identity != null) {
+        loaded.check.checkClientTrusted(loaded.identity.getCertificateChain(""), "");
+      }
+      return false;
+    } catch (CertificateException _) {
+      return true;
+    }
   }
 
   private List<PemFile> read() {
@@ -145,7 +193,9 @@ public final class TlsContext extends SslContext {
 
   private Loaded load(List<PemFile> files) {
     var identity =
-        settings.certFile().isEmpty() ? null : TlsIdentity.of(files.getFirst(), files.get(1));
+        substitute != null
+            ? TlsIdentity.of(substitute)
+            : settings.certFile().isEmpty() ? null : TlsIdentity.of(files.getFirst(), files.get(1));
     var authorities =
         !settings.authoritiesFile().isEmpty()
             ? new TrustedAuthorities(CertificateFile.usable(files.get(2), problems))
@@ -156,11 +206,12 @@ public final class TlsContext extends SslContext {
         settings.revocationFile().isEmpty()
             ? RevocationList.EMPTY
             : RevocationList.parse(files.getLast());
+    var check = new PeerCheck(authorities, revoked, settings, host, each -> known.test(each));
     try {
       var java = SSLContext.getInstance("TLS");
       java.init(
           identity == null ? new KeyManager[0] : new KeyManager[] {identity},
-          new TrustManager[] {new PeerCheck(authorities, revoked, settings, host)},
+          new TrustManager[] {check},
           null);
       java.getServerSessionContext().setSessionTimeout(SESSION_SECONDS);
       var suites = settings.protocols().cipherSuites();
@@ -180,7 +231,7 @@ public final class TlsContext extends SslContext {
               side == Side.STRICT_SERVER ? ClientAuth.REQUIRE : ClientAuth.NONE,
               settings.protocols().versions().toArray(String[]::new),
               false);
-      return new Loaded(files, context, identity);
+      return new Loaded(files, context, identity, check);
     } catch (GeneralSecurityException e) {
       throw new TlsException("Java refuses the TLS settings: " + e.getMessage(), e);
     }

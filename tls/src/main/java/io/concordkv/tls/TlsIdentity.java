@@ -45,6 +45,10 @@ final class TlsIdentity extends X509ExtendedKeyManager {
     return new TlsIdentity(chain, key);
   }
 
+  static TlsIdentity of(IssuedCertificate issued) {
+    return new TlsIdentity(List.of(issued.certificate()), issued.keys().getPrivate());
+  }
+
   private static boolean belongs(PrivateKey key, X509Certificate certificate) {
     var algorithm =
         switch (key.getAlgorithm()) {

@@ -91,6 +91,8 @@ final class UnsupportedFlags {
   /// Flags that are on without a value.
   private static final List<String> SWITCHES =
       List.of(
+          "close-new-keyspaces",
+          "keyspace-listen-exclusive",
           "strict-reconfig-check",
           "debug",
           "client-cert-auth",

@@ -2,17 +2,21 @@ package io.concordkv.server.audit;
 
 import com.google.protobuf.Message;
 import io.concordkv.node.api.Caller;
+import io.concordkv.proto.v1.IdentifyResponse;
 import io.concordkv.server.secure.ClientCertificate;
-import io.grpc.Grpc;
+import io.concordkv.server.secure.PassedClient;
+import io.grpc.Attributes;
+import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Writes the log entries of one gRPC call: one for each request, when its outcome is known.
+/// Writes the log entries of one gRPC call: one for each request and each keyspace that it names,
+/// when its outcome is known.
 public final class AuditedCall {
   private static final Set<String> READS =
       Set.of(
@@ -37,26 +41,53 @@ public final class AuditedCall {
           "Observe",
           "Check",
           "List",
+          "Read",
+          "Identify",
           "Authenticate");
+
+  private static final Attributes.Key<AuditedCall> KEY =
+      Attributes.Key.create("io.concordkv.audited-call");
+
+  private static final String DEFAULT = "default";
 
   /// Limit of requests of a stream without an answer.
   private static final int MAX_OPEN = 1000;
 
   private final AuditLog log;
   private final ServerCall<?, ?> call;
+
+  /// The name of the keyspace, or `KEYSPACE/ID` of its shard.
+  private final String place;
+
   private final String keyspace;
+  private final boolean passedOn;
+
+  /// The call that has made this one; null: a client has.
+  private final @Nullable AuditedCall outer;
+
   private final String method;
   private final String shortName;
   private final boolean stream;
-  private final ArrayDeque<AuditedRequest> open = new ArrayDeque<>();
-  private final List<Caller> callers = new ArrayList<>(1);
+  private final ArrayDeque<Map<String, AuditedRequest>> open = new ArrayDeque<>();
+  private final CallUsers users;
+  private volatile boolean byClusterRoot;
   private boolean answered;
   private long revision;
 
   /// @param keyspace empty: the default one
   public AuditedCall(AuditLog log, ServerCall<?, ?> call, String keyspace) {
+    this(log, call, keyspace, false);
+  }
+
+  /// @param keyspace empty: the default one
+  /// @param passedOn whether another member serves the call
+  public AuditedCall(AuditLog log, ServerCall<?, ?> call, String keyspace, boolean passedOn) {
     this.log = log;
-    this.keyspace = keyspace;
+    this.passedOn = passedOn;
+    place = keyspace.isEmpty() ? DEFAULT : keyspace;
+    this.keyspace = place.split("/", 2)[0];
+    users = new CallUsers(this.keyspace);
+    outer = of(call);
     this.call = call;
     var full = call.getMethodDescriptor().getFullMethodName();
     method = full.substring(full.indexOf('.') + 1);
@@ -70,21 +101,38 @@ public final class AuditedCall {
   }
 
   /// `caller` will know the user once the node has checked the credentials.
-  public synchronized void sentBy(Caller caller) {
-    callers.add(caller);
+  public void sentBy(Caller caller) {
+    users.add(caller);
   }
 
-  private String user() {
-    return callers.stream()
-        .map(caller -> caller.principal().name())
-        .filter(name -> !name.isEmpty())
-        .findFirst()
-        .orElse("");
+  /// Marks the user as one of the default keyspace, in a keyspace with users of its own.
+  public void byClusterRoot() {
+    byClusterRoot = true;
+  }
+
+  /// Returns the attributes with which this call and its inner calls find this object.
+  public Attributes addTo(Attributes connection) {
+    return connection.toBuilder().set(KEY, this).build();
+  }
+
+  /// Returns the object of `call`, or else of the call that has made it; null: there is no log.
+  public static @Nullable AuditedCall of(ServerCall<?, ?> call) {
+    return call.getAttributes().get(KEY);
+  }
+
+  /// The call sends headers or trailers. Members tell each other the users in them.
+  public void answering(Metadata headers) {
+    users.take(headers);
+    if (outer != null) {
+      outer.users.add(keyspace, users.of(keyspace));
+    } else if (PassedClient.of(call) != null) {
+      users.tell(headers);
+    }
   }
 
   public synchronized void received(Object request) {
     if (request instanceof Message message && open.size() < MAX_OPEN && !asksForProgress(message)) {
-      open.add(AuditedRequest.of(message));
+      open.add(AuditedRequest.parts(message, keyspace));
     }
   }
 
@@ -95,6 +143,12 @@ public final class AuditedCall {
   }
 
   public synchronized void sent(Object answer) {
+    if (outer != null) {
+      // A member without an audit log tells the user in no header.
+      outer.users.add(
+          keyspace,
+          answer instanceof IdentifyResponse identity ? identity.getUser() : users.of(keyspace));
+    }
     if (answer instanceof Message message) {
       var header = message.getDescriptorForType().findFieldByName("header");
       if (header != null && message.hasField(header)) {
@@ -158,38 +212,65 @@ public final class AuditedCall {
     return denied ? "denied" : "failed";
   }
 
-  private void write(@Nullable AuditedRequest request, String decision, String error) {
-    boolean writes = !READS.contains(shortName) || (request != null && request.writes());
+  /// @param parts the request by keyspace; null: none has arrived
+  private void write(@Nullable Map<String, AuditedRequest> parts, String decision, String error) {
+    boolean writes =
+        !READS.contains(shortName)
+            || (parts != null && parts.values().stream().anyMatch(AuditedRequest::writes));
     boolean wanted =
         switch (log.scope()) {
           case ALL -> true;
           case WRITES -> writes || decision.equals("denied");
           case DENIED -> decision.equals("denied");
         };
-    if (!wanted) {
+    // The outer call has an entry here, and the serving member writes one for the inner call.
+    if (!wanted || (passedOn && outer != null)) {
       return;
     }
-    var certificate = ClientCertificate.commonName(call);
-    var address = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+    if (parts == null) {
+      log.add(outcome(origin(keyspace), decision, error));
+      return;
+    }
+    int number = 0;
+    for (var part : parts.entrySet()) {
+      var entry = origin(part.getKey());
+      if (parts.size() > 1) {
+        entry.number("part", ++number).number("parts", parts.size());
+      }
+      part.getValue().writeTo(entry);
+      log.add(outcome(entry, decision, error));
+    }
+  }
+
+  /// Begins the entry about the part of the call in a keyspace.
+  private AuditJson origin(String part) {
     var entry =
         new AuditJson()
-            .text("user", user())
-            .text("certificate", certificate == null ? "" : certificate);
-    entry.text("address", address == null ? "" : address.toString().replaceFirst("^/", ""));
-    if (!keyspace.isEmpty()) {
-      entry.text("keyspace", keyspace);
+            .text("user", users.of(part))
+            .text("certificate", Objects.requireNonNullElse(ClientCertificate.commonName(call), ""))
+            .text("address", PassedClient.addressOf(call));
+    boolean selected = part.equals(keyspace);
+    if (!part.equals(DEFAULT)) {
+      entry.text("keyspace", selected ? place : part);
     }
     entry.text("rpc", method);
-    if (request != null) {
-      request.writeTo(entry);
+    if (!selected) {
+      entry.text("selected", place);
+    } else if (byClusterRoot && !users.of(part).isEmpty()) {
+      entry.raw("clusterRoot", "true");
     }
+    var client = PassedClient.of(call);
+    if (client != null) {
+      entry.text("passedBy", Long.toHexString(client.member()));
+    }
+    return passedOn ? entry.raw("passedOn", "true") : entry;
+  }
+
+  private AuditJson outcome(AuditJson entry, String decision, String error) {
     entry.text("decision", decision);
     if (!error.isEmpty()) {
       entry.text("error", error);
     }
-    if (revision > 0) {
-      entry.number("revision", revision);
-    }
-    log.add(entry);
+    return revision > 0 ? entry.number("revision", revision) : entry;
   }
 }

@@ -4,14 +4,23 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import com.google.protobuf.Message;
+import io.concordkv.proto.v1.KeyRange;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// The parts of a request that the log may contain: key ranges and a fixed list of other fields.
 /// Values, passwords and tokens are never among them.
 final class AuditedRequest {
+  /// Limit of the keyspaces with entries of their own in one request.
+  static final int MAX_PARTS = 128;
+
+  /// Stands for the keyspaces above [#MAX_PARTS].
+  private static final String OTHERS = "(others)";
+
   private static final int MAX_RANGES = 100;
 
   /// Fields that name the object of a request: leases, members, users, roles.
@@ -30,6 +39,7 @@ final class AuditedRequest {
           "version",
           "peerURLs",
           "isLearner",
+          "closed",
           "permType",
           "start_revision",
           "watch_id");
@@ -49,6 +59,33 @@ final class AuditedRequest {
     var audited = new AuditedRequest();
     audited.visit(request);
     return audited;
+  }
+
+  /// Divides a request by the keyspaces that it names. Most requests name none, and so have one
+  /// part.
+  ///
+  /// @param selected the keyspace of the call
+  static Map<String, AuditedRequest> parts(Message request, String selected) {
+    var parts = new LinkedHashMap<String, AuditedRequest>();
+    if (request.getDescriptorForType().getFile().equals(KeyRange.getDescriptor().getFile())) {
+      divide(request, selected, parts);
+    }
+    return parts.isEmpty() ? Map.of(selected, of(request)) : parts;
+  }
+
+  private static void divide(Object value, String selected, Map<String, AuditedRequest> parts) {
+    if (value instanceof List<?> all) {
+      all.forEach(each -> divide(each, selected, parts));
+    } else if (value instanceof Message message) {
+      var field = message.getDescriptorForType().findFieldByName("keyspace");
+      if (field != null && message.getField(field) instanceof String named) {
+        var name = named.isEmpty() ? selected : named;
+        var part = parts.size() < MAX_PARTS || parts.containsKey(name) ? name : OTHERS;
+        parts.computeIfAbsent(part, _ -> new AuditedRequest()).visit(message);
+      } else {
+        message.getAllFields().values().forEach(each -> divide(each, selected, parts));
+      }
+    }
   }
 
   /// Whether a transaction has an operation that writes.

@@ -35,11 +35,16 @@ public final class CallCredentials {
     return ServerInterceptors.intercept(service, new WithoutCertificate());
   }
 
+  /// Changes `headers` so that the certificate of the connection proves no user.
+  public static void ignoreCertificate(Metadata headers) {
+    headers.put(PROXY, "");
+  }
+
   /// Returns a copy of `headers` with which the certificate of the connection proves no user.
   static Metadata withoutCertificate(Metadata headers) {
     var copy = new Metadata();
     copy.merge(headers);
-    copy.put(PROXY, "");
+    ignoreCertificate(copy);
     return copy;
   }
 
@@ -47,7 +52,7 @@ public final class CallCredentials {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-      headers.put(PROXY, "");
+      ignoreCertificate(headers);
       return next.startCall(call, headers);
     }
   }

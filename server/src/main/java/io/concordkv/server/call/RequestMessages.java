@@ -5,9 +5,11 @@ import io.grpc.MethodDescriptor;
 import java.io.ByteArrayInputStream;
 import java.util.Objects;
 
-/// Parses the requests of calls that this member passes on, for checks that need their content. Any
+/// Parses the messages of calls that this member passes on, for checks that need their content. Any
 /// thread may call it.
 public final class RequestMessages {
+  private static final int MAX_ANSWER_BYTES = 64 << 10;
+
   private final LocalMethods methods;
 
   /// @param methods all methods, with the parsers and limits of this server
@@ -23,5 +25,14 @@ public final class RequestMessages {
           own.getMethodDescriptor().parseRequest(new ByteArrayInputStream(encoded));
     }
     return (ReceivedMessage<?>) request;
+  }
+
+  /// Returns an answer as a message, unless it is encoded and large.
+  Object answer(MethodDescriptor<?, ?> method, Object answer) {
+    if (answer instanceof byte[] encoded && encoded.length <= MAX_ANSWER_BYTES) {
+      var own = Objects.requireNonNull(methods.find(method.getFullMethodName()));
+      return own.getMethodDescriptor().parseResponse(new ByteArrayInputStream(encoded));
+    }
+    return answer;
   }
 }

@@ -100,7 +100,7 @@ public final class TenantAccess {
               } else {
                 cluster.requireRoot(
                     late.check(headers, why -> late.refuse(explained(why))),
-                    () -> late.start(usual));
+                    () -> late.startAsCluster(usual));
               }
             });
       }
@@ -125,7 +125,13 @@ public final class TenantAccess {
       var asCluster = late.check(headers, _ -> late.start(usual));
       // Without authentication in the default keyspace, each caller passes, but has no name.
       Runnable admitted =
-          () -> late.start(asCluster.caller().principal().name().isEmpty() ? usual : unchecked);
+          () -> {
+            if (asCluster.caller().principal().name().isEmpty()) {
+              late.start(usual);
+            } else {
+              late.startAsCluster(unchecked);
+            }
+          };
       own.requireRoot(
           late.check(
               CallCredentials.withoutCertificate(headers),
@@ -149,6 +155,11 @@ public final class TenantAccess {
 
     void start(ServerCallHandler<Q, A> handler) {
       context.run(() -> listener.start(handler.startCall(call, headers)));
+    }
+
+    void startAsCluster(ServerCallHandler<Q, A> handler) {
+      AuditedCalls.byClusterRoot(call);
+      start(handler);
     }
 
     void refuse(ConcordException why) {

@@ -61,6 +61,16 @@ public final class NodeChannels implements AutoCloseable {
     return known.isEmpty() ? null : known.getFirst();
   }
 
+  /// Lets further calls use new channels. Open calls go on.
+  public void renew() {
+    for (var address : List.copyOf(channels.keySet())) {
+      var old = channels.remove(address);
+      if (old != null) {
+        old.shutdown();
+      }
+    }
+  }
+
   @Override
   public void close() {
     channels.values().forEach(ManagedChannel::shutdownNow);

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// gRPC passes the deadline and the cancellation of the received call on by itself: both are in the
 /// context of the call.
 final class PassedCall<A> extends ServerCall.Listener<byte[]> {
-  /// The other node is not reachable, or has stopped during the call.
+  /// The other node has stopped during the call, or its connection has ended.
   private static final Status LOST =
       Status.UNAVAILABLE.withDescription(
           "concordkv: the member that has the keyspace or shard does not answer. A change may have"

@@ -15,6 +15,8 @@ import io.grpc.ServerServiceDefinition;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /// Passes the calls to a keyspace on to a node that has a replica, streams included.
@@ -24,16 +26,30 @@ import org.jspecify.annotations.Nullable;
 /// cannot send a call back and forth. The value of the first one is the address that the client
 /// called, if that selected the keyspace.
 public final class RequestProxy {
-  private static final Metadata.Key<String> PASSED =
+  static final Metadata.Key<String> PASSED =
       Metadata.Key.of("concord-passed-on", Metadata.ASCII_STRING_MARSHALLER);
   private static final Metadata.Key<String> PASSED_TWICE =
       Metadata.Key.of("concord-passed-on-twice", Metadata.ASCII_STRING_MARSHALLER);
 
   private final NodeChannels channels;
   private final MemoryBudget budget;
+  private final BiConsumer<ServerCall<?, ?>, Metadata> describe;
+  private final BiFunction<ServerServiceDefinition, String, ServerServiceDefinition> audited;
   private final LongAdder calls = new LongAdder();
 
   public RequestProxy(NodeChannels channels, MemoryBudget budget) {
+    this(channels, budget, (_, _) -> {}, (service, _) -> service);
+  }
+
+  /// @param describe adds the client of a call to the headers for the next node
+  /// @param audited adds the audit log to a service of a keyspace
+  public RequestProxy(
+      NodeChannels channels,
+      MemoryBudget budget,
+      BiConsumer<ServerCall<?, ?>, Metadata> describe,
+      BiFunction<ServerServiceDefinition, String, ServerServiceDefinition> audited) {
+    this.describe = describe;
+    this.audited = audited;
     this.budget = budget;
     this.channels = channels;
   }
@@ -71,7 +87,7 @@ public final class RequestProxy {
         definition.addMethod(withMessages(method, keyspace, nodes));
       }
     }
-    return definition.build();
+    return audited.apply(definition.build(), keyspace);
   }
 
   /// As [#passedOn(MethodDescriptor, String, List)], with answers as messages.
@@ -129,8 +145,12 @@ public final class RequestProxy {
     }
     headers.put(
         received.containsKey(PASSED) ? PASSED_TWICE : PASSED, address == null ? "" : address);
+    describe.accept(call, headers);
     boolean raw = method.getResponseMarshaller() instanceof PassedMessages;
     return new PassedMemory<>(new KeyspaceMemory(budget, name.keyspace()), method, call, raw)
-        .start(channel, headers, onward -> new PassedCall<>(call, onward).start(headers));
+        .start(
+            UnsentCalls.explained(channel),
+            headers,
+            onward -> new PassedCall<>(call, onward).start(headers));
   }
 }

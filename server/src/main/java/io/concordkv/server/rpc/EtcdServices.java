@@ -322,6 +322,11 @@ public final class EtcdServices implements KeyspaceStreams {
         limits.receiveBytes());
   }
 
+  /// The audit log; null: none.
+  public @Nullable AuditLog audit() {
+    return audit;
+  }
+
   public List<ServerServiceDefinition> definitions() {
     return definitions;
   }

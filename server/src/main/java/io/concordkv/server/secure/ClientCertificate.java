@@ -23,7 +23,7 @@ public final class ClientCertificate {
   /// Returns the attributes of a connection, with the common name of its client.
   public static Attributes with(Attributes connection, String commonName) {
     return commonName.isEmpty()
-        ? connection
+        ? connection.toBuilder().discard(COMMON_NAME).build()
         : connection.toBuilder().set(COMMON_NAME, commonName).build();
   }
 }

@@ -1,0 +1,96 @@
+package io.concordkv.server.keyspace;
+
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
+import io.concordkv.server.call.CallCredentials;
+import io.concordkv.server.secure.ClientCertificate;
+import io.concordkv.server.secure.PassedClient;
+import io.grpc.Attributes;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Carries the address and certificate of a client to the member that serves its call.
+///
+/// The member that passes a call on signs both, together with the method and the keyspace. With a
+/// valid signature, they replace those of the connection. Without one, the connection counts, but
+/// its certificate proves no user: it may be that of a member of an older release.
+public final class PassedClients implements ServerInterceptor {
+  private static final Metadata.Key<byte[]> HEADER =
+      Metadata.Key.of("concord-client-bin", Metadata.BINARY_BYTE_MARSHALLER);
+
+  private static final int SIGNATURE_BYTES = 32;
+
+  private final long self;
+  private final MemberTrust trust;
+
+  /// @param self the id of this member
+  public PassedClients(long self, MemberTrust trust) {
+    this.self = self;
+    this.trust = trust;
+  }
+
+  /// Adds the client of `call` to the headers with which it is passed on.
+  public void describe(ServerCall<?, ?> call, Metadata onward) {
+    var client =
+        new ByteWriter()
+            .text(PassedClient.addressOf(call))
+            .text(Objects.requireNonNullElse(ClientCertificate.commonName(call), ""))
+            .finish();
+    var signature = trust.sign(signed(call, onward, client));
+    onward.discardAll(HEADER);
+    onward.put(HEADER, new ByteWriter().u64(self).raw(signature).raw(client).finish().toArray());
+  }
+
+  private static Bytes signed(ServerCall<?, ?> call, Metadata headers, Bytes client) {
+    return new ByteWriter()
+        .text(call.getMethodDescriptor().getFullMethodName())
+        .text(Objects.requireNonNullElse(headers.get(SelectedKeyspace.HEADER), ""))
+        .raw(client)
+        .finish();
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    if (!headers.containsKey(RequestProxy.PASSED)) {
+      return next.startCall(call, headers);
+    }
+    var client = proved(call, headers);
+    if (client == null) {
+      CallCredentials.ignoreCertificate(headers);
+      return next.startCall(call, headers);
+    }
+    return next.startCall(
+        new SimpleForwardingServerCall<>(call) {
+          @Override
+          public Attributes getAttributes() {
+            return client;
+          }
+        },
+        headers);
+  }
+
+  /// Returns the attributes of the call with its client; null: no member has signed the header.
+  private @Nullable Attributes proved(ServerCall<?, ?> call, Metadata headers) {
+    var header = headers.get(HEADER);
+    if (header == null || header.length < Long.BYTES + SIGNATURE_BYTES) {
+      return null;
+    }
+    var in = new ByteReader(Bytes.wrap(header));
+    long member = in.u64();
+    var signature = in.raw(SIGNATURE_BYTES);
+    var client = in.rest();
+    // Any client can send this header, so the rest is parsed after the check.
+    if (!trust.isSigned(member, signed(call, headers, client), signature)) {
+      return null;
+    }
+    var fields = new ByteReader(client);
+    return new PassedClient(fields.text(), member).replace(call.getAttributes(), fields.text());
+  }
+}
