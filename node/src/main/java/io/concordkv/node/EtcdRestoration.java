@@ -10,6 +10,7 @@ import io.concordkv.node.shard.MembershipReset;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import java.time.Duration;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /// Turns a snapshot of etcd into the data directory of a founder of a new cluster, with all keys,
@@ -30,6 +31,7 @@ public final class EtcdRestoration {
   private final LsmEngine engine;
   private final KeyspaceImport keyspace;
   private final EtcdSnapshotFile.Versions versions;
+  private final TreeMap<Long, Long> leaseTimes = new TreeMap<>();
   private long unflushedBytes;
 
   private record Part(WriteBatch batch, boolean last) {}
@@ -73,7 +75,12 @@ public final class EtcdRestoration {
 
   private Part leases() {
     var batch = new WriteBatch();
-    snapshot.eachLease(lease -> keyspace.lease(lease.id(), lease.ttlSeconds(), batch));
+    snapshot.eachLeaseWithTime((lease, remainingSeconds) -> {
+      keyspace.lease(lease.id(), lease.ttlSeconds(), batch);
+      if (remainingSeconds > 0) {
+        leaseTimes.put(lease.id(), remainingSeconds);
+      }
+    });
     return new Part(batch, false);
   }
 
@@ -133,7 +140,7 @@ public final class EtcdRestoration {
     engine.rotateMemtable();
     engine.whenDurable(() -> {
       engine.close();
-      SnapshotRestoration.run(env, config, bootstrap, then);
+      SnapshotRestoration.run(env, config, bootstrap, leaseTimes, snapshot.omitted(), then);
     });
   }
 }

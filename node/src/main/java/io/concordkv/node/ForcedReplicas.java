@@ -10,6 +10,7 @@ import io.concordkv.node.command.RequestId;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.raft.Configuration;
 import io.concordkv.raft.ConfigurationEntry;
+import io.concordkv.raft.Entry;
 import io.concordkv.raft.LogPosition;
 import io.concordkv.raft.RaftConfig;
 import io.concordkv.raft.SnapshotMark;
@@ -18,7 +19,6 @@ import io.concordkv.replica.ReplicaHost;
 import io.concordkv.storage.engine.lsm.LsmDirectory;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import java.util.List;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Makes the replicas of a stopped node the only members of their shards, for [UnsafeRecovery].
@@ -30,11 +30,12 @@ record ForcedReplicas(Env env, NodeConfig config, ReplicaHost host, long self, S
   /// terms that this replica has missed, and only a leader of a later term can end them.
   private static final long SKIPPED_TERMS = 1_000_000;
 
-  /// Forces the default shard. `then` gets the index of the entry after it is durable.
+  /// Forces the default shard and returns its log. [ReplicaHost#sync] waits until it is durable.
   ///
   /// @param stored the applied position of its state; null: none
-  void forceDefault(ConfigurationEntry first, @Nullable SnapshotMark stored, LongConsumer then) {
-    host.force(replica(Node.GROUP, first), applied(first, stored), alone(Node.GROUP), then);
+  List<Entry> forceDefault(ConfigurationEntry first, @Nullable SnapshotMark stored) {
+    return host.force(
+        replica(Node.GROUP, first), applied(first, stored), alone(Node.GROUP), _ -> {});
   }
 
   /// Returns the action that forces the shard of a keyspace; null if no replica has arrived, or if

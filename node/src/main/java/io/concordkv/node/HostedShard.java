@@ -203,9 +203,7 @@ public final class HostedShard implements EtcdStore {
     maintenance = new ReplicatedMaintenance(env, limits, stateMachine, writes, this::isWitness);
     alarms = new ClusterAlarms(requests, stateMachine, admission, writes, headers);
     diagnostics = new NodeDiagnostics(scans, stateMachine, replica, quota, headers);
-    snapshots =
-        new NodeSnapshots(
-            env, site.directory(), stored.engine(), stateMachine::flush, replica, this::isWitness);
+    snapshots = new NodeSnapshots(env, site.directory(), stateMachine, replica, this::isWitness);
     comparison =
         new MemberComparison(
             scans, limits.comparison(), group, identity.member(), stateMachine, writes, transport);

@@ -10,11 +10,13 @@ import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.shard.MembershipReset;
+import io.concordkv.node.shard.OmittedData;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import io.concordkv.storage.engine.lsm.transfer.LsmCheckpoint;
 import io.concordkv.transport.SilentTransport;
+import java.util.Map;
 import java.util.function.Consumer;
 
 /// Turns a directory with a restored snapshot into the data directory of a founder of a new
@@ -23,7 +25,12 @@ import java.util.function.Consumer;
 /// The identity is written last: no node starts here before that.
 public final class SnapshotRestoration {
   /// @param index the last log entry that the state contains
-  public record Done(long cluster, long member, long index) {}
+  /// @param omitted the data of the old cluster that the new one lacks
+  public record Done(long cluster, long member, long index, OmittedData omitted) {
+    public Done(long cluster, long member, long index) {
+      this(cluster, member, index, OmittedData.NONE);
+    }
+  }
 
   private SnapshotRestoration() {}
 
@@ -40,16 +47,30 @@ public final class SnapshotRestoration {
   /// Fails with a [ConcordException] if there is no state, or if a new member would get the id of
   /// an old one. The old cluster may still run, and the two must never connect.
   public static void run(Env env, NodeConfig config, Bootstrap bootstrap, Consumer<Done> then) {
+    run(env, config, bootstrap, Map.of(), OmittedData.NONE, then);
+  }
+
+  /// @param leaseTimes the remaining seconds of leases that do not get their full time
+  /// @param known omitted data that the state does not show
+  static void run(
+      Env env,
+      NodeConfig config,
+      Bootstrap bootstrap,
+      Map<Long, Long> leaseTimes,
+      OmittedData known,
+      Consumer<Done> then) {
     refuseSettled(env.files());
     long directoryId = new ByteReader(Bytes.wrap(env.entropy(8))).u64() | 1;
     var identity = MemberIdentity.of(bootstrap, directoryId);
     var engine = LsmEngine.openDeterministic(env, "state", config.lsm());
-    var mark = MembershipReset.refound(engine, identity.first());
+    var omitted = known.plus(OmittedData.read(engine));
+    var mark = MembershipReset.refound(engine, identity.first(), leaseTimes);
+    var done = new Done(identity.cluster(), identity.member(), mark.last().index(), omitted);
     // A regular flush point, so that the files of the founders are equal from the start.
     engine.rotateMemtable();
     engine.whenDurable(() -> {
       engine.close();
-      found(env, config, identity, mark, then);
+      found(env, config, identity, mark, () -> then.accept(done));
     });
   }
 
@@ -63,7 +84,7 @@ public final class SnapshotRestoration {
   }
 
   private static void found(
-      Env env, NodeConfig config, MemberIdentity identity, SnapshotMark mark, Consumer<Done> then) {
+      Env env, NodeConfig config, MemberIdentity identity, SnapshotMark mark, Runnable then) {
     var host =
         ReplicaHost.open(env, new SilentTransport(), config.host(identity.member()), (_, _) -> {});
     host.found(
@@ -72,7 +93,7 @@ public final class SnapshotRestoration {
         () -> {
           host.close();
           identity.write(env.files());
-          then.accept(new Done(identity.cluster(), identity.member(), mark.last().index()));
+          then.run();
         });
   }
 }

@@ -5,7 +5,10 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.members.MemberIdentity;
+import io.concordkv.node.shard.LoggedShardMap;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.ReplicaHost;
@@ -13,10 +16,10 @@ import io.concordkv.storage.engine.lsm.LsmEngine;
 import io.concordkv.transport.SilentTransport;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Makes one member the whole cluster after the permanent loss of a quorum. The node must be
@@ -35,11 +38,22 @@ public final class UnsafeRecovery {
   /// @param index of the entry that records the recovery; 0 if only shards were recovered
   /// @param shards the shards of keyspaces whose only member this one is now
   /// @param unusable the shards whose replica here had not arrived, was leaving or is damaged
+  /// @param lost the keyspaces with a shard that has no usable replica here
   public record Done(
-      long cluster, long member, long index, List<Long> shards, List<Long> unusable) {
+      long cluster,
+      long member,
+      long index,
+      List<Long> shards,
+      List<Long> unusable,
+      List<String> lost) {
     public Done {
       shards = List.copyOf(shards);
       unusable = List.copyOf(unusable);
+      lost = List.copyOf(lost);
+    }
+
+    public Done(long cluster, long member, long index, List<Long> shards, List<Long> unusable) {
+      this(cluster, member, index, shards, unusable, List.of());
     }
 
     public Done(long cluster, long member, long index) {
@@ -140,22 +154,35 @@ public final class UnsafeRecovery {
       }
       actions.values().forEach(Runnable::run);
       var shards = List.copyOf(actions.keySet());
-      LongConsumer done =
-          index -> {
-            host.close();
-            then.accept(new Done(cluster, identity.member(), index, shards, unusable));
-          };
+      Done done;
       if (only == null) {
-        replicas.forceDefault(identity.firstEntry(Node.GROUP), stored, done);
+        var log = replicas.forceDefault(identity.firstEntry(Node.GROUP), stored);
+        var lost = lost(LoggedShardMap.read(engine, log), actions.keySet());
+        done = new Done(cluster, identity.member(), log.getLast().index(), shards, unusable, lost);
       } else {
-        host.sync(() -> done.accept(0));
+        done = new Done(cluster, identity.member(), 0, shards, unusable);
       }
+      host.sync(() -> {
+        host.close();
+        then.accept(done);
+      });
       begun = true;
     } finally {
       if (!begun) {
         host.close();
       }
     }
+  }
+
+  private static List<String> lost(ShardMap map, Set<Long> recovered) {
+    return map.keyspaces().stream()
+        .filter(keyspace -> keyspace.id() != KeyspaceDescriptor.DEFAULT.id())
+        .filter(keyspace ->
+            map.shardsOf(keyspace.id()).stream()
+                .anyMatch(shard -> !shard.reserved() && !recovered.contains(shard.id())))
+        .map(KeyspaceDescriptor::name)
+        .sorted()
+        .toList();
   }
 
   private static ConcordException noReplica(Env env, long shard, String damage) {

@@ -24,6 +24,7 @@ import io.concordkv.node.etcdfile.EtcdExport;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
 import io.concordkv.node.maintenance.EtcdSnapshots;
 import io.concordkv.node.shard.Member;
+import io.concordkv.node.shard.OmittedData;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
 import io.concordkv.transport.SilentTransport;
@@ -34,12 +35,15 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Snapshots in the format of etcd, and clusters that begin with one.
 final class EtcdSnapshotTest {
@@ -83,7 +87,7 @@ final class EtcdSnapshotTest {
     return blobs;
   }
 
-  private static void write(FileSystem files, String path, List<Bytes> blobs) {
+  static void write(FileSystem files, String path, List<Bytes> blobs) {
     files.createDirectories("");
     try (var file = files.open(path, FileSystem.Mode.CREATE)) {
       long at = 0;
@@ -206,6 +210,48 @@ final class EtcdSnapshotTest {
   }
 
   @Test
+  void a_lease_keeps_its_recorded_time_and_the_file_names_omitted_data() {
+    var nodes = TestNodes.found(1, NodeConfig.DEFAULT);
+    var old = nodes.leader().node();
+    nodes.<Result>ask(reply -> old.grantLease(7, 3600, reply));
+    nodes.<Result>ask(reply -> old.grantLease(8, 3600, reply));
+    var shard = old.shard();
+    var omitted = new OmittedData(List.of("a", "b"), List.of("2.1.1 (keys k)"));
+    var env = simulation.env("x");
+    try (var export =
+        new EtcdExport(
+            shard.store().export(),
+            List.of(),
+            shard.auth().copy(),
+            shard.applied().last(),
+            Map.of(7L, 100L),
+            omitted)) {
+      export.open();
+      write(env.files(), "snapshot", export.next(Integer.MAX_VALUE));
+    }
+    try (var file = EtcdSnapshotFile.open(env.files(), "snapshot")) {
+      assertThat(file.omitted()).isEqualTo(omitted);
+    }
+
+    var node = restore(env, 0);
+
+    simulation.runFor(Duration.ofSeconds(90));
+    assertThat(node.shard().store().leases()).hasSize(2);
+    simulation.runFor(Duration.ofSeconds(20));
+    assertThat(node.shard().store().leases()).singleElement().matches(lease -> lease.id() == 8);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1f8b0800, gzip", "504b0304, zip", "28b52ffd, zstd"})
+  void a_packed_file_is_named_as_such(String start, String program) {
+    var files = simulation.env("x").files();
+    write(files, "snapshot", List.of(Bytes.wrap(HexFormat.of().parseHex(start))));
+
+    assertThatThrownBy(() -> EtcdSnapshotFile.open(files, "snapshot"))
+        .hasMessageContaining("packed with " + program);
+  }
+
+  @Test
   void a_raised_revision_compacts_everything_before_it() {
     var nodes = TestNodes.found(1, NodeConfig.DEFAULT);
     nodes.put(nodes.leader(), "a");
@@ -222,7 +268,7 @@ final class EtcdSnapshotTest {
 
   /// etcd 3.7.1 wrote the file: 40 puts to the keys k0 to k9, a deletion of k3, a compaction to
   /// revision 12, a lease of 1000 s with the key `leased`, and 100 KB at the key `big`.
-  private static Bytes written() {
+  static Bytes written() {
     try (var stream = EtcdSnapshotTest.class.getResourceAsStream("etcd-3.7.1.db.gz.base64");
         var content =
             new GZIPInputStream(Base64.getMimeDecoder().wrap(Objects.requireNonNull(stream)))) {

@@ -20,6 +20,8 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class IdentityTest {
   private final Simulation simulation = new Simulation(1);
@@ -161,5 +163,64 @@ class IdentityTest {
     assertThatThrownBy(() -> new Bootstrap("c", "t", bootstrap("t").initialCluster(), List.of()))
         .hasMessageContaining("\"c\"")
         .hasMessageContaining("a, b");
+  }
+
+  /// Settings of `name` with `members`, each as `name=port`.
+  private static Bootstrap settings(boolean lenient, String token, String name, String members) {
+    var cluster = new TreeMap<String, List<String>>();
+    for (var member : members.split(" ", -1)) {
+      cluster.put(member.substring(0, 1), List.of("http://127.0.0.1:" + member.substring(2)));
+    }
+    return new Bootstrap(name, token, cluster, List.of(), true, null, lenient);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "false, t, a=9 b=2",
+    "false, t, a=1 b=2 c=3",
+    "false, t, a=1",
+    "false, other, a=9",
+    "true, other, a=1 b=2",
+    "true, t, a=1 b=8 c=9",
+  })
+  void the_data_decides_over_outdated_settings(boolean lenient, String token, String members) {
+    var settled = MemberIdentity.settle(env(), bootstrap("t"));
+
+    assertThat(MemberIdentity.settle(env(), settings(lenient, token, "a", members)))
+        .isEqualTo(settled);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "true, t, b, a=1 b=2, vote twice",
+    "true, other, a, a=2, vote twice",
+    "false, t, b, a=1 b=2, vote twice",
+    "false, t, a, a=1 b=8 c=9, apart from them",
+  })
+  void settings_that_endanger_data_are_refused(
+      boolean lenient, String token, String name, String members, String reason) {
+    MemberIdentity.settle(env(), bootstrap("t"));
+
+    assertThatThrownBy(() -> MemberIdentity.settle(env(), settings(lenient, token, name, members)))
+        .hasMessageContaining(reason);
+  }
+
+  @Test
+  void the_files_of_k3s_are_no_obstacle() {
+    env().files().open("config", FileSystem.Mode.CREATE).close();
+    env().files().open("name", FileSystem.Mode.CREATE).close();
+
+    assertThat(MemberIdentity.settle(env(), bootstrap("t")).founder()).isTrue();
+  }
+
+  @Test
+  void a_lenient_start_refuses_only_the_files_of_stores() {
+    var lenient = settings(true, "t", "a", "a=1");
+    env().files().open("etcd.yaml", FileSystem.Mode.CREATE).close();
+    env().files().open("STORE", FileSystem.Mode.CREATE).close();
+    assertThatThrownBy(() -> MemberIdentity.settle(env(), lenient)).hasMessageContaining("STORE");
+
+    env().files().delete("STORE");
+    assertThat(MemberIdentity.settle(env(), lenient).founder()).isTrue();
   }
 }

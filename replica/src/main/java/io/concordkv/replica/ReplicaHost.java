@@ -3,6 +3,7 @@ package io.concordkv.replica;
 import io.concordkv.base.Check;
 import io.concordkv.base.env.Env;
 import io.concordkv.raft.ConfigurationEntry;
+import io.concordkv.raft.Entry;
 import io.concordkv.raft.HardState;
 import io.concordkv.raft.LogPosition;
 import io.concordkv.raft.SnapshotMark;
@@ -146,11 +147,13 @@ public final class ReplicaHost implements AutoCloseable {
   /// without a quorum. Use it only after the permanent loss of the quorum. Entries that only the
   /// lost members had are lost. If those members return, the group has two different histories.
   /// Call it instead of [#start]; `then` receives the index of the entry after it is durable.
-  public void force(
+  /// Returns the entries of the log.
+  public List<Entry> force(
       ReplicaConfig config, SnapshotMark applied, ConfigurationEntry next, LongConsumer then) {
     var forced = recovery(config, applied).force(next, 0);
     forced.repair().forEach(record -> wal.append(record.encode(config.group())));
     wal.sync(wal.end(), () -> then.accept(forced.hardState().committed()));
+    return forced.entries();
   }
 
   /// As [#force], but returns the action that appends the records; [#sync] makes them durable. Null

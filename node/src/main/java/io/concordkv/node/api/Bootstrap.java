@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// The identity of a node, as configured by its operator. Used at the first start. Later starts
-/// only compare it, and refuse the data of another cluster or member.
+/// only compare it, and refuse settings that endanger data.
 ///
 /// @param name of this node, a key of `initialCluster`
 /// @param clusterToken distinguishes clusters with equal peer URLs
@@ -18,13 +18,17 @@ import org.jspecify.annotations.Nullable;
 /// @param clientUrls the URLs at which clients reach this node
 /// @param founding whether these settings create a new cluster; if not, a node without data needs
 ///   the cluster that it `joins`
+/// @param joins the ids and members of the cluster, if they do not follow from the other settings
+/// @param lenient whether the data directory may belong to another cluster than that of these
+///   settings, and may have unknown files, as in etcd
 public record Bootstrap(
     String name,
     String clusterToken,
     SortedMap<String, List<String>> initialCluster,
     List<String> clientUrls,
     boolean founding,
-    @Nullable Existing joins) {
+    @Nullable Existing joins,
+    boolean lenient) {
   /// An existing cluster, as reported by one of its members.
   ///
   /// @param member the id of the joining node in that cluster
@@ -48,6 +52,16 @@ public record Bootstrap(
               + String.join(", ", initialCluster.keySet())
               + ": give it one of these names, or add it there");
     }
+  }
+
+  public Bootstrap(
+      String name,
+      String clusterToken,
+      SortedMap<String, List<String>> initialCluster,
+      List<String> clientUrls,
+      boolean founding,
+      @Nullable Existing joins) {
+    this(name, clusterToken, initialCluster, clientUrls, founding, joins, false);
   }
 
   /// One of the first members of a new cluster.

@@ -28,7 +28,7 @@ public record MemberRules(
   }
 
   public MemberRules {
-    Check.that(maxLearners > 0, "some member may learn");
+    Check.that(maxLearners >= 0, "no limit is negative");
     Check.that(promotionMargin >= 0, "no margin is negative");
   }
 }

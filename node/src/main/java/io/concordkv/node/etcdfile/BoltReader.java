@@ -6,6 +6,8 @@ import io.concordkv.base.env.StoredFile;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayDeque;
+import java.util.HexFormat;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Reads a bbolt file, page by page. Anything impossible in it is a [CorruptionError].
@@ -22,6 +24,18 @@ final class BoltReader {
 
   /// The largest value of etcd, and far more.
   private static final long LARGEST_RUN_BYTES = 1L << 30;
+
+  /// @param magic the bytes at `offset`, in hex
+  private record Packing(String program, int offset, String magic) {}
+
+  private static final List<Packing> PACKINGS =
+      List.of(
+          new Packing("gzip", 0, "1f8b"),
+          new Packing("zip", 0, "504b0304"),
+          new Packing("zstd", 0, "28b52ffd"),
+          new Packing("xz", 0, "fd377a585a"),
+          new Packing("bzip2", 0, "425a68"),
+          new Packing("tar", 257, "7573746172"));
 
   private final StoredFile file;
   private final int pageBytes;
@@ -41,8 +55,11 @@ final class BoltReader {
       }
     }
     if (newest == null) {
+      var packing = packing();
       throw damaged(
-          "it has no valid meta data: it is no snapshot of etcd, or its start is damaged");
+          packing == null
+              ? "it has no valid meta data: it is no snapshot of etcd, or its start is damaged"
+              : "it is packed with " + packing + ": unpack it first");
     }
     pageBytes = newest.getInt(BoltPage.HEADER_BYTES + 8);
     root = newest.getLong(BoltPage.HEADER_BYTES + 16);
@@ -54,6 +71,17 @@ final class BoltReader {
         || pages > file.size() / pageBytes) {
       throw damaged("it is shorter than its meta data says");
     }
+  }
+
+  /// The program that has packed the file; null if none is recognized.
+  private @Nullable String packing() {
+    var start = bytes(read(0, (int) Math.min(file.size(), SMALLEST_PAGE_BYTES)));
+    var hex = HexFormat.of().formatHex(start);
+    return PACKINGS.stream()
+        .filter(each -> hex.startsWith(each.magic, 2 * each.offset))
+        .map(Packing::program)
+        .findFirst()
+        .orElse(null);
   }
 
   private static int next(int offset) {

@@ -2,14 +2,17 @@ package io.concordkv.node.etcdfile;
 
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.mvcc.store.KeyspaceExport;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.command.Alarm;
+import io.concordkv.node.shard.OmittedData;
 import io.concordkv.raft.LogPosition;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +35,8 @@ public final class EtcdExport implements AutoCloseable {
   private final List<Alarm> alarms;
   private final AuthCopy auth;
   private final LogPosition applied;
+  private final Map<Long, Long> leaseTimes;
+  private final OmittedData omitted;
   private final MessageDigest digest = sha256();
   private @Nullable BoltWriter file;
   private Bytes rest = Bytes.EMPTY;
@@ -39,6 +44,20 @@ public final class EtcdExport implements AutoCloseable {
 
   public EtcdExport(
       KeyspaceExport keyspace, List<Alarm> alarms, AuthCopy auth, LogPosition applied) {
+    this(keyspace, alarms, auth, applied, Map.of(), OmittedData.NONE);
+  }
+
+  /// @param leaseTimes the recorded remaining seconds by lease
+  /// @param omitted the file names this data, so that its readers can warn
+  public EtcdExport(
+      KeyspaceExport keyspace,
+      List<Alarm> alarms,
+      AuthCopy auth,
+      LogPosition applied,
+      Map<Long, Long> leaseTimes,
+      OmittedData omitted) {
+    this.leaseTimes = new TreeMap<>(leaseTimes);
+    this.omitted = omitted;
     this.auth = auth;
     this.keyspace = keyspace;
     this.alarms = alarms;
@@ -57,12 +76,7 @@ public final class EtcdExport implements AutoCloseable {
     var buckets = new TreeMap<String, BoltBucket>();
     EMPTY.forEach(name -> buckets.put(name, BoltBucket.of(List.of())));
     buckets.put(EtcdRows.KEY, new BoltBucket(this::versions));
-    buckets.put(
-        EtcdRows.LEASE,
-        BoltBucket.of(
-            keyspace.leases().stream()
-                .map(lease -> new Pair(EtcdRows.number(lease.id()), EtcdRows.lease(lease)))
-                .toList()));
+    buckets.put(EtcdRows.LEASE, BoltBucket.of(keyspace.leases().stream().map(this::row).toList()));
     buckets.put(
         EtcdRows.ALARM,
         BoltBucket.of(
@@ -87,8 +101,26 @@ public final class EtcdExport implements AutoCloseable {
             auth.roles().stream()
                 .map(role -> new Pair(Bytes.of(role.name()), EtcdAuthRows.role(role)))
                 .toList()));
+    addNames(buckets, EtcdRows.OMITTED_KEYSPACES, omitted.keyspaces());
+    addNames(buckets, EtcdRows.OMITTED_TRANSACTIONS, omitted.transactions());
     file = new BoltWriter(buckets);
     return file.bytes();
+  }
+
+  private static void addNames(Map<String, BoltBucket> buckets, String bucket, List<String> names) {
+    if (!names.isEmpty()) {
+      var rows = names.stream().map(name -> new Pair(Bytes.of(name), Bytes.EMPTY));
+      buckets.put(bucket, BoltBucket.of(rows.toList()));
+    }
+  }
+
+  private Pair row(StoredLease lease) {
+    long remainingSeconds = leaseTimes.getOrDefault(lease.id(), 0L);
+    return new Pair(EtcdRows.number(lease.id()), EtcdRows.lease(lease, remainingSeconds));
+  }
+
+  public OmittedData omitted() {
+    return omitted;
   }
 
   private List<Pair> meta() {

@@ -8,6 +8,7 @@ import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.node.command.Alarm;
 import java.util.function.BiConsumer;
+import java.util.function.ObjLongConsumer;
 
 /// Keys and values in the buckets of etcd: revisions, and messages of Protocol Buffers.
 final class EtcdRows {
@@ -15,6 +16,11 @@ final class EtcdRows {
   static final String LEASE = "lease";
   static final String ALARM = "alarm";
   static final String META = "meta";
+
+  /// The buckets with the names of omitted data. etcd ignores them.
+  static final String OMITTED_KEYSPACES = "concordkvOmittedKeyspaces";
+
+  static final String OMITTED_TRANSACTIONS = "concordkvOmittedTransactions";
 
   static final Bytes CONSISTENT_INDEX = Bytes.of("consistent_index");
   static final Bytes TERM = Bytes.of("term");
@@ -95,14 +101,18 @@ final class EtcdRows {
   }
 
   /// The message `leasepb.Lease`.
-  static Bytes lease(StoredLease lease) {
-    return number(number(new ByteWriter(24), 1, lease.id()), 2, lease.ttlSeconds()).finish();
+  ///
+  /// @param remainingSeconds the time of its last checkpoint; 0: none
+  static Bytes lease(StoredLease lease, long remainingSeconds) {
+    var out = number(number(new ByteWriter(32), 1, lease.id()), 2, lease.ttlSeconds());
+    return number(out, 3, remainingSeconds).finish();
   }
 
-  static StoredLease lease(Bytes message) {
+  /// Gives the lease of a message and its remaining seconds to `consumer`.
+  static void lease(Bytes message, ObjLongConsumer<StoredLease> consumer) {
     var numbers = new long[4];
     read(message, (field, value) -> numbers[field] = value, (_, _) -> {}, 3);
-    return new StoredLease(numbers[1], numbers[2]);
+    consumer.accept(new StoredLease(numbers[1], numbers[2]), numbers[3]);
   }
 
   /// The message `etcdserverpb.AlarmMember`.

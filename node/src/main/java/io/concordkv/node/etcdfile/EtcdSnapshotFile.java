@@ -10,10 +10,13 @@ import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.auth.AuthRole;
 import io.concordkv.node.auth.AuthUser;
+import io.concordkv.node.shard.OmittedData;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import java.util.zip.CRC32C;
 
 /// A file of `etcdctl snapshot save`, from etcd or from this server, or the file `member/snap/db`
@@ -146,10 +149,35 @@ public final class EtcdSnapshotFile implements AutoCloseable {
   }
 
   public void eachLease(Consumer<StoredLease> consumer) {
+    eachLeaseWithTime((lease, _) -> consumer.accept(lease));
+  }
+
+  /// Gives each lease to `consumer`, with the remaining seconds of its last checkpoint; 0: none.
+  public void eachLeaseWithTime(ObjLongConsumer<StoredLease> consumer) {
     var rows = database.rows(EtcdRows.LEASE);
     while (rows.next()) {
-      consumer.accept(EtcdRows.lease(rows.value()));
+      EtcdRows.lease(rows.value(), consumer);
     }
+  }
+
+  /// The last log entry that the database contains.
+  public long appliedIndex() {
+    var index = meta(EtcdRows.CONSISTENT_INDEX);
+    return index.isEmpty() ? 0 : new ByteReader(index).u64();
+  }
+
+  /// The data that the member left out when it wrote the file.
+  public OmittedData omitted() {
+    return new OmittedData(names(EtcdRows.OMITTED_KEYSPACES), names(EtcdRows.OMITTED_TRANSACTIONS));
+  }
+
+  private List<String> names(String bucket) {
+    var names = new ArrayList<String>();
+    var rows = database.rows(bucket);
+    while (rows.next()) {
+      names.add(rows.key().toUtf8());
+    }
+    return names;
   }
 
   /// The users and roles.

@@ -5,9 +5,12 @@ import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.command.TransactionCodec;
+import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.KeyRange;
+import io.concordkv.storage.engine.Order;
 import io.concordkv.txn.TransactionId;
 import io.concordkv.txn.TransactionRank;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +60,17 @@ public final class TransactionKeys {
     var part = TransactionCodec.readPart(in);
     in.end();
     return new Intent(transaction(key), rank, part, value.length());
+  }
+
+  /// The stored intents. Blocks.
+  public static List<Intent> intents(Engine engine) {
+    var intents = new ArrayList<Intent>();
+    try (var cursor = engine.scan(INTENTS, Order.ASCENDING)) {
+      while (cursor.next()) {
+        intents.add(decodeIntent(cursor.key().detached(), cursor.value().detached()));
+      }
+    }
+    return intents;
   }
 
   static Bytes record(TransactionId transaction) {

@@ -6,6 +6,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.etcdfile.EtcdExport;
+import io.concordkv.node.shard.OmittedData;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.replica.Replica;
 import java.util.List;
@@ -53,6 +54,11 @@ public final class EtcdSnapshots {
     /// The size of all blobs but the last one, which is their SHA-256.
     public long bytes() {
       return bytes;
+    }
+
+    /// The data of the cluster that the snapshot lacks.
+    public OmittedData omitted() {
+      return export.omitted();
     }
 
     /// Reads the next blobs, about 1 MiB; none at the end. Call it again only after `then`. That or
@@ -121,7 +127,9 @@ public final class EtcdSnapshots {
                   shard.store().export(),
                   shard.notices().alarms(),
                   shard.auth().copy(),
-                  shard.applied().last());
+                  shard.applied().last(),
+                  shard.notices().leaseTimes().all(),
+                  OmittedData.of(shard));
           scans.run(
               export::open,
               bytes -> reply.done(new Stream(export, bytes)),

@@ -7,9 +7,12 @@ import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.shard.OmittedData;
+import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.replica.Replica;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import io.concordkv.storage.engine.lsm.transfer.LsmCheckpoint;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -28,36 +31,36 @@ public final class NodeSnapshots {
   ///
   /// @param index the last log entry that it contains
   /// @param tables the number of its files, and of those that its base lacks
-  public record Saved(String directory, long index, int tables, int newTables) {
-    static Saved of(String directory, LsmCheckpoint checkpoint) {
+  /// @param keyspaces the other keyspaces of the cluster, which it lacks
+  public record Saved(
+      String directory, long index, int tables, int newTables, List<String> keyspaces) {
+    public Saved(String directory, long index, int tables, int newTables) {
+      this(directory, index, tables, newTables, List.of());
+    }
+
+    static Saved of(String directory, LsmCheckpoint checkpoint, List<String> keyspaces) {
       var tables = checkpoint.tables();
       long fresh = tables.stream().filter(LsmCheckpoint.Stored::here).count();
-      return new Saved(directory, checkpoint.mark(), tables.size(), (int) fresh);
+      return new Saved(directory, checkpoint.mark(), tables.size(), (int) fresh, keyspaces);
     }
   }
 
   private final Env env;
   private final String directory;
   private final LsmEngine engine;
-  private final Runnable flush;
+  private final ShardStateMachine shard;
   private final Replica replica;
   private final BooleanSupplier witness;
   private @Nullable Consumer<ConcordException> underWay;
   private boolean closed;
 
   /// @param parent the directory of the shard in the data directory: empty, or with a final slash
-  /// @param flush requests that all applied entries are written to tables
   public NodeSnapshots(
-      Env env,
-      String parent,
-      LsmEngine engine,
-      Runnable flush,
-      Replica replica,
-      BooleanSupplier witness) {
+      Env env, String parent, ShardStateMachine shard, Replica replica, BooleanSupplier witness) {
     this.env = env;
     directory = parent + SNAPSHOTS;
-    this.engine = engine;
-    this.flush = flush;
+    this.shard = shard;
+    engine = shard.engine();
     this.replica = replica;
     this.witness = witness;
   }
@@ -135,11 +138,12 @@ public final class NodeSnapshots {
         checkpoint -> {
           if (!closed) {
             underWay = null;
-            reply.done(Saved.of(env.files().describe(directory + name), checkpoint));
+            var keyspaces = OmittedData.of(shard).keyspaces();
+            reply.done(Saved.of(env.files().describe(directory + name), checkpoint, keyspaces));
           }
         },
         failed -> refuse(error(failed)));
-    flush.run();
+    shard.flush();
   }
 
   private void refuse(ConcordException why) {

@@ -7,6 +7,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.Crc32c;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.NetworkUrl;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.node.api.Bootstrap;
@@ -20,6 +21,7 @@ import io.concordkv.raft.Configuration;
 import io.concordkv.raft.ConfigurationEntry;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -35,14 +37,22 @@ import java.util.stream.Collectors;
 /// @param first the members at the time of the first start
 public record MemberIdentity(
     long cluster, long member, long directoryId, boolean founder, List<Member> first) {
+  /// The name of the file in the data directory.
+  public static final String FILE = "identity";
+
   private static final int MAGIC = 0x434B4944;
   private static final int VERSION = 2;
-  private static final String FILE = "identity";
   private static final String FRESH = "identity.new";
   private static final String LOG = "wal";
 
-  /// Names that a directory of a new node may have. `fixtures` has certificates that it made.
-  private static final List<String> HARMLESS = List.of("lost+found", "lock", FRESH, "fixtures");
+  /// Names that a directory of a new node may have. `fixtures` has certificates that it made. k3s
+  /// and RKE2 write `config` and `name`.
+  private static final List<String> HARMLESS =
+      List.of("lost+found", "lock", FRESH, "fixtures", "config", "name");
+
+  /// Paths that belong to a node, an embedded store, a snapshot or etcd.
+  private static final List<String> OF_STORES =
+      List.of(LOG, "state", "shards", "STORE", "CURRENT", "member/snap");
 
   public MemberIdentity {
     first = List.copyOf(first);
@@ -50,13 +60,17 @@ public record MemberIdentity(
 
   public static MemberIdentity of(Bootstrap bootstrap, long directoryId) {
     var joins = bootstrap.joins();
-    if (!bootstrap.founding()) {
-      if (joins == null) {
-        throw new ConcordException(
-            ErrorCode.MEMBER_NOT_FOUND, "a node without data needs to know the cluster it joins");
+    if (joins != null) {
+      var first = new ArrayList<>(joins.members());
+      if (bootstrap.founding()) {
+        first.sort(Comparator.comparingLong(Member::id));
       }
       return new MemberIdentity(
-          joins.cluster(), joins.member(), directoryId, false, joins.members());
+          joins.cluster(), joins.member(), directoryId, bootstrap.founding(), first);
+    }
+    if (!bootstrap.founding()) {
+      throw new ConcordException(
+          ErrorCode.MEMBER_NOT_FOUND, "a node without data needs to know the cluster it joins");
     }
     var founders = new ArrayList<Member>();
     long self = 0;
@@ -82,7 +96,7 @@ public record MemberIdentity(
   public static MemberIdentity settle(Env env, Bootstrap bootstrap) {
     var files = env.files();
     if (!isSettled(files)) {
-      refuseForeign(files);
+      refuseForeign(files, bootstrap.lenient());
       var fresh = of(bootstrap, new ByteReader(Bytes.wrap(env.entropy(8))).u64() | 1);
       fresh.write(files);
       return fresh;
@@ -91,34 +105,54 @@ public record MemberIdentity(
     files.syncDirectory("");
     var stored = read(files);
     if (stored.founder && bootstrap.founding()) {
-      stored.refuseOther(of(bootstrap, stored.directoryId), files);
+      stored.refuseOther(of(bootstrap, stored.directoryId), bootstrap.lenient(), files);
     }
     return stored;
   }
 
-  private void refuseOther(MemberIdentity wanted, FileSystem files) {
-    if (cluster != wanted.cluster || member != wanted.member) {
-      throw new ConcordException(
-          ErrorCode.CLUSTER_ID_MISMATCH,
-          "the data in "
-              + files.describe("")
-              + " belongs to member %x of cluster %x, but the settings make this member"
-                  .formatted(member, cluster)
-              + " %x of cluster %x".formatted(wanted.member, wanted.cluster)
-              + (urls().equals(wanted.urls())
-                  ? ". The peer URLs are the same, so the token is another one: start it with the"
-                      + " --initial-cluster-token with which it was restored or first started, or"
-                      + " use another data directory"
-                  : ": use the --initial-cluster and --initial-cluster-token with which it was"
-                      + " restored or first started, or another data directory; if the members have"
-                      + " changed since, say --initial-cluster-state existing"));
+  /// Refuses settings that endanger data. Other differences are normal after a restoration, and
+  /// after changes of members or addresses.
+  private void refuseOther(MemberIdentity wanted, boolean lenient, FileSystem files) {
+    var founders = places(false);
+    var named = wanted.places(false);
+    var changed = "if the members have changed since, say --initial-cluster-state existing";
+    String problem;
+    if (founders.containsAll(wanted.places(true))) {
+      problem =
+          "Its peer URL is that of another member. With a copy of this data, the member would run"
+              + " and vote twice: use the data directory or the settings of the right member; "
+              + changed;
+    } else if (lenient) {
+      return;
+    } else if (places(true).equals(wanted.places(true))
+        && founders.equals(named)
+        && cluster != wanted.cluster) {
+      problem =
+          "The peer URLs are the same, so the token is another one: start it with the"
+              + " --initial-cluster-token with which it was restored or first started, or use"
+              + " another data directory";
+    } else if (!named.isEmpty() && Collections.disjoint(founders, named)) {
+      problem =
+          "It has never had the other members of --initial-cluster, and would serve clients apart"
+              + " from them: use the --initial-cluster with which it was restored or first started,"
+              + " or another data directory; "
+              + changed;
+    } else {
+      return;
     }
+    throw new ConcordException(
+        ErrorCode.CLUSTER_ID_MISMATCH,
+        "the data in %s belongs to member %x of cluster %x, but the settings make this member %x of cluster %x. %s"
+            .formatted(
+                files.describe(""), member, cluster, wanted.member, wanted.cluster, problem));
   }
 
-  /// The peer URLs of all first members.
-  private Set<String> urls() {
+  /// The peer addresses of this member, or of all other first members.
+  private Set<String> places(boolean own) {
     return first.stream()
-        .flatMap(member -> member.peerUrls().stream())
+        .filter(each -> (each.id() == member) == own)
+        .flatMap(each -> each.peerUrls().stream())
+        .map(NetworkUrl::placeOf)
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
@@ -147,8 +181,10 @@ public record MemberIdentity(
 
   /// Refuses a directory with files of another program or store. The directory of the log may be a
   /// mounted disk.
-  private static void refuseForeign(FileSystem files) {
-    for (var name : files.list("")) {
+  ///
+  /// @param lenient whether only the files of stores count
+  private static void refuseForeign(FileSystem files, boolean lenient) {
+    for (var name : lenient ? OF_STORES.stream().filter(files::exists).toList() : files.list("")) {
       boolean mounted = name.equals(LOG) && files.list(LOG).stream().allMatch("lost+found"::equals);
       if (!mounted && !HARMLESS.contains(name)) {
         throw new ConcordException(

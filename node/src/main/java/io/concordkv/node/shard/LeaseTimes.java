@@ -42,10 +42,13 @@ public final class LeaseTimes {
         remove(each.lease(), batch);
       } else {
         secondsByLease.put(each.lease(), each.seconds());
-        batch.put(
-            ShardKeys.leaseTime(each.lease()), new ByteWriter().varint(each.seconds()).finish());
+        put(each.lease(), each.seconds(), batch);
       }
     }
+  }
+
+  static void put(long lease, long seconds, WriteBatch batch) {
+    batch.put(ShardKeys.leaseTime(lease), new ByteWriter().varint(seconds).finish());
   }
 
   /// Removes the times of leases that `changes` ended. Their ids may be granted again.

@@ -10,10 +10,12 @@ import io.concordkv.raft.SnapshotMark;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.List;
+import java.util.Map;
 
 /// Replaces the members in a stored state. Ends all alarms, which are about the old members, and
 /// deletes the shard map and all transactions, since the other shards stay behind. The data of
-/// clients, their revision and the applied position stay. Leases get their full time.
+/// clients, their revision and the applied position stay. Leases get their full time. [OmittedData]
+/// names the losses.
 public final class MembershipReset {
   private MembershipReset() {}
 
@@ -32,6 +34,12 @@ public final class MembershipReset {
 
   /// Writes to `engine`, not yet durably. Returns the start of the new members' log.
   public static SnapshotMark refound(Engine engine, List<Member> founders) {
+    return refound(engine, founders, Map.of());
+  }
+
+  /// As [#refound(Engine, List)], but these leases get the given remaining seconds.
+  public static SnapshotMark refound(
+      Engine engine, List<Member> founders, Map<Long, Long> leaseTimes) {
     var stored = ShardStateMachine.stored(engine);
     if (stored == null) {
       throw new ConcordException(
@@ -62,9 +70,11 @@ public final class MembershipReset {
         founder -> batch.put(ShardKeys.member(founder.id()), ShardKeys.encode(founder)));
     var voters = Configuration.of(founders.stream().map(Member::id).toList());
     var mark = new SnapshotMark(stored.last(), voters);
-    int level = ShardKeys.featureLevel(ShardKeys.hasUsers(engine), false, false, false);
+    int level =
+        ShardKeys.featureLevel(ShardKeys.hasUsers(engine), false, !leaseTimes.isEmpty(), false);
     Bytes applied = ShardKeys.encode(mark, level);
     batch.deleteRange(ShardKeys.ALL_LEASE_TIMES);
+    leaseTimes.forEach((lease, seconds) -> LeaseTimes.put(lease, seconds, batch));
     engine.write(batch.put(ShardKeys.APPLIED, applied).mark(mark.last().index()));
     return mark;
   }

@@ -13,6 +13,7 @@ import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.shard.MembershipReset;
+import io.concordkv.node.shard.OmittedData;
 import io.concordkv.testkit.Simulation;
 import io.concordkv.txn.Priority;
 import io.concordkv.txn.StepResult;
@@ -307,6 +308,13 @@ final class StoredTransactionsTest {
   void a_restored_cluster_has_no_locks() {
     prepare(ONE, part(List.of(), put("a", "1")));
     shard.step(decide(TWO, KEY, false, part(List.of(), put("b", "1"))));
+
+    assertThat(OmittedData.read(shard.state().engine()).transactions())
+        .containsExactly("9.4.1 (keys a)");
+    assertThat(OmittedData.of(shard.state()).warnings())
+        .singleElement()
+        .asString()
+        .contains("acknowledged", "9.4.1 (keys a)");
 
     MembershipReset.refound(shard.state().engine(), List.of());
 

@@ -104,6 +104,19 @@ final class LostShardTest {
     assertThat(count(plain, "x")).isOne();
   }
 
+  @Test
+  void an_unsafe_recovery_names_the_keyspaces_that_it_leaves_out() {
+    var _ = cluster.create("everywhere");
+    var _ = createSharded();
+    long id = nodes.one("n0").node().cluster();
+    List.of("n0", "n1", "n2").forEach(nodes::kill);
+    var done = new ArrayList<UnsafeRecovery.Done>();
+    UnsafeRecovery.run(nodes.simulation.env("n0"), NodeConfig.DEFAULT, id, "me", done::add);
+    nodes.until("it is durable", () -> !done.isEmpty());
+
+    assertThat(done.getFirst().lost()).containsExactly("sharded");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"n0", "n1", "n2"})
   void prepared_keys_become_free_after_an_unsafe_recovery(String survivor) {

@@ -18,11 +18,15 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Streams the state of this member to `etcdctl snapshot save`. It reads the next part after the
 /// previous one is sent, so a slow client occupies the memory of one part.
 final class SnapshotCall extends ServerCall.Listener<ReceivedMessage<SnapshotRequest>>
     implements Reply<EtcdSnapshots.Stream>, OpenStreams.Stream {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotCall.class);
+
   private final ServerCall<ReceivedMessage<SnapshotRequest>, SnapshotResponse> call;
   private final EtcdStore store;
   private final OpenStreams streams;
@@ -81,6 +85,7 @@ final class SnapshotCall extends ServerCall.Listener<ReceivedMessage<SnapshotReq
     }
     snapshot = opened;
     left = opened.bytes();
+    opened.omitted().warnings().forEach(LOG::warn);
     call.sendHeaders(new Metadata());
     opened.next(this::send, this::failed);
   }

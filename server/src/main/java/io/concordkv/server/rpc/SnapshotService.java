@@ -1,15 +1,21 @@
 package io.concordkv.server.rpc;
 
 import io.concordkv.node.maintenance.NodeSnapshots;
+import io.concordkv.node.shard.OmittedData;
 import io.concordkv.proto.v1.SaveSnapshotRequest;
 import io.concordkv.proto.v1.SaveSnapshotResponse;
 import io.concordkv.proto.v1.SnapshotsGrpc;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.grpc.ServerServiceDefinition;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Saves snapshots to the disk of this member.
 final class SnapshotService {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotService.class);
+
   private final NodeSnapshots snapshots;
 
   SnapshotService(NodeSnapshots snapshots) {
@@ -27,7 +33,9 @@ final class SnapshotService {
   }
 
   private static SaveSnapshotResponse message(NodeSnapshots.Saved saved) {
+    new OmittedData(saved.keyspaces(), List.of()).warnings().forEach(LOG::warn);
     return SaveSnapshotResponse.newBuilder()
+        .addAllOmittedKeyspaces(saved.keyspaces())
         .setDirectory(saved.directory())
         .setAppliedIndex(saved.index())
         .setTables(saved.tables())
