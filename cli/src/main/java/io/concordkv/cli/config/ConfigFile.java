@@ -175,6 +175,7 @@ record ConfigFile(Map<String, String> values, List<String> unknown) {
         default -> text;
       };
     }
-    return plain && DURATIONS.contains(key) && text.matches("[0-9]+") ? text + "ns" : text;
+    boolean duration = DURATIONS.contains(UnsupportedFlags.plain(key));
+    return plain && duration && text.matches("[0-9]+") ? text + "ns" : text;
   }
 }

@@ -68,7 +68,10 @@ public record LogOptions(
     }
   }
 
-  private static boolean json(ServerSettings settings) {
+  /// Whether the settings choose JSON lines.
+  ///
+  /// @throws ConfigException if the format is unknown
+  public static boolean json(ServerSettings settings) {
     return switch (settings.text(ServerSetting.LOG_FORMAT)) {
       case "" -> settings.likeEtcd();
       case "json" -> true;

@@ -23,6 +23,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -101,7 +102,18 @@ public record ServerOptions(
 
   /// @param dataDirOtherwise default data directory; `{name}` stands for the name of the member
   public static ServerOptions of(ServerSettings settings, String dataDirOtherwise) {
+    return of(settings, dataDirOtherwise, _ -> false);
+  }
+
+  /// @param hasData whether a data directory names the members. An unusable `--initial-cluster`
+  ///   then only adds a warning to `settings`
+  public static ServerOptions of(
+      ServerSettings settings, String dataDirOtherwise, Predicate<String> hasData) {
     var name = settings.text(ServerSetting.NAME);
+    var dataDir =
+        settings.given(ServerSetting.DATA_DIR)
+            ? settings.text(ServerSetting.DATA_DIR)
+            : dataDirOtherwise.replace("{name}", name);
     var listenClient = urls(settings, ServerSetting.LISTEN_CLIENT_URLS);
     var listenPeer = peerUrls(settings, ServerSetting.LISTEN_PEER_URLS);
     var listenHttp = listenHttp(settings);
@@ -113,7 +125,15 @@ public record ServerOptions(
     clientTls.check(keyspaces.urls(), "--cert-file, --key-file");
     peerTls.check(listenPeer, "--peer-cert-file, --peer-key-file");
     var advertisePeer = advertised(settings, ServerSetting.INITIAL_ADVERTISE_PEER_URLS, listenPeer);
-    var cluster = cluster(settings, name, listenPeer, advertisePeer);
+    var cluster = Map.of(name, advertisePeer);
+    try {
+      cluster = cluster(settings, name, listenPeer, advertisePeer);
+    } catch (ConfigException stale) {
+      if (!hasData.test(dataDir)) {
+        throw stale;
+      }
+      settings.warn(stale.getMessage() + ". It is ignored: the data directory has the members");
+    }
     var heartbeat = settings.number(ServerSetting.HEARTBEAT_INTERVAL, 1, 60_000);
     var election = settings.number(ServerSetting.ELECTION_TIMEOUT, 1, 600_000);
     if (election < 5 * heartbeat) {
@@ -123,9 +143,7 @@ public record ServerOptions(
     }
     return new ServerOptions(
         name,
-        settings.given(ServerSetting.DATA_DIR)
-            ? settings.text(ServerSetting.DATA_DIR)
-            : dataDirOtherwise.replace("{name}", name),
+        dataDir,
         listenClient,
         advertisedToClients(settings, listenClient),
         listenPeer,
@@ -134,15 +152,15 @@ public record ServerOptions(
         cluster,
         joining(settings),
         settings.text(ServerSetting.INITIAL_CLUSTER_TOKEN),
-        settings.number(ServerSetting.SNAPSHOT_COUNT, 1, Long.MAX_VALUE),
-        settings.number(ServerSetting.SNAPSHOT_CATCHUP_ENTRIES, 1, Long.MAX_VALUE),
+        entries(settings, ServerSetting.SNAPSHOT_COUNT),
+        entries(settings, ServerSetting.SNAPSHOT_CATCHUP_ENTRIES),
         Duration.ofMillis(heartbeat),
         Duration.ofMillis(election),
-        Math.toIntExact(settings.number(ServerSetting.MAX_REQUEST_BYTES, 1024, 1 << 30)),
-        Math.toIntExact(settings.number(ServerSetting.MAX_TXN_OPS, 1, NodeConfig.MAX_OPERATIONS)),
+        limit(settings, ServerSetting.MAX_REQUEST_BYTES, 1024, Integer.MAX_VALUE),
+        limit(settings, ServerSetting.MAX_TXN_OPS, 1, NodeConfig.MAX_OPERATIONS),
         settings.number(ServerSetting.QUOTA_BACKEND_BYTES, Long.MIN_VALUE, Long.MAX_VALUE),
         settings.flag(ServerSetting.STRICT_RECONFIG_CHECK),
-        Math.toIntExact(settings.number(ServerSetting.MAX_LEARNERS, 1, 1000)),
+        limit(settings, ServerSetting.MAX_LEARNERS, 0, 1000),
         settings.number(ServerSetting.LEARNER_PROMOTION_MARGIN, 0, 1_000_000),
         Math.toIntExact(
             settings.number(ServerSetting.ELECTION_PRIORITY, 0, RaftConfig.HIGHEST_PRIORITY)),
@@ -165,6 +183,17 @@ public record ServerOptions(
         StartOptions.of(settings),
         AuditSettings.of(settings),
         keyspaces);
+  }
+
+  /// 0 stands for the default, as in etcd.
+  private static long entries(ServerSettings settings, ServerSetting setting) {
+    long entries = settings.number(setting, 0, Long.MAX_VALUE);
+    return entries == 0 ? Long.parseLong(setting.otherwise()) : entries;
+  }
+
+  /// Users of etcd lift a limit with a very large number. It counts as `most`.
+  private static int limit(ServerSettings settings, ServerSetting setting, int least, int most) {
+    return (int) Math.min(settings.number(setting, least, Long.MAX_VALUE), most);
   }
 
   private static Duration watchProgress(ServerSettings settings) {

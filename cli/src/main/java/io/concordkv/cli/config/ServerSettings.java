@@ -91,7 +91,9 @@ public final class ServerSettings {
     var values = new LinkedHashMap<ServerSetting, Value>();
     var notes = new ArrayList<String>();
     given.forEach((key, value) -> {
-      if (UnsupportedFlags.known(key)) {
+      if (UnsupportedFlags.isObsolete(key, value)) {
+        warnings.add(value.origin() + " is ignored: " + UnsupportedFlags.NO_V2);
+      } else if (UnsupportedFlags.known(key)) {
         var note = UnsupportedFlags.accept(key, value);
         if (!note.isEmpty()) {
           notes.add(note);
@@ -111,6 +113,10 @@ public final class ServerSettings {
   /// Warnings about probable mistakes, one line each.
   public List<String> warnings() {
     return warnings;
+  }
+
+  void warn(String warning) {
+    warnings.add(warning);
   }
 
   /// Whether `text` leaves a switch or path unset.
@@ -169,9 +175,16 @@ public final class ServerSettings {
   }
 
   boolean flag(ServerSetting setting) {
-    var text = text(setting).strip();
+    return isOn(origin(setting), text(setting));
+  }
+
+  /// Parses the value of a switch.
+  ///
+  /// @throws ConfigException if it is neither true nor false
+  public static boolean isOn(String origin, String value) {
+    var text = value.strip();
     if (!TRUE.contains(text) && !FALSE.contains(text)) {
-      throw new ConfigException(origin(setting) + ": \"" + text + "\" is neither true nor false");
+      throw new ConfigException(origin + ": \"" + text + "\" is neither true nor false");
     }
     return TRUE.contains(text);
   }

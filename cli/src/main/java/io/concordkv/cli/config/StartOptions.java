@@ -4,11 +4,18 @@ package io.concordkv.cli.config;
 ///
 /// @param walDir directory of the log; empty: `wal` in the data directory
 /// @param forceNewCluster whether the member becomes the only one of its cluster
-public record StartOptions(String walDir, boolean forceNewCluster, DiscoveryOptions discovery) {
+/// @param lenient whether the data directory decides over the settings, as in etcd
+public record StartOptions(
+    String walDir, boolean forceNewCluster, DiscoveryOptions discovery, boolean lenient) {
+  public StartOptions(String walDir, boolean forceNewCluster, DiscoveryOptions discovery) {
+    this(walDir, forceNewCluster, discovery, false);
+  }
+
   static StartOptions of(ServerSettings settings) {
     return new StartOptions(
         settings.text(ServerSetting.WAL_DIR),
         settings.flag(ServerSetting.FORCE_NEW_CLUSTER),
-        DiscoveryOptions.of(settings));
+        DiscoveryOptions.of(settings),
+        settings.likeEtcd());
   }
 }

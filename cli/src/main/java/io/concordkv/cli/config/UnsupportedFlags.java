@@ -16,6 +16,8 @@ final class UnsupportedFlags {
   private static final String EXPERIMENTAL = "experimental-";
   private static final List<String> NOTHING = List.of();
 
+  static final String NO_V2 = "there is no v2 API: use clients of the v3 API";
+
   private static final String MEMBERS =
       "name all members with --initial-cluster, or use --discovery-token or --discovery-srv";
 
@@ -37,12 +39,9 @@ final class UnsupportedFlags {
           entry("ca-file", new Refused(NOTHING, AUTHORITIES)),
           entry("peer-ca-file", new Refused(NOTHING, AUTHORITIES)),
           entry("discovery", new Refused(NOTHING, MEMBERS)),
-          entry(
-              "proxy",
-              new Refused(List.of("off"), "there is no v2 API: use clients of the v3 API")),
-          entry("enable-v2", new Refused(NOTHING, "there is no v2 API: use clients of the v3 API")),
-          entry(
-              "enable-v2v3", new Refused(NOTHING, "there is no v2 API: use clients of the v3 API")),
+          entry("proxy", new Refused(List.of("off"), NO_V2)),
+          entry("enable-v2", new Refused(NOTHING, NO_V2)),
+          entry("enable-v2v3", new Refused(NOTHING, NO_V2)),
           entry(
               "enable-distributed-tracing",
               new Refused(NOTHING, "no traces are sent: watch /metrics")));
@@ -129,6 +128,14 @@ final class UnsupportedFlags {
     return REFUSED.containsKey(plain) || IGNORED.containsKey(plain);
   }
 
+  /// Whether a variable or a key of the file turns the v2 API on. etcd 3.7 starts with these, and
+  /// refuses only the flags.
+  static boolean isObsolete(String key, ServerSettings.Value value) {
+    return plain(key).startsWith("enable-v2")
+        && !value.origin().equals("--" + key)
+        && !ServerSettings.isOff(value.text());
+  }
+
   /// Returns the note for an accepted flag, or an empty string if the flag works as documented.
   ///
   /// @throws ConfigException if the flag requests an unsupported feature
@@ -157,7 +164,8 @@ final class UnsupportedFlags {
     return Stream.of(REFUSED.keySet(), IGNORED.keySet()).flatMap(names -> names.stream());
   }
 
-  private static String plain(String key) {
+  /// The key without the former prefix `experimental-`.
+  static String plain(String key) {
     return key.startsWith(EXPERIMENTAL) ? key.substring(EXPERIMENTAL.length()) : key;
   }
 }

@@ -6,6 +6,7 @@ import io.concordkv.base.env.StoredFile;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /// A copy-on-write view of the files of `base`. All changes go to `scratch`. So the code that owns
@@ -16,6 +17,9 @@ final class OverlayFiles implements FileSystem {
   private final FileSystem base;
   private final FileSystem scratch;
   private final TreeSet<String> hidden = new TreeSet<>();
+
+  /// The file of `base` for each link to one. `scratch` has an empty file in its place.
+  private final TreeMap<String, String> links = new TreeMap<>();
 
   OverlayFiles(FileSystem base, FileSystem scratch) {
     this.base = base;
@@ -29,6 +33,10 @@ final class OverlayFiles implements FileSystem {
   @Override
   public StoredFile open(String path, Mode mode) {
     if (mode == Mode.READ) {
+      var linked = links.get(path);
+      if (linked != null) {
+        return base.open(linked, mode);
+      }
       if (scratch.exists(path)) {
         return scratch.open(path, mode);
       }
@@ -111,11 +119,13 @@ final class OverlayFiles implements FileSystem {
 
   @Override
   public void link(String from, String to) {
-    if (!scratch.exists(from)) {
-      copy(from);
-    }
     makeRoom(to);
-    scratch.link(from, to);
+    if (scratch.exists(from)) {
+      scratch.link(from, to);
+    } else {
+      scratch.open(to, Mode.CREATE).close();
+      links.put(to, from);
+    }
   }
 
   @Override
@@ -123,6 +133,7 @@ final class OverlayFiles implements FileSystem {
     if (scratch.exists(path)) {
       scratch.delete(path);
     }
+    links.remove(path);
     hidden.add(path);
   }
 

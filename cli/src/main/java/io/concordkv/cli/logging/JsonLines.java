@@ -37,7 +37,7 @@ final class JsonLines extends EncoderBase<ILoggingEvent> {
     return (line(event) + "\n").getBytes(StandardCharsets.UTF_8);
   }
 
-  private static String line(ILoggingEvent event) {
+  static String line(ILoggingEvent event) {
     var name = event.getLoggerName();
     var instant = event.getInstant();
     var json =

@@ -35,6 +35,7 @@ public final class LogConfigurator extends ContextAwareBase implements Configura
     var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.valueOf(options.level().name()));
     root.detachAndStopAllAppenders();
+    JdkLogBridge.install();
     if (options.standardError()) {
       root.addAppender(console(context, "System.err", encoder(context, options.json())));
     }

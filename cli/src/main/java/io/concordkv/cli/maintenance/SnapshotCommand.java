@@ -11,6 +11,7 @@ import io.concordkv.client.ClientException;
 import io.concordkv.client.Endpoint;
 import io.concordkv.client.MaintenanceClient;
 import io.concordkv.client.SnapshotStream;
+import io.concordkv.node.shard.OmittedData;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -87,6 +88,7 @@ public final class SnapshotCommand implements Runnable {
                             saved.getAppliedIndex(),
                             saved.getTables(),
                             saved.getNewTables()));
+        warn(new OmittedData(saved.getOmittedKeyspacesList(), List.of()));
         return true;
       } catch (ClientException.Rejected e) {
         if (base.isEmpty() && e.isUnsupported()) {
@@ -112,6 +114,7 @@ public final class SnapshotCommand implements Runnable {
         if (!stream.version().isEmpty()) {
           out().line("Server version " + ShownText.of(stream.version()));
         }
+        warn(SnapshotFile.omitted(file));
       } catch (FileSystemException e) {
         throw new CommandFailure(
             ExitCode.IO,
@@ -123,6 +126,10 @@ public final class SnapshotCommand implements Runnable {
         throw new CommandFailure(
             ExitCode.IO, "cannot write " + ShownText.of(name) + ": " + e.getMessage());
       }
+    }
+
+    private void warn(OmittedData omitted) {
+      OmissionWarnings.print(omitted.warnings(), session().err());
     }
 
     private static void endAfter(SnapshotStream stream, Duration limit) {

@@ -1,8 +1,12 @@
 package io.concordkv.cli.maintenance;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.base.CorruptionError;
+import io.concordkv.base.env.RealEnv;
 import io.concordkv.cli.print.ProgressBar;
 import io.concordkv.client.SnapshotStream;
+import io.concordkv.node.etcdfile.EtcdSnapshotFile;
+import io.concordkv.node.shard.OmittedData;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -38,6 +42,17 @@ final class SnapshotFile {
     Files.move(part, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     try (var directory = FileChannel.open(file.toAbsolutePath().getParent())) {
       directory.force(true);
+    }
+  }
+
+  /// The data that the saved `file` names as omitted.
+  static OmittedData omitted(Path file) {
+    var path = file.toAbsolutePath();
+    try (var saved = EtcdSnapshotFile.open(RealEnv.filesUnder(path.getRoot()), path.toString())) {
+      return saved.omitted();
+    } catch (CorruptionError otherFormat) {
+      // The checksum was right, so the server has a format of its own.
+      return OmittedData.NONE;
     }
   }
 

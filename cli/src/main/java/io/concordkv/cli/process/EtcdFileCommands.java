@@ -1,8 +1,12 @@
 package io.concordkv.cli.process;
 
 import io.concordkv.base.env.RealEnv;
+import io.concordkv.cli.config.ServerSettings;
+import io.concordkv.cli.maintenance.OmissionWarnings;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.text.GoIntegers;
+import io.concordkv.node.EtcdDirectoryImport;
 import io.concordkv.node.EtcdRestoration;
 import io.concordkv.node.SnapshotRestoration;
 import io.concordkv.node.api.Bootstrap;
@@ -10,6 +14,7 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 
 /// The commands `concord snapshot status|verify|restore` for a file of `etcdctl snapshot save`.
 final class EtcdFileCommands {
@@ -25,6 +30,7 @@ final class EtcdFileCommands {
 
   static EtcdSnapshotFile.Status status(Path file) {
     try (var snapshot = open(file)) {
+      OmissionWarnings.print(snapshot.omitted().warnings(), System.err);
       return snapshot.status();
     }
   }
@@ -36,6 +42,7 @@ final class EtcdFileCommands {
       System.out.println(
           "%s is whole: revision %d, %d keys"
               .formatted(file, status.revision(), status.totalKeys()));
+      OmissionWarnings.print(snapshot.omitted().warnings(), System.err);
     }
   }
 
@@ -59,7 +66,7 @@ final class EtcdFileCommands {
     var text = flags.getOrDefault(BUMP, "0");
     long bump;
     try {
-      bump = Long.parseLong(text);
+      bump = GoIntegers.parse(text);
     } catch (NumberFormatException e) {
       bump = -1;
     }
@@ -75,6 +82,14 @@ final class EtcdFileCommands {
   }
 
   private static boolean isOn(Map<String, String> flags, String name) {
-    return Boolean.parseBoolean(flags.getOrDefault(name, "false"));
+    return ServerSettings.isOn("--" + name, flags.getOrDefault(name, "false"));
+  }
+
+  /// A warning if `file` is the database of a data directory whose log is ahead of it.
+  static Optional<String> missingWrites(Path file) {
+    return file.endsWith(EtcdDirectoryImport.DATABASE)
+        ? EtcdDirectoryImport.missingWrites(
+            RealEnv.filesUnder(file.resolve("../../..").normalize()))
+        : Optional.empty();
   }
 }

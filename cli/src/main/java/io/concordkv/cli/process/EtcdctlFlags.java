@@ -8,7 +8,8 @@ import java.util.List;
 /// The global flags of `etcdctl` on the command lines of `snapshot verify|restore|status`.
 ///
 /// Scripts put them, and those of the command, also before the word `snapshot`. The flags of a
-/// connection have no effect here, because these commands only work on files.
+/// connection have no effect here, because these commands only work on files. Nor have the flags of
+/// `etcdutl` that tune its database.
 final class EtcdctlFlags {
   static final String WRITE_OUT = "write-out";
   private static final String WRITE_OUT_SHORT = "w";
@@ -30,6 +31,8 @@ final class EtcdctlFlags {
           "insecure-transport",
           "insecure-skip-tls-verify",
           "insecure-discovery",
+          "initial-memory-map-size",
+          "timeout",
           "endpoints",
           "cacert",
           "cert",

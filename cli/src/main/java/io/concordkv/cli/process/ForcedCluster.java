@@ -26,6 +26,7 @@ final class ForcedCluster {
             + " removes all other members member={} cluster={}",
         Long.toHexString(done.member()),
         Long.toHexString(done.cluster()));
+    RecoverCommand.lostKeyspaces(done).ifPresent(LOG::warn);
     if (!done.shards().isEmpty() || !done.unusable().isEmpty()) {
       LOG.warn(
           "keyspaces continue with the usable replicas of this member. A transaction over several"

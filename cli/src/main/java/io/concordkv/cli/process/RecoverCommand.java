@@ -3,8 +3,10 @@ package io.concordkv.cli.process;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileException;
+import io.concordkv.base.env.RealEnv;
 import io.concordkv.cli.config.CommandWords;
 import io.concordkv.cli.config.ConfigException;
+import io.concordkv.cli.maintenance.OmissionWarnings;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.node.UnsafeRecovery;
@@ -16,6 +18,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /// The command `concord recover --unsafe`: after a permanent loss of the quorum, makes the member
@@ -76,7 +79,7 @@ public final class RecoverCommand {
               + directory
               + ". Writes that only the lost members had are lost.");
       if (shards.isEmpty()) {
-        reportCluster(recover(directory, cluster));
+        reportCluster(recover(directory, cluster), directory);
       } else {
         reportShards(recover(directory, cluster, shards));
         System.err.println(
@@ -94,14 +97,27 @@ public final class RecoverCommand {
     }
   }
 
-  private static void reportCluster(Done done) {
+  private static void reportCluster(Done done, Path directory) {
     System.out.println(
         "Member %x is now the only member of cluster %x (log entry %d)."
             .formatted(done.member(), done.cluster(), done.index()));
     reportShards(done);
+    lostKeyspaces(done).ifPresent(warning -> System.err.println("WARNING: " + warning));
+    OmissionWarnings.keep(lostKeyspaces(done).stream().toList(), RealEnv.filesUnder(directory));
     System.err.println(
         "WARNING: no other member of this cluster may ever run again. Start this one, check its"
             + " data, and add new members.");
+  }
+
+  /// The warning about keyspaces that the recovered member lacks.
+  static Optional<String> lostKeyspaces(Done done) {
+    return done.lost().isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "these keyspaces are left out, since this member has no usable replica of one of their"
+                + " shards: "
+                + String.join(", ", done.lost())
+                + ". They stay without a leader: drop them, and restore those with a backup");
   }
 
   private static void reportShards(Done done) {

@@ -15,6 +15,7 @@ import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.LeaderRules;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.server.ConcordServer;
 import io.concordkv.server.IoLoop;
 import io.concordkv.server.ServerConfig;
@@ -93,6 +94,7 @@ final class RunningServer implements AutoCloseable {
     var bootstrap = bootstrap(options, env.files(), peerTls);
     var measured = new MeasuredEnv(env, options.http().metrics());
     var node = onLoop(measured, config, bootstrap, new PeerDialer(env, options, peerTls, expelled));
+    warnOfIgnoredSettings(bootstrap, node);
     node.observeDamage(problem -> LOG.error("data {}", problem));
     node.placement().observeShortages(ShortageLog::write);
     node.whenReady(() -> node.placement().publish(options.keyspaces().placement().labels()));
@@ -136,8 +138,20 @@ final class RunningServer implements AutoCloseable {
         members.token(),
         members.urls(),
         options.advertiseClient(),
-        !options.joining() && (named || !settled),
-        options.joining() && !settled ? ClusterJoin.find(options, tls) : null);
+        !options.joining() && (!settled || (named && !options.start().forceNewCluster())),
+        options.joining() && !settled ? ClusterJoin.find(options, tls) : null,
+        options.start().lenient());
+  }
+
+  private static void warnOfIgnoredSettings(Bootstrap bootstrap, Node node) {
+    var wanted = bootstrap.founding() ? MemberIdentity.of(bootstrap, 0) : null;
+    if (wanted != null && (wanted.member() != node.id() || wanted.cluster() != node.cluster())) {
+      LOG.warn(
+          "the --initial-* settings differ from the data directory, and are ignored. To change a"
+              + " peer URL, use: concord member update member={} cluster={}",
+          Long.toHexString(node.id()),
+          Long.toHexString(node.cluster()));
+    }
   }
 
   private static long heapBytes() {

@@ -2,12 +2,18 @@ package io.concordkv.cli.process;
 
 import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.config.EncryptionSettings;
+import io.concordkv.cli.config.LogOptions;
 import io.concordkv.cli.config.ServerOptions;
 import io.concordkv.cli.config.ServerSetting;
 import io.concordkv.cli.config.ServerSettings;
+import io.concordkv.cli.dump.EncryptedPaths;
 import io.concordkv.cli.gateway.GatewayCommand;
+import io.concordkv.cli.logging.StartMessages;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.outcome.ProgramVersion;
+import io.concordkv.node.EtcdDirectoryImport;
+import io.concordkv.node.members.MemberIdentity;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
@@ -41,11 +47,13 @@ public record ServerCommand(String name, List<String> prefixes, String dataDir, 
       return ExitCode.OK.number();
     }
     Start start;
+    var messages = new StartMessages(false);
     try {
-      start = read(arguments, System.getenv());
+      var settings = ServerSettings.of(arguments, System.getenv(), prefixes, fileAlone);
+      messages = new StartMessages(LogOptions.json(settings));
+      start = read(settings);
     } catch (ConfigException e) {
-      System.err.println("Error: " + e.getMessage());
-      System.err.println("Run '" + name + " --help' for all settings.");
+      messages.error(e.getMessage() + "\nRun '" + name + " --help' for all settings.");
       return ExitCode.ERROR.number();
     }
     return ServerProcess.run(start.options, start.notes);
@@ -56,11 +64,23 @@ public record ServerCommand(String name, List<String> prefixes, String dataDir, 
 
   /// Reads the settings of a server and prints warnings about them.
   Start read(List<String> arguments, Map<String, String> environment) {
-    var settings = ServerSettings.of(arguments, environment, prefixes, fileAlone);
-    settings.warnings().forEach(warning -> System.err.println("warning: " + warning));
-    var options = ServerOptions.of(settings, dataDir);
-    EncryptionSettings.use(settings);
-    return new Start(options, settings.notes());
+    return read(ServerSettings.of(arguments, environment, prefixes, fileAlone));
+  }
+
+  private Start read(ServerSettings settings) {
+    try {
+      var options = ServerOptions.of(settings, dataDir, ServerCommand::hasData);
+      EncryptionSettings.use(settings);
+      return new Start(options, settings.notes());
+    } finally {
+      settings.warnings().forEach(new StartMessages(LogOptions.json(settings))::warning);
+    }
+  }
+
+  /// Whether a data directory names the members, so that no setting has to.
+  private static boolean hasData(String directory) {
+    return EncryptedPaths.isFile(Path.of(directory, MemberIdentity.FILE))
+        || EncryptedPaths.isFile(Path.of(directory, EtcdDirectoryImport.DATABASE));
   }
 
   private static boolean has(List<String> arguments, String flag) {

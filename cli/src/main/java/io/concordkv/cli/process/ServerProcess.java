@@ -5,6 +5,7 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileException;
 import io.concordkv.cli.config.ServerOptions;
 import io.concordkv.cli.logging.LogConfigurator;
+import io.concordkv.cli.logging.StartMessages;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.outcome.ProgramVersion;
 import io.concordkv.tls.TlsException;
@@ -32,8 +33,10 @@ final class ServerProcess {
   static int run(ServerOptions options, List<String> notes) {
     var problem = DirectoryProblem.of(Path.of(options.dataDir()));
     if (problem.isPresent()) {
-      return refuse("cannot use the data directory: " + problem.get());
+      return refuse(options, "cannot use the data directory: " + problem.get());
     }
+    Thread.setDefaultUncaughtExceptionHandler(
+        (thread, failure) -> LOG.error("the thread {} has failed", thread.getName(), failure));
     RunningServer server;
     var ready = new CountDownLatch(1);
     CompilerPriority.lowerBackgroundWork();
@@ -48,12 +51,12 @@ final class ServerProcess {
                 ready.countDown();
               });
     } catch (TlsException refused) {
-      return refuse(String.valueOf(refused.getMessage()));
+      return refuse(options, String.valueOf(refused.getMessage()));
     } catch (ConcordException | CorruptionError | FileException | UncheckedIOException refused) {
-      return refuse(StartFailure.explain(refused, options));
+      return refuse(options, StartFailure.explain(refused, options));
     } catch (RuntimeException | Error bug) {
       LOG.error("cannot start", bug);
-      return refuse(StartFailure.explain(bug, options));
+      return refuse(options, StartFailure.explain(bug, options));
     }
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server), "stop"));
     tune(ready);
@@ -67,10 +70,14 @@ final class ServerProcess {
     if (!options.start().walDir().isEmpty()) {
       WalDirectory.link(Path.of(options.dataDir()), options.start().walDir());
     }
+    var directory = Path.of(options.dataDir());
+    RestoredDirectory.prepare(directory);
     if (options.start().forceNewCluster()) {
-      ForcedCluster.make(Path.of(options.dataDir()));
+      ForcedCluster.make(directory);
     }
-    return open(options, ready);
+    var server = open(options, ready);
+    RestoredDirectory.started(directory);
+    return server;
   }
 
   /// Returns once the ports are open; `ready` runs when the server has a leader and is known to it.
@@ -103,9 +110,8 @@ final class ServerProcess {
   }
 
   /// Ends the process at once: threads may still run on behalf of what did not start.
-  private static int refuse(String why) {
-    System.err.println("Error: " + why);
-    System.err.flush();
+  private static int refuse(ServerOptions options, String why) {
+    new StartMessages(options.logging().json()).error(why);
     Runtime.getRuntime().halt(ExitCode.ERROR.number());
     return ExitCode.ERROR.number();
   }

@@ -6,21 +6,27 @@ import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.cli.config.CommandWords;
 import io.concordkv.cli.config.ConfigException;
+import io.concordkv.cli.config.EncryptionSettings;
 import io.concordkv.cli.config.ServerOptions;
 import io.concordkv.cli.config.ServerSettings;
+import io.concordkv.cli.dump.VerifiedSnapshot;
+import io.concordkv.cli.maintenance.OmissionWarnings;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.SnapshotStatus;
 import io.concordkv.node.DataDirectoryLock;
+import io.concordkv.node.EtcdDirectoryImport;
 import io.concordkv.node.SnapshotRestoration;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.shard.OmittedData;
 import io.concordkv.storage.engine.lsm.transfer.LsmCheckpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -35,7 +41,8 @@ public final class SnapshotFiles {
       Usage: concord snapshot verify DIR|FILE
              concord snapshot status FILE [--write-out=simple|json|fields|table]
              concord snapshot restore DIR|FILE --data-dir=NEW [--name=... --initial-cluster=...
-               --initial-cluster-token=... --initial-advertise-peer-urls=...]
+               --initial-cluster-token=... --initial-advertise-peer-urls=... --wal-dir=...
+               --encryption-key-file=...]
 
       FILE is a file of etcdctl snapshot save, from etcd or from this server. restore takes these flags for
       it, too: --skip-hash-check if it was copied from a data directory, and --bump-revision=N
@@ -44,6 +51,8 @@ public final class SnapshotFiles {
       DIR is a directory that concord snapshot save has made, or a copy of it. One with a base needs that
       beside it, under its name.
 
+      A snapshot has one keyspace. The commands name the keyspaces that it lacks.
+
       verify reads every file and compares it with what was saved.
 
       restore makes NEW the data directory of a founder of a NEW cluster that begins with what the snapshot
@@ -51,6 +60,21 @@ public final class SnapshotFiles {
       --initial-cluster-token, and start them with the same settings and --initial-cluster-state new. The
       token must be another one than the old cluster's where the peer URLs are the same.
       """;
+
+  /// The flags of a server that a restoration carries out.
+  private static final List<String> RESTORING =
+      List.of(
+          "name",
+          "data-dir",
+          "wal-dir",
+          "initial-cluster",
+          "initial-cluster-token",
+          "initial-advertise-peer-urls",
+          "listen-peer-urls",
+          "encryption-key-file",
+          "encryption-key-command",
+          "config",
+          "config-file");
 
   private SnapshotFiles() {}
 
@@ -90,6 +114,12 @@ public final class SnapshotFiles {
                 ? "there is no file or directory " + snapshot
                 : DirectoryProblem.missing(directory));
       }
+      var database = snapshot.resolve(EtcdDirectoryImport.DATABASE);
+      if (Files.exists(database)) {
+        throw bad(
+            "%s is a data directory of etcd, not a snapshot. Its database is %s: status reads it, and so does concord snapshot restore %s --skip-hash-check"
+                .formatted(snapshot, database, database));
+      }
       if (words.getFirst().equals("restore")) {
         restore(snapshot, given);
       } else if (!given.flags().isEmpty()) {
@@ -119,11 +149,17 @@ public final class SnapshotFiles {
   }
 
   private static void verify(Path snapshot) {
-    var checkpoint =
-        OnLoop.<LsmCheckpoint>await(
-            root(snapshot),
-            "verify",
-            (env, then) -> then.accept(LsmCheckpoint.verify(env.files(), within(snapshot))));
+    VerifiedSnapshot verified;
+    try {
+      verified = VerifiedSnapshot.read(snapshot);
+    } catch (UncheckedIOException noTemporaryFiles) {
+      var files = RealEnv.filesUnder(root(snapshot));
+      verified =
+          new VerifiedSnapshot(LsmCheckpoint.verify(files, within(snapshot)), OmittedData.NONE);
+      System.err.println(
+          "warning: omitted keyspaces are not named: " + noTemporaryFiles.getMessage());
+    }
+    var checkpoint = verified.checkpoint();
     System.out.println(
         "%s is whole: log entry %d, %d files, %s"
             .formatted(
@@ -133,6 +169,7 @@ public final class SnapshotFiles {
                 checkpoint.base().isEmpty()
                     ? "all of them here"
                     : "some of them in " + snapshot.resolveSibling(checkpoint.base())));
+    OmissionWarnings.print(verified.omitted().warnings(), System.err);
   }
 
   private static void restore(Path snapshot, CommandWords given) {
@@ -153,12 +190,22 @@ public final class SnapshotFiles {
     }
     var target = Path.of(options.dataDir()).toAbsolutePath().normalize();
     refuseUsed(target);
+    var walDir = options.start().walDir();
+    if (!walDir.isEmpty()) {
+      refuseUsed(Path.of(walDir).toAbsolutePath().normalize());
+    }
+    EncryptionSettings.use(settings);
+    given.flags().keySet().stream()
+        .filter(flag -> !RESTORING.contains(flag))
+        .forEach(
+            flag -> System.err.println("warning: --" + flag + " has no effect on a restoration"));
     var bootstrap =
         new Bootstrap(
             options.name(), options.token(), new TreeMap<>(options.initialCluster()), List.of());
     var done =
         locked(
             target,
+            walDir,
             () ->
                 Files.isRegularFile(snapshot)
                     ? EtcdFileCommands.restore(snapshot, target, bootstrap, own)
@@ -166,20 +213,26 @@ public final class SnapshotFiles {
     System.out.println(
         "%s is the directory of member %x of the new cluster %x, from log entry %d on."
             .formatted(target, done.member(), done.cluster(), done.index()));
+    var warnings = new ArrayList<>(done.omitted().warnings());
+    EtcdFileCommands.missingWrites(snapshot).ifPresent(warnings::add);
+    OmissionWarnings.print(warnings, System.err);
+    OmissionWarnings.keep(warnings, RealEnv.filesUnder(target));
   }
 
-  /// Locks `target` as a server does. If the work fails, it removes the lock file, so that the
-  /// directory is empty again.
+  /// Locks `target` as a server does. If the work fails, it removes the lock file and the link to
+  /// `walDir`, so that the directory is empty again.
   private static SnapshotRestoration.Done locked(
-      Path target, Supplier<SnapshotRestoration.Done> work) {
+      Path target, String walDir, Supplier<SnapshotRestoration.Done> work) {
     try (var lock = DataDirectoryLock.of(RealEnv.filesUnder(target))) {
       boolean done = false;
       try {
+        WalDirectory.link(target, walDir);
         var result = work.get();
         done = true;
         return result;
       } finally {
         if (!done) {
+          WalDirectory.unlink(target);
           lock.discard();
         }
       }
@@ -209,7 +262,7 @@ public final class SnapshotFiles {
       return;
     }
     try (var entries = Files.list(target)) {
-      if (entries.findAny().isPresent()) {
+      if (entries.anyMatch(entry -> !entry.endsWith("lost+found"))) {
         throw bad(target + " is not empty: restore into a new directory, or remove its files");
       }
     } catch (IOException e) {

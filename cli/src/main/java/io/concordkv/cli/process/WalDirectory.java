@@ -5,6 +5,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.node.Node;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -49,6 +50,18 @@ final class WalDirectory {
       }
     } catch (IOException e) {
       throw refused("cannot use --wal-dir=" + walDir + ": " + e);
+    }
+  }
+
+  /// Removes the link, if there is one. The directory of the log stays.
+  static void unlink(Path dataDir) {
+    var link = dataDir.resolve("wal");
+    try {
+      if (Files.isSymbolicLink(link)) {
+        Files.delete(link);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot remove " + link, e);
     }
   }
 

@@ -270,4 +270,23 @@ final class ConfigFileTest {
     assertThat(etcd("").name()).isEqualTo("default");
     assertThat(etcd("# only a comment\n\n").name()).isEqualTo("default");
   }
+
+  @Test
+  void nanoseconds_are_read_under_the_former_name_of_a_key() {
+    var options = etcd("experimental-watch-progress-notify-interval: 5000000000\n");
+    assertThat(options.watchProgress()).hasSeconds(5);
+  }
+
+  @Test
+  void the_switch_for_the_v2_api_is_a_warning_in_a_file_and_in_a_variable() {
+    assertThat(settings("enable-v2: true\n", true).warnings())
+        .singleElement()
+        .asString()
+        .contains("there is no v2 API");
+    var variable = ServerSettings.of(List.of(), Map.of("ETCD_ENABLE_V2", "true"), List.of("ETCD_"));
+    assertThat(variable.warnings())
+        .singleElement()
+        .asString()
+        .startsWith("ETCD_ENABLE_V2 is ignored");
+  }
 }

@@ -110,6 +110,10 @@ final class EtcdFlagsTest {
     assertThat(outcome)
         .isIn(flag.needed() ? List.of("works", "refused") : List.of("works", "noted"));
     assertThat(outcome(separate, Map.of(), flag)).as("two words").isEqualTo(outcome);
+    if (flag.name().contains("enable-v2")) {
+      // As in etcd 3.7, only the flag is refused. ConfigFileTest has the warnings of the others.
+      return;
+    }
     assertThat(outcome(List.of(), environment, flag)).as("variable").isEqualTo(outcome);
     var path = Files.writeString(directory.resolve("etcd.yml"), file);
     assertThat(outcome(List.of("--config-file", path.toString()), Map.of(), flag))

@@ -342,4 +342,35 @@ final class ServerSettingsTest {
     assertThatThrownBy(() -> options("--snapshot-count=" + text))
         .hasMessageContaining("is not a number from");
   }
+
+  @Test
+  void zero_and_very_large_limits_are_accepted_as_in_etcd() {
+    var options =
+        options(
+            "--snapshot-count=0",
+            "--max-learners=0",
+            "--max-request-bytes=10737418240",
+            "--max-txn-ops=2147483647");
+    assertThat(options.snapshotEntries()).isEqualTo(100_000);
+    assertThat(options.maxLearners()).isZero();
+    assertThat(options.maxRequestBytes()).isEqualTo(Integer.MAX_VALUE);
+    assertThat(options.maxTxnOperations()).isEqualTo(1 << 20);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a=http://10.0.0.1:2380", "b=http://10.0.0.2:2380", "a="})
+  void an_outdated_list_of_members_is_a_warning_if_there_is_data(String list) {
+    var flags =
+        List.of(
+            "--name=a",
+            "--initial-advertise-peer-urls=http://10.0.0.9:2380",
+            "--initial-cluster=" + list);
+    var settings = ServerSettings.of(flags, Map.of(), PREFIXES);
+    assertThatThrownBy(() -> ServerOptions.of(settings, "data"))
+        .isInstanceOf(ConfigException.class);
+
+    assertThat(ServerOptions.of(settings, "data", "data"::equals).initialCluster())
+        .isEqualTo(Map.of("a", List.of("http://10.0.0.9:2380")));
+    assertThat(settings.warnings()).singleElement().asString().contains("It is ignored");
+  }
 }

@@ -1,0 +1,148 @@
+package io.concordkv.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.transport.LoopbackPorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Snapshots of a cluster with keyspaces, restored as the manuals of etcd and Kubernetes say.
+final class RestorationIT {
+  private static final String LEFT_OUT = "These keyspaces are left out: team-a, team-b.";
+
+  /// The log that etcdutl 3.7.1 writes for the member `default` at `http://localhost:2380`.
+  private static final String RESTORED_LOG =
+      """
+      BAAAAAAAAIQIBBAAAAAAACAAAAAAAAAACAEQu4HH/AUaFgjN0pGL0riBz44BELKY6vGUg4b8zQEOAAAAAAAAgggF
+      EJS7x+0OGgQIABAAAAByAAAAAAAAhggCENvyjI4HGmgIARABGAEiYBAAGM3SkYvSuIHPjgEiUXsiaWQiOjEwMjc2
+      NjU3NzQzOTMyOTc1NDM3LCJwZWVyVVJMcyI6WyJodHRwOi8vbG9jYWxob3N0OjIzODAiXSwibmFtZSI6ImRlZmF1
+      bHQifQAAAAAAABkAAAAAAACHCAMQ/++snAEaDwgBEM3SkYvSuIHPjgEYAQAAAAAAAAAbAAAAAAAAhQgFEI+ajuwK
+      GhEIARABGgsIzdKRi9K4gc+OAQAAAAAA
+      """;
+
+  @RegisterExtension static final RunningCluster OLD = new RunningCluster("restoration", 1);
+
+  @TempDir private static Path backups;
+  @TempDir private Path directory;
+
+  private final List<Integer> ports = LoopbackPorts.free(2);
+
+  private static Ran old(String... words) {
+    var all = new ArrayList<>(List.of(words));
+    all.add("--endpoints=" + OLD.cluster().endpoint(0).text());
+    return LocalCommand.run(all.toArray(String[]::new));
+  }
+
+  private static String file() {
+    return backups.resolve("backup.db").toString();
+  }
+
+  @BeforeAll
+  static void save() {
+    old("put", "k", "v").succeeded();
+    old("keyspace", "create", "team-a").succeeded();
+    old("keyspace", "create", "team-b", "--shards=2").succeeded();
+    var saved = old("snapshot", "save", file());
+    assertThat(saved.succeeded()).contains("Server version 3.7.0");
+    assertThat(saved.err()).contains(LEFT_OUT);
+    Eventually.holds(
+        "the server logs it",
+        ProcessCluster.READY,
+        () -> OLD.cluster().server(0).output().contains(LEFT_OUT));
+  }
+
+  /// Starts `bin/etcd` with other addresses and another token than those of the restoration.
+  /// Returns its log after it has served the data.
+  private String served(Path data, String... flags) {
+    var client = "http://127.0.0.1:" + ports.get(0);
+    var peer = "http://127.0.0.1:" + ports.get(1);
+    var arguments =
+        new ArrayList<>(
+            List.of(
+                "etcd",
+                "--name=master",
+                "--data-dir=" + data,
+                "--listen-client-urls=" + client,
+                "--listen-peer-urls=" + peer,
+                "--initial-advertise-peer-urls=" + peer,
+                "--initial-cluster=master=" + peer,
+                "--initial-cluster-token=later"));
+    arguments.addAll(List.of(flags));
+    var server = ServerUnderTest.start(directory.resolve("log"), arguments);
+    try {
+      server.awaitReady(ProcessCluster.READY);
+      assertThat(LocalCommand.run("get", "k", "--endpoints=" + client).succeeded()).contains("v");
+    } finally {
+      server.kill();
+    }
+    assertThat(server.output().lines()).allMatch(line -> line.startsWith("{\"level\":"));
+    return server.output();
+  }
+
+  @Test
+  void a_restored_file_starts_with_the_old_flags_and_names_the_missing_keyspaces()
+      throws IOException {
+    var data = directory.resolve("data");
+    var log = "--wal-dir=" + directory.resolve("disk");
+    Files.createDirectories(data.resolve("lost+found"));
+    var restored =
+        ServerUnderTest.run(
+            "snapshot",
+            "restore",
+            file(),
+            "--data-dir=" + data,
+            log,
+            "--skip-hash-check=1",
+            "--initial-memory-map-size=1024",
+            "--max-wals=3");
+    assertThat(restored.succeeded()).contains("of the new cluster");
+    assertThat(restored.err()).contains(LEFT_OUT, "--max-wals has no effect");
+    assertThat(directory.resolve("disk")).isNotEmptyDirectory();
+
+    assertThat(served(data, log, "--initial-cluster=gone=http://127.0.0.1:1"))
+        .contains(LEFT_OUT, "does not name this member", "differ from the data directory");
+    assertThat(data.resolve("omitted")).doesNotExist();
+  }
+
+  @Test
+  void a_directory_of_etcdutl_is_imported() throws IOException {
+    var data = directory.resolve("data");
+    var database = Files.createDirectories(data.resolve("member/snap")).resolve("db");
+    Files.copy(Path.of(file()), database);
+    Files.write(
+        Files.createDirectories(data.resolve("member/wal")).resolve("0-0.wal"),
+        Base64.getMimeDecoder().decode(RESTORED_LOG));
+
+    assertThat(served(data)).contains(LEFT_OUT, "\"member\":\"8e9e05c52164694d\"");
+    assertThat(database).hasSameBinaryContentAs(Path.of(file()));
+  }
+
+  @Tag("long")
+  @Test
+  void each_command_for_snapshots_names_the_missing_keyspaces() {
+    assertThat(old("snapshot", "save", "mon").err()).contains(LEFT_OUT);
+    assertThat(old("snapshot", "save", "tue", "--base=mon").err()).contains(LEFT_OUT);
+    var saved = OLD.cluster().dataDirectory(0).resolve("snapshots/tue").toString();
+    var restore = "--data-dir=" + directory.resolve("data");
+    for (var ran :
+        List.of(
+            ServerUnderTest.run("snapshot", "status", file()),
+            ServerUnderTest.run("snapshot", "verify", file()),
+            ServerUnderTest.run("snapshot", "verify", saved),
+            ServerUnderTest.run("snapshot", "restore", saved, restore))) {
+      assertThat(ran.succeeded()).doesNotContain("team-a");
+      assertThat(ran.err()).contains(LEFT_OUT);
+    }
+    var tenant = directory.resolve("team-a.db").toString();
+    assertThat(old("--keyspace=team-a", "snapshot", "save", tenant).err()).isEmpty();
+  }
+}
