@@ -13,7 +13,6 @@ import io.concordkv.node.etcdfile.EtcdSnapshotFile;
 import io.concordkv.node.members.MemberIdentity;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -58,7 +57,8 @@ public final class EtcdDirectoryImport {
     }
     var snapshot = EtcdSnapshotFile.open(files, DATABASE);
     begin(files);
-    var self = new TreeMap<>(Map.of("", List.<String>of()));
+    var self = new TreeMap<String, List<String>>();
+    self.put("", List.of());
     EtcdRestoration.run(
         env,
         config,

@@ -17,6 +17,7 @@ import io.concordkv.storage.engine.lsm.LsmEngine;
 import io.concordkv.storage.engine.lsm.transfer.LsmCheckpoint;
 import io.concordkv.transport.SilentTransport;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /// Turns a directory with a restored snapshot into the data directory of a founder of a new
@@ -47,7 +48,7 @@ public final class SnapshotRestoration {
   /// Fails with a [ConcordException] if there is no state, or if a new member would get the id of
   /// an old one. The old cluster may still run, and the two must never connect.
   public static void run(Env env, NodeConfig config, Bootstrap bootstrap, Consumer<Done> then) {
-    run(env, config, bootstrap, Map.of(), OmittedData.NONE, then);
+    run(env, config, bootstrap, new TreeMap<>(), OmittedData.NONE, then);
   }
 
   /// @param leaseTimes the remaining seconds of leases that do not get their full time

@@ -46,7 +46,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Snapshots in the format of etcd, and clusters that begin with one.
-final class EtcdSnapshotTest {
+public final class EtcdSnapshotTest {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
   private static final RangeQuery ALL = RangeQuery.of(Span.prefix(Bytes.EMPTY));
 
@@ -87,7 +87,7 @@ final class EtcdSnapshotTest {
     return blobs;
   }
 
-  static void write(FileSystem files, String path, List<Bytes> blobs) {
+  public static void write(FileSystem files, String path, List<Bytes> blobs) {
     files.createDirectories("");
     try (var file = files.open(path, FileSystem.Mode.CREATE)) {
       long at = 0;
@@ -268,7 +268,7 @@ final class EtcdSnapshotTest {
 
   /// etcd 3.7.1 wrote the file: 40 puts to the keys k0 to k9, a deletion of k3, a compaction to
   /// revision 12, a lease of 1000 s with the key `leased`, and 100 KB at the key `big`.
-  static Bytes written() {
+  public static Bytes written() {
     try (var stream = EtcdSnapshotTest.class.getResourceAsStream("etcd-3.7.1.db.gz.base64");
         var content =
             new GZIPInputStream(Base64.getMimeDecoder().wrap(Objects.requireNonNull(stream)))) {

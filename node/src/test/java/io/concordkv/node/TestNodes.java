@@ -245,7 +245,7 @@ public final class TestNodes {
   }
 
   /// Runs until all are published and connected for long enough to count as healthy.
-  void settle() {
+  public void settle() {
     until(
         "all are published",
         () ->
@@ -293,13 +293,13 @@ public final class TestNodes {
     at.keyspaces().change(map -> map.create(name, settings, founders), reply);
   }
 
-  void put(One at, String key) {
+  public void put(One at, String key) {
     var put = new Operation.Put(Bytes.of(key), Bytes.of("v"), 0, false, false, false);
     TestNodes.this.<Result>ask(reply -> at.node().write(put, reply));
   }
 
   /// How many keys a node has, read locally.
-  long keys(One at) {
+  public long keys(One at) {
     var all = RangeQuery.of(new Span(Bytes.of("\0"), Bytes.of("\0")));
     return this.<Result.Ranged>ask(reply -> at.node().range(all, true, reply)).count();
   }

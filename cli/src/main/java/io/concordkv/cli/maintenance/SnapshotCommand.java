@@ -7,6 +7,7 @@ import io.concordkv.cli.print.JsonText;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ProgressBar;
 import io.concordkv.cli.print.ShownText;
+import io.concordkv.cli.restoration.OmissionWarnings;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.Endpoint;
 import io.concordkv.client.MaintenanceClient;

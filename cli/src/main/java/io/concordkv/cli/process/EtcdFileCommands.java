@@ -2,9 +2,10 @@ package io.concordkv.cli.process;
 
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.cli.config.ServerSettings;
-import io.concordkv.cli.maintenance.OmissionWarnings;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.restoration.OmissionWarnings;
+import io.concordkv.cli.restoration.OnLoop;
 import io.concordkv.cli.text.GoIntegers;
 import io.concordkv.node.EtcdDirectoryImport;
 import io.concordkv.node.EtcdRestoration;

@@ -1,6 +1,7 @@
 package io.concordkv.cli.process;
 
 import io.concordkv.base.env.RealEnv;
+import io.concordkv.cli.restoration.OnLoop;
 import io.concordkv.node.Node;
 import io.concordkv.node.UnsafeRecovery;
 import java.nio.file.Path;

@@ -8,6 +8,7 @@ import io.concordkv.cli.logging.LogConfigurator;
 import io.concordkv.cli.logging.StartMessages;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.outcome.ProgramVersion;
+import io.concordkv.cli.restoration.RestoredDirectory;
 import io.concordkv.tls.TlsException;
 import io.concordkv.transport.peer.PeerTransport.Expulsion;
 import java.io.UncheckedIOException;

@@ -44,7 +44,7 @@ public final class EtcdExport implements AutoCloseable {
 
   public EtcdExport(
       KeyspaceExport keyspace, List<Alarm> alarms, AuthCopy auth, LogPosition applied) {
-    this(keyspace, alarms, auth, applied, Map.of(), OmittedData.NONE);
+    this(keyspace, alarms, auth, applied, new TreeMap<>(), OmittedData.NONE);
   }
 
   /// @param leaseTimes the recorded remaining seconds by lease

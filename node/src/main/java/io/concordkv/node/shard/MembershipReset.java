@@ -11,6 +11,7 @@ import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /// Replaces the members in a stored state. Ends all alarms, which are about the old members, and
 /// deletes the shard map and all transactions, since the other shards stay behind. The data of
@@ -34,7 +35,7 @@ public final class MembershipReset {
 
   /// Writes to `engine`, not yet durably. Returns the start of the new members' log.
   public static SnapshotMark refound(Engine engine, List<Member> founders) {
-    return refound(engine, founders, Map.of());
+    return refound(engine, founders, new TreeMap<>());
   }
 
   /// As [#refound(Engine, List)], but these leases get the given remaining seconds.

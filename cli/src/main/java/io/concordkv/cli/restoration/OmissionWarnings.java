@@ -1,4 +1,4 @@
-package io.concordkv.cli.maintenance;
+package io.concordkv.cli.restoration;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.FileSystem;

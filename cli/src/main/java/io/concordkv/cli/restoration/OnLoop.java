@@ -1,4 +1,4 @@
-package io.concordkv.cli.process;
+package io.concordkv.cli.restoration;
 
 import io.concordkv.base.env.RealEnv;
 import java.nio.file.Path;
@@ -7,16 +7,16 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /// Runs an operation on the directory of a stopped node.
-final class OnLoop {
+public final class OnLoop {
   /// An operation on the loop. It reports its result once.
-  interface Work<T> {
+  public interface Work<T> {
     void run(RealEnv env, Consumer<T> then);
   }
 
   private OnLoop() {}
 
   /// Runs `work` and waits for its result. Rethrows its exception.
-  static <T> T await(Path directory, String name, Work<T> work) {
+  public static <T> T await(Path directory, String name, Work<T> work) {
     var result = new CompletableFuture<T>();
     var env = RealEnv.open(directory, name, result::completeExceptionally);
     env.loop()

@@ -1,4 +1,4 @@
-package io.concordkv.node;
+package io.concordkv.node.etcdfile;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.node.EtcdDirectoryImport;
+import io.concordkv.node.EtcdSnapshotTest;
+import io.concordkv.node.SnapshotRestoration;
+import io.concordkv.node.TestNodes;
 import io.concordkv.node.api.NodeConfig;
-import io.concordkv.node.etcdfile.EtcdLog;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.testkit.PowerCut;
 import java.io.IOException;
@@ -92,11 +95,11 @@ final class EtcdDirectoryImportTest {
 
     nodes.put(nodes.one("a"), "new");
     assertThat(nodes.keys(nodes.one("c"))).isEqualTo(12);
-    assertThat(nodes.one("b").members)
+    assertThat(nodes.one("b").node().shard().members())
         .extracting(member -> member.name() + "=" + member.peerUrls().getFirst())
         .containsExactlyInAnyOrder("a=http://n0:2380", "b=http://n1:2380", "c=http://n2:2380");
     assertThat(nodes.one("c").node().cluster()).isEqualTo(0x78E6705E9B40805AL);
-    var third = nodes.one("c").env.files();
+    var third = files("c");
     assertThat(third.size(EtcdDirectoryImport.DATABASE)).isEqualTo(DATABASE.length());
     assertThat(third.exists("wal" + SEGMENT)).isTrue();
   }

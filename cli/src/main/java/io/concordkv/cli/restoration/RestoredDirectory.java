@@ -1,7 +1,6 @@
-package io.concordkv.cli.process;
+package io.concordkv.cli.restoration;
 
 import io.concordkv.base.env.RealEnv;
-import io.concordkv.cli.maintenance.OmissionWarnings;
 import io.concordkv.node.DataDirectoryLock;
 import io.concordkv.node.EtcdDirectoryImport;
 import io.concordkv.node.SnapshotRestoration;
@@ -12,12 +11,13 @@ import org.slf4j.LoggerFactory;
 
 /// Completes a restoration at the start of a server: imports a directory of `etcdutl snapshot
 /// restore`, and logs the data that the restoration has left out.
-final class RestoredDirectory {
+public final class RestoredDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(RestoredDirectory.class);
 
   private RestoredDirectory() {}
 
-  static void prepare(Path directory) {
+  /// Call it before the node opens.
+  public static void prepare(Path directory) {
     var files = RealEnv.filesUnder(directory);
     if (files.exists(EtcdDirectoryImport.DATABASE)) {
       try (var _ = DataDirectoryLock.of(files)) {
@@ -47,7 +47,7 @@ final class RestoredDirectory {
   }
 
   /// Ends the warnings after a successful start.
-  static void started(Path directory) {
+  public static void started(Path directory) {
     OmissionWarnings.discard(RealEnv.filesUnder(directory));
   }
 }

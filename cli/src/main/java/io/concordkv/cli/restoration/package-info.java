@@ -1,0 +1,5 @@
+/// Work on the data directory of a stopped member, between a restoration and the next start.
+@NullMarked
+package io.concordkv.cli.restoration;
+
+import org.jspecify.annotations.NullMarked;
