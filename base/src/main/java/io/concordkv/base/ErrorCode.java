@@ -131,7 +131,11 @@ public enum ErrorCode {
   KEYSPACE_HAS_COMMITS(
       Kind.UNAVAILABLE,
       "concordkv: the keyspace is closed, but not yet deleted: another keyspace has no quorum and"
-          + " must still apply a common transaction. The deletion continues by itself"),
+          + " must still apply a common transaction. The deletion continues by itself. If that keyspace"
+          + " is lost, drop it too"),
+  KEYSPACE_IN_DOUBT(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: the keyspace is closed, but not yet deleted, because it has no quorum"),
   DEFAULT_KEYSPACE(
       Kind.FAILED_PRECONDITION, "concordkv: the default keyspace and its shard always exist"),
   TRANSACTION_LIMIT(
@@ -146,6 +150,9 @@ public enum ErrorCode {
       Kind.FAILED_PRECONDITION,
       "concordkv: keyspaces still need the member: their replicas move to other members now; repeat"
           + " the command, `concord node list` shows how many are left"),
+  KEYSPACE_WITHOUT_QUORUM(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: keyspaces have no quorum without the member, so their replicas cannot move"),
   SHARD_NOT_FOUND(
       Kind.NOT_FOUND, "concordkv: there is no such shard; `concord shard list` prints the ids"),
   SHARD_OF_OTHER_KEYSPACE(

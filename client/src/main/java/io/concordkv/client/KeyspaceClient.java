@@ -134,9 +134,20 @@ public final class KeyspaceClient {
     var _ = CallRouter.await(calls.write(KeyspacesGrpc.getCompactMethod(), request));
   }
 
-  /// Deletes a keyspace and all its data.
+  /// Deletes a keyspace and all its data. Fails while other keyspaces may need the outcome of a
+  /// transaction from it. The keyspace then stays closed, and is deleted when they have it.
   public void drop(String name) {
     var request = DropKeyspaceRequest.newBuilder().setName(name).build();
     var _ = CallRouter.await(calls.write(KeyspacesGrpc.getDropMethod(), request));
+  }
+
+  /// Deletes a keyspace even if it is the only one that knows the outcome of transactions.
+  ///
+  /// @return the known transactions that the other keyspaces settle without it. They undo each one
+  ///   that none of them has applied, even an acknowledged one
+  public List<String> dropByForce(String name) {
+    var request = DropKeyspaceRequest.newBuilder().setName(name).setForce(true).build();
+    return CallRouter.await(calls.write(KeyspacesGrpc.getDropMethod(), request))
+        .getUnsettledTransactionsList();
   }
 }

@@ -69,6 +69,8 @@ public final class StoreClient implements StoreCalls {
         // The earlier request may still take effect, whatever happened to this one.
         if (unknown == null) {
           throw failure;
+        } else if (isOfDroppedKeyspace(failure)) {
+          throw unknown;
         }
       }
       if (System.nanoTime() - start > RESEND_LIMIT.toNanos() || calls.closed()) {
@@ -77,6 +79,14 @@ public final class StoreClient implements StoreCalls {
       CallRouter.pause(pauseMillis);
       pauseMillis = Math.min(MAX_PAUSE_MILLIS, 2 * pauseMillis);
     }
+  }
+
+  /// No member can tell the outcome of such a commit any more. A new keyspace of the same name
+  /// would not know it either, and could execute it again.
+  private static boolean isOfDroppedKeyspace(ClientException failure) {
+    var text = String.valueOf(failure.getMessage());
+    return text.contains("there is no keyspace of this name")
+        || text.contains("the keyspace is being dropped");
   }
 
   /// Locks keys for a transaction before its commit. A request without keys tells the cluster that

@@ -13,6 +13,7 @@ import io.concordkv.node.cluster.ShardMapUpdate;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.placement.PlacementNode;
 import io.concordkv.node.placement.PlacementRules;
+import io.concordkv.node.transaction.TransactionDriver;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -29,8 +30,13 @@ public final class KeyspaceChanges {
   private final ShardMapChanges changes;
   private final KeyspaceRemoval removal;
 
-  KeyspaceChanges(Env env, HostedShard defaultShard, FeatureLevels levels, LoadSurvey survey) {
-    removal = new KeyspaceRemoval(env, this, survey);
+  KeyspaceChanges(
+      Env env,
+      HostedShard defaultShard,
+      FeatureLevels levels,
+      LoadSurvey survey,
+      TransactionDriver transactions) {
+    removal = new KeyspaceRemoval(env, this, survey, transactions);
     this.levels = levels;
     this.survey = survey;
     this.env = env;
@@ -140,8 +146,16 @@ public final class KeyspaceChanges {
   }
 
   /// Deletes a keyspace with all its data. First all nodes refuse its calls.
+  ///
+  /// Fails with `KEYSPACE_HAS_COMMITS` or `KEYSPACE_IN_DOUBT` while other keyspaces may need the
+  /// outcome of a transaction from it. It then stays closed, and is deleted when they have it.
   public void drop(String name, Reply<ShardMap> reply) {
-    removal.drop(name, reply);
+    removal.drop(name, false, Reply.from(dropped -> reply.done(dropped.map()), reply::failed));
+  }
+
+  /// As [#drop], but deletes the keyspace even if outcomes are lost with it.
+  public void dropByForce(String name, Reply<ForcedDrop> reply) {
+    removal.drop(name, true, reply);
   }
 
   KeyspaceRemoval removal() {

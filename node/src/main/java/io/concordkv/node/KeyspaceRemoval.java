@@ -6,44 +6,89 @@ import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.transaction.DropCheck;
+import io.concordkv.node.transaction.TransactionDriver;
+import io.concordkv.txn.TransactionId;
 import java.time.Duration;
+import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// Drops keyspaces in two steps, so that no call sees a half-dropped one:
 ///
 /// 1. The keyspace is closing: every node refuses its calls.
-/// 2. All connected nodes follow this change, and all other keyspaces have applied the transactions
-///    that this one has decided: without it, they could not learn the outcome. Now the rows of the
-///    keyspace are deleted, and the nodes remove their replicas.
+/// 2. All connected nodes follow this change, and no other keyspace needs an outcome that only this
+///    one knows ([DropCheck]). Now the rows of the keyspace are deleted, and the nodes remove their
+///    replicas.
 ///
 /// If the node of the call ends between the steps, or the second one takes too long, the leader of
-/// the default shard completes it.
+/// the default shard completes it. A forced drop waits only for a while. The remaining participants
+/// then settle the transactions among themselves.
 final class KeyspaceRemoval {
-  /// Time for which the second step waits for connected nodes.
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  /// Time for which a call waits for nodes and shards. Clients wait 5 s for the answer.
+  private static final Duration PATIENCE = Duration.ofSeconds(3);
 
-  /// Time in which transactions that began before the first step have been decided or aborted.
-  private static final Duration DECISIONS = Duration.ofMillis(2500);
+  /// Time in which a shard with a leader answers. Only then are the other keyspaces asked.
+  private static final Duration ANSWER = Duration.ofMillis(500);
 
-  /// Time after which the leader completes a removal that another node has begun.
+  /// Time after which the leader completes a removal that another node has begun, or checks anew.
   private static final Duration ABANDONED = Duration.ofSeconds(15);
 
   private final Env env;
   private final KeyspaceChanges keyspaces;
   private final LoadSurvey survey;
+  private final TransactionDriver transactions;
 
   /// Since when this leader knows the closing keyspaces, by id.
   private final TreeMap<Integer, Long> closingSinceNanos = new TreeMap<>();
 
-  KeyspaceRemoval(Env env, KeyspaceChanges keyspaces, LoadSurvey survey) {
+  /// The removals that this leader completes, by the id of the keyspace.
+  private final TreeMap<Integer, Closing> resumed = new TreeMap<>();
+
+  /// A keyspace between the steps.
+  private final class Closing {
+    /// A map in which it is closing.
+    final ShardMap map;
+
+    final KeyspaceDescriptor keyspace;
+    final DropCheck check;
+    final long startNanos = env.clock().nanos();
+
+    Closing(ShardMap map, KeyspaceDescriptor keyspace) {
+      this.map = map;
+      this.keyspace = keyspace;
+      check = transactions.checkDrop(map, keyspace);
+    }
+
+    boolean isOlderThan(Duration age) {
+      return env.clock().nanos() - startNanos > age.toNanos();
+    }
+
+    /// The reason against the deletion; null: there is none. Asks for newer findings.
+    @Nullable ConcordException obstacle() {
+      if (!map.hasTransactions()) {
+        // Members may not know the entries of transactions, so the check must not run.
+        return hasCommits(map, keyspace.id())
+            ? new ConcordException(ErrorCode.KEYSPACE_HAS_COMMITS)
+            : null;
+      }
+      check.ask(isOlderThan(ANSWER));
+      return check.obstacle(isOlderThan(PATIENCE));
+    }
+  }
+
+  KeyspaceRemoval(
+      Env env, KeyspaceChanges keyspaces, LoadSurvey survey, TransactionDriver transactions) {
     this.env = env;
     this.keyspaces = keyspaces;
     this.survey = survey;
+    this.transactions = transactions;
   }
 
-  /// Drops a keyspace. The reply has the map without it.
-  void drop(String name, Reply<ShardMap> reply) {
+  /// Drops a keyspace.
+  ///
+  /// @param forced whether to delete it even if other keyspaces may need its outcomes
+  void drop(String name, boolean forced, Reply<ForcedDrop> reply) {
     keyspaces.change(
         map -> {
           var keyspace = KeyspaceChanges.find(map, name);
@@ -55,38 +100,36 @@ final class KeyspaceRemoval {
         Reply.from(
             map -> {
               var closed = map.keyspace(name);
-              if (closed == null) {
-                reply.done(map);
+              if (closed == null || !closed.closing()) {
+                reply.done(new ForcedDrop(map, List.of()));
               } else {
-                await(map, closed, env.clock().nanos(), reply);
+                await(new Closing(map, closed), forced, reply);
               }
             },
             reply::failed));
   }
 
-  /// Deletes the rows when all connected nodes follow `map`, in which the keyspace is closing.
-  private void await(
-      ShardMap map, KeyspaceDescriptor keyspace, long startNanos, Reply<ShardMap> reply) {
-    survey.gather(() -> {
-      long elapsed = env.clock().nanos() - startNanos;
-      boolean late = elapsed > PATIENCE.toNanos();
-      boolean decided = !keyspace.settings().transactions() || elapsed > DECISIONS.toNanos();
-      boolean followed =
-          survey.voters().stream()
-              .allMatch(
-                  node -> !survey.isAlive(node) || survey.reports().version(node) >= map.version());
-      boolean complete = decided && !hasCommits(map, keyspace.id());
-      if (complete && (followed || late)) {
-        delete(keyspace.id(), reply);
-      } else if (late) {
-        reply.failed(new ConcordException(ErrorCode.KEYSPACE_HAS_COMMITS));
-      } else {
-        env.loop().after(LoadSurvey.RETRY, () -> await(map, keyspace, startNanos, reply));
-      }
-    });
+  private void await(Closing closing, boolean forced, Reply<ForcedDrop> reply) {
+    survey.ask();
+    boolean late = closing.isOlderThan(PATIENCE);
+    long version = closing.map.version();
+    boolean followed =
+        survey.voters().stream()
+            .allMatch(node -> !survey.isAlive(node) || survey.reports().version(node) >= version);
+    var obstacle = closing.obstacle();
+    if (!late && (obstacle != null || !followed)) {
+      env.loop().after(LoadSurvey.RETRY, () -> await(closing, forced, reply));
+    } else if (obstacle == null || forced) {
+      List<TransactionId> unsettled = obstacle == null ? List.of() : closing.check.unsettled();
+      delete(
+          closing.keyspace.id(),
+          Reply.from(map -> reply.done(new ForcedDrop(map, unsettled)), reply::failed));
+    } else {
+      reply.failed(obstacle);
+    }
   }
 
-  /// Whether other keyspaces must still apply transactions that this one has decided.
+  /// Whether the keyspace reports transactions that others must still apply.
   private boolean hasCommits(ShardMap map, int id) {
     return map.shardsOf(id).stream()
         .map(shard -> survey.reports().replica(shard.id()))
@@ -114,14 +157,18 @@ final class KeyspaceRemoval {
             }));
   }
 
-  /// A keyspace with an interrupted removal; null: there is none. On the leader.
+  /// A keyspace with an interrupted removal that can be deleted; null: there is none. On the
+  /// leader.
   @Nullable KeyspaceDescriptor abandoned(ShardMap map) {
     long now = env.clock().nanos();
     closingSinceNanos.keySet().removeIf(id -> map.keyspace(id) == null);
+    resumed.values().removeIf(each -> each.isOlderThan(ABANDONED));
     for (var keyspace : map.keyspaces()) {
       if (keyspace.closing()) {
         long since = closingSinceNanos.computeIfAbsent(keyspace.id(), _ -> now);
-        if (now - since > ABANDONED.toNanos() && !hasCommits(map, keyspace.id())) {
+        if (now - since > ABANDONED.toNanos()
+            && resumed.computeIfAbsent(keyspace.id(), _ -> new Closing(map, keyspace)).obstacle()
+                == null) {
           return keyspace;
         }
       }

@@ -67,6 +67,19 @@ final class LoadSurvey {
     return node == self || transport.connected(node);
   }
 
+  /// The names of the keyspaces with a shard on `node` that has no quorum on the connected nodes.
+  List<String> stranded(long node) {
+    var map = shards.defaultShard().stateMachine().shardMap();
+    return map.shards().stream()
+        .filter(shard -> shard.placement().contains(node) && !isAlive(node))
+        .filter(shard ->
+            2 * shard.placement().stream().filter(this::isAlive).count()
+                <= shard.placement().size())
+        .map(shard -> map.nameOfShard(shard.id()))
+        .distinct()
+        .toList();
+  }
+
   void ask() {
     long now = env.clock().nanos();
     reports.retain(voters(), now);

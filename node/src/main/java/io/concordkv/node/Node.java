@@ -113,7 +113,8 @@ public final class Node implements EtcdStore {
             config.leaders().deadlocks());
     shards.connect(transactions::barriers);
     survey = new LoadSurvey(env, shards, transactions::owedCommits, transport, identity.member());
-    keyspaces = new KeyspaceChanges(env, hosted, shards.levels(), survey);
+    hosted.membership().explainWith(survey::stranded);
+    keyspaces = new KeyspaceChanges(env, hosted, shards.levels(), survey, transactions);
     placement = new ClusterPlacement(env, hosted, keyspaces, survey);
     placementDriver =
         new PlacementDriver(

@@ -123,7 +123,7 @@ final class TransactionCoordinator {
 
   /// @param limitNanos the time for which the gateway waits
   TransactionId begin(CommitAttempt attempt, long limitNanos, long nowNanos) {
-    var id = new TransactionId(shard, term, ++number);
+    var id = nextId(attempt);
     var started = new Running(attempt, nowNanos + votesNanos(attempt, limitNanos));
     running.put(id, started);
     int others = attempt.others().size();
@@ -135,6 +135,13 @@ final class TransactionCoordinator {
       }
     }
     return id;
+  }
+
+  private TransactionId nextId(CommitAttempt attempt) {
+    long writers =
+        attempt.others().stream().filter(part -> !part.content().success().isEmpty()).count();
+    var id = new TransactionId(shard, term, ++number);
+    return id.hasSeveralWriters() == (writers > 1) ? id : new TransactionId(shard, term, ++number);
   }
 
   private void askNext(TransactionId id, Running transaction, long nowNanos) {

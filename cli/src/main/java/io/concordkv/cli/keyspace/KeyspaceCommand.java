@@ -248,12 +248,35 @@ public final class KeyspaceCommand {
 
   @Command(name = "drop", description = "Delete a keyspace and all its data: NAME")
   static final class Drop extends OfOne {
+    @Option(
+        names = "--force",
+        description = {
+          "delete it even if only it knows the outcome of transactions.",
+          "Those that no other keyspace has applied are undone, even acknowledged ones"
+        })
+    private boolean force;
+
     @Override
     public void run() {
       var name = name();
-      keyspaces().drop(name);
+      if (force) {
+        warn(keyspaces().dropByForce(name));
+      } else {
+        keyspaces().drop(name);
+      }
       if (format() == OutputFormat.SIMPLE) {
         out().line("Keyspace " + name + " dropped");
+      }
+    }
+
+    private void warn(List<String> unsettled) {
+      if (!unsettled.isEmpty()) {
+        session()
+            .err()
+            .println(
+                "warning: the other keyspaces undo these transactions, unless one of them has"
+                    + " applied its part: "
+                    + String.join(", ", unsettled));
       }
     }
   }

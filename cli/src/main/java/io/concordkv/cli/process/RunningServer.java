@@ -95,6 +95,7 @@ final class RunningServer implements AutoCloseable {
     var measured = new MeasuredEnv(env, options.http().metrics());
     var node = onLoop(measured, config, bootstrap, new PeerDialer(env, options, peerTls, expelled));
     warnOfIgnoredSettings(bootstrap, node);
+    node.transactions().observeBlocked(problem -> LOG.warn("{}", problem));
     node.observeDamage(problem -> LOG.error("data {}", problem));
     node.placement().observeShortages(ShortageLog::write);
     node.whenReady(() -> node.placement().publish(options.keyspaces().placement().labels()));

@@ -7,6 +7,7 @@ import io.concordkv.client.ClientException;
 import io.concordkv.proto.v1.OpenTransaction;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import picocli.CommandLine.Command;
 
 /// Runs and shows transactions over several keyspaces.
@@ -27,6 +28,8 @@ public final class TransactionCommand {
         "No output: no transaction holds locks."
       })
   static final class ListOpen extends ClientCommand {
+    private static final long LONG_MILLIS = 1000;
+
     @Override
     public void run() {
       var given = options().client(session()).withKeyspace(DEFAULT);
@@ -53,6 +56,7 @@ public final class TransactionCommand {
       }
       found.sort(Comparator.comparingLong(OpenTransaction::getAgeMillis).reversed());
       new TransactionPrinter(out(), format()).list(found);
+      explain(found);
       if (silent > 0) {
         out().flush();
         throw new CommandFailure(
@@ -62,6 +66,20 @@ public final class TransactionCommand {
                 + members.size()
                 + " members did not answer, so the list may lack some");
       }
+    }
+
+    /// Names the keyspaces for which commits have waited unusually long.
+    private void explain(List<OpenTransaction> found) {
+      out().flush();
+      found.stream()
+          .filter(each -> each.getAgeMillis() >= LONG_MILLIS && !each.getCoordinator().isEmpty())
+          .map(OpenTransaction::getCoordinator)
+          .distinct()
+          .map(
+              ("commits wait for their outcome from %s; `concord keyspace list` names the"
+                      + " keyspaces without a leader")
+                  ::formatted)
+          .forEach(session().err()::println);
     }
   }
 }

@@ -123,6 +123,23 @@ public final class ShardMap {
     return shard < head.nextShard() && !index.shards.containsKey(shard);
   }
 
+  /// Whether the keyspace of the shard is being dropped.
+  public boolean isClosing(long shard) {
+    var descriptor = shard(shard);
+    var keyspace = descriptor == null ? null : keyspace(descriptor.keyspace());
+    return keyspace != null && keyspace.closing();
+  }
+
+  /// The name of the keyspace of a shard, for messages. Of an unknown shard, a description.
+  public String nameOfShard(long shard) {
+    var descriptor = shard(shard);
+    var keyspace = descriptor == null ? null : keyspace(descriptor.keyspace());
+    if (keyspace == null) {
+      return (wasDropped(shard) ? "the dropped shard " : "shard ") + shard;
+    }
+    return keyspace.name();
+  }
+
   /// The id of the next new shard. Ids only grow.
   public long nextShard() {
     return head.nextShard();

@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
 /// | step | condition | result |
 /// |---|---|---|
 /// | prepare, decide | it is meant for another version of the shard | `Moved` |
+/// | decide | it stores one of the [KeptRecords] | `Done`, despite any alarm |
 /// | decide | the idempotency key is known | `CommittedEarlier` or `Failed` |
 /// | decide | a participant has failed | `Failed`, and the outcome is stored |
 /// | prepare, decide | the user, an alarm or a limit forbids the part | `Refused` |
@@ -199,6 +201,9 @@ public final class StoredTransactions implements TransactionState {
   private @Nullable StepResult early(CommandEnvelope envelope, Command.Decide decide) {
     if (envelope.shardEpoch() != 0) {
       return new StepResult.Moved();
+    }
+    if (KeptRecords.isKept(decide.participants())) {
+      return null;
     }
     var outcome = tables.outcome(decide.idempotencyKey());
     if (outcome != null) {
@@ -368,6 +373,16 @@ public final class StoredTransactions implements TransactionState {
   @Override
   public Collection<TransactionId> records() {
     return tables.records();
+  }
+
+  /// The committed transactions of other coordinators whose records this shard has copied.
+  public Set<TransactionId> copies() {
+    return tables.copies();
+  }
+
+  /// The version of the shard map that a leader needs for work on transactions; 0: any.
+  public long fence() {
+    return tables.fence();
   }
 
   @Override

@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,10 @@ final class TransactionTables {
 
   private final TreeMap<TransactionId, Intent> intents = new TreeMap<>(ORDER);
   private final TreeMap<TransactionId, List<Long>> records = new TreeMap<>(ORDER);
+
+  /// The ids of the [KeptRecords], which `records` does not have.
+  private final TreeSet<TransactionId> kept = new TreeSet<>(ORDER);
+
   private final CommitOutcomes outcomes = new CommitOutcomes();
   private final IntentLocks locks;
   private long intentBytes;
@@ -49,7 +54,7 @@ final class TransactionTables {
     if (TransactionKeys.INTENTS.contains(key)) {
       add(TransactionKeys.decodeIntent(key, value));
     } else if (TransactionKeys.RECORDS.contains(key)) {
-      records.put(TransactionKeys.transaction(key), TransactionKeys.decodeParticipants(value));
+      add(TransactionKeys.transaction(key), TransactionKeys.decodeParticipants(value));
     } else {
       boolean committed = value.at(CommitOutcomes.KEY_BYTES) != 0;
       long index = TransactionKeys.outcomeIndex(key);
@@ -63,8 +68,16 @@ final class TransactionTables {
     locks.add(intent);
   }
 
+  private void add(TransactionId transaction, List<Long> participants) {
+    if (KeptRecords.isKept(participants)) {
+      kept.add(transaction);
+    } else {
+      records.put(transaction, participants);
+    }
+  }
+
   boolean isEmpty() {
-    return intents.isEmpty() && records.isEmpty() && outcomes.isEmpty();
+    return intents.isEmpty() && records.isEmpty() && kept.isEmpty() && outcomes.isEmpty();
   }
 
   boolean hasIntents() {
@@ -112,14 +125,23 @@ final class TransactionTables {
   }
 
   void addRecord(TransactionId transaction, List<Long> participants, WriteBatch batch) {
-    records.put(transaction, participants);
+    add(transaction, participants);
     batch.put(TransactionKeys.record(transaction), TransactionKeys.encode(participants));
   }
 
   void removeRecord(TransactionId transaction, WriteBatch batch) {
-    if (records.remove(transaction) != null) {
+    if (records.remove(transaction) != null || kept.remove(transaction)) {
       batch.delete(TransactionKeys.record(transaction));
     }
+  }
+
+  Set<TransactionId> copies() {
+    return Collections.unmodifiableSet(kept.tailSet(KeptRecords.FIRST_COPY));
+  }
+
+  long fence() {
+    var highest = kept.lower(KeptRecords.FIRST_COPY);
+    return highest == null ? 0 : highest.number();
   }
 
   boolean hasOutcomes() {

@@ -1,5 +1,6 @@
 package io.concordkv.node.members;
 
+import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Answer;
@@ -15,6 +16,7 @@ import io.concordkv.node.shard.Member;
 import io.concordkv.node.shard.ShardStateMachine;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -27,12 +29,17 @@ public final class ClusterMembership {
 
   private static final Duration RETRY = Duration.ofMillis(200);
 
+  /// Maximum number of keyspaces that an error names.
+  private static final int MAX_NAMED = 10;
+
   private final Env env;
   private final RequestDispatcher requests;
   private final ShardStateMachine shard;
   private final LinearizableReads reads;
   private final PendingWrites writes;
   private final Supplier<Header> header;
+
+  private LongFunction<List<String>> stranded = _ -> List.of();
 
   /// The result of adding a member.
   public record Added(Member member, List<Member> members) {
@@ -66,6 +73,11 @@ public final class ClusterMembership {
     this.header = header;
   }
 
+  /// Sets the source of the names of the keyspaces that wait for a member to regain their quorum.
+  public void explainWith(LongFunction<List<String>> stranded) {
+    this.stranded = stranded;
+  }
+
   public void list(boolean linearizable, Reply<Answer<List<Member>>> reply) {
     requests.start(
         reply,
@@ -95,7 +107,8 @@ public final class ClusterMembership {
   }
 
   /// Removes a member. Its replicas of keyspaces first move to other members. Fails with
-  /// `KEYSPACE_NEEDS_MEMBER` if this takes longer than a call; they move nevertheless.
+  /// `KEYSPACE_NEEDS_MEMBER` if this takes longer than a call; they move nevertheless. Fails with
+  /// `KEYSPACE_WITHOUT_QUORUM` if they cannot move.
   public void remove(long member, Reply<Answer<List<Member>>> reply) {
     requests.start(
         reply,
@@ -120,10 +133,31 @@ public final class ClusterMembership {
                   && env.clock().nanos() - deadlineNanos < 0) {
                 env.loop().after(RETRY, () -> leave(command, caller, done, deadlineNanos));
               } else {
-                caller.failed(failed);
+                caller.failed(explained(command, failed));
               }
             }),
         done);
+  }
+
+  /// The leader sends only a code, and older releases know none for a keyspace without a quorum.
+  private ConcordException explained(Command.Membership command, ConcordException failed) {
+    Stream<Long> leaving =
+        switch (command) {
+          case Command.RemoveMember(var member) -> Stream.of(member);
+          case Command.ReplaceMembers(var all) -> all.stream().map(Command.Succession::member);
+          default -> Stream.empty();
+        };
+    var names = leaving.flatMap(member -> stranded.apply(member).stream()).distinct().toList();
+    if (failed.code() != ErrorCode.KEYSPACE_NEEDS_MEMBER || names.isEmpty()) {
+      return failed;
+    }
+    return new ConcordException(
+        ErrorCode.KEYSPACE_WITHOUT_QUORUM,
+        "%s: %s%s. Start their members. If these are lost, so is the data: `concord keyspace drop NAME` frees the member"
+            .formatted(
+                ErrorCode.KEYSPACE_WITHOUT_QUORUM.message(),
+                String.join(", ", names.subList(0, Math.min(MAX_NAMED, names.size()))),
+                names.size() > MAX_NAMED ? " and " + (names.size() - MAX_NAMED) + " more" : ""));
   }
 
   /// Replaces members by others in one change. A successor 0 is a new member, which gets an id; its

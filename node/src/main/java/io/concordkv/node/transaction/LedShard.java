@@ -5,7 +5,10 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.auth.Principal;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
+import io.concordkv.node.transaction.ShardPolls.Findings;
+import io.concordkv.node.transaction.ShardPolls.Inquiry;
 import io.concordkv.txn.AttemptResult;
 import io.concordkv.txn.CommitAttempt;
 import io.concordkv.txn.DeadlockRule;
@@ -23,8 +26,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The transactions of a shard that this node leads, in one term. It performs the outputs of
 /// [ShardTransactions].
@@ -41,6 +49,10 @@ final class LedShard {
   private final Env env;
   private final Sender sender;
   private final ShardTransactions transactions;
+  private final Supplier<ShardMap> map;
+  private final DropFence fence;
+  private final RecordCopies copies;
+  private final OrphanedCommits orphans;
 
   /// The gateways of the attempts without a result.
   private final LinkedHashMap<TransactionId, Consumer<AttemptResult>> gateways =
@@ -67,12 +79,24 @@ final class LedShard {
   }
 
   /// @param deadlocks the rule for interactive locks
-  LedShard(LocalShard shard, long term, Env env, DeadlockRule deadlocks, Sender sender) {
+  LedShard(
+      LocalShard shard,
+      long term,
+      Env env,
+      DeadlockRule deadlocks,
+      Sender sender,
+      Supplier<ShardMap> map,
+      ShardPolls polls) {
     this.shard = shard;
     this.term = term;
     this.env = env;
     this.sender = sender;
     transactions = new ShardTransactions(shard.id(), term, shard.state(), deadlocks);
+    this.map = map;
+    fence = new DropFence(shard, term, map);
+    long now = env.clock().nanos();
+    copies = new RecordCopies(shard, now, this::query);
+    orphans = new OrphanedCommits(shard.state(), polls, copies, now, this::settle);
   }
 
   long id() {
@@ -86,7 +110,7 @@ final class LedShard {
   }
 
   boolean isIdle() {
-    return transactions.isIdle();
+    return transactions.isIdle() && copies.isIdle();
   }
 
   /// The result of the attempt `number` is useless after `millis`. Called before the attempt.
@@ -115,8 +139,58 @@ final class LedShard {
   }
 
   void receive(TransactionMessage message) {
-    transactions.receive(message, env.clock().nanos());
+    var accepted = fence.filter(message);
+    if (accepted instanceof TransactionMessage.StatusReply(var id, var committed) && !committed) {
+      copies.release(id);
+    }
+    if (accepted != null) {
+      transactions.receive(accepted, env.clock().nanos());
+      perform();
+    }
+  }
+
+  private void query(TransactionId transaction) {
+    sender.send(this, transaction.shard(), new TransactionMessage.StatusQuery(transaction, id()));
+  }
+
+  /// Ends the intent of a transaction whose coordinator was dropped.
+  private void settle(TransactionId transaction, boolean committed) {
+    env.reached(committed ? "txn/orphan-committed" : "txn/orphan-aborted");
+    transactions.receive(
+        new TransactionMessage.StatusReply(transaction, committed), env.clock().nanos());
+  }
+
+  /// The answer to an inquiry; null while the shard lacks the fence.
+  @Nullable Findings answer(Inquiry inquiry) {
+    inquiry.committed().forEach(id -> receive(new TransactionMessage.StatusReply(id, true)));
+    transactions.proposePostponed();
     perform();
+    if (!fence.isCurrent() || !fence.ensure(inquiry.mapVersion())) {
+      return null;
+    }
+    var state = shard.state();
+    var coordinators = Set.copyOf(inquiry.coordinators());
+    Predicate<TransactionId> asked = id -> coordinators.contains(id.shard());
+    return new Findings(
+        inquiry.number(),
+        state.intents().stream().filter(asked).filter(this::writes).toList(),
+        Stream.concat(state.records().stream(), state.copies().stream()).filter(asked).toList(),
+        gateways.size() + owedCommits());
+  }
+
+  private boolean writes(TransactionId transaction) {
+    var intent = shard.state().intent(transaction);
+    return intent != null && !intent.part().success().isEmpty();
+  }
+
+  /// The number of committed transactions that other shards have still to apply. Shards that are
+  /// being dropped do not count: a lost one would prevent the removal of this one for ever.
+  long owedCommits() {
+    var state = shard.state();
+    return state.records().stream()
+        .map(id -> transactions.unresolved(id, Objects.requireNonNull(state.participants(id))))
+        .filter(unresolved -> !unresolved.stream().allMatch(map.get()::isClosing))
+        .count();
   }
 
   void await(ReadBarrier barrier) {
@@ -154,10 +228,6 @@ final class LedShard {
     transactions.dropped(transaction, participant);
   }
 
-  List<Long> unresolved(TransactionId transaction, List<Long> participants) {
-    return transactions.unresolved(transaction, participants);
-  }
-
   /// The transactions that hold locks in the shard, at most `limit`.
   List<OpenTransaction> open(int keyspace, int limit) {
     var open = new ArrayList<OpenTransaction>();
@@ -169,7 +239,13 @@ final class LedShard {
         var keys = keys(intent.part()).limit(MAX_KEYS).toList();
         open.add(
             new OpenTransaction(
-                id.toString(), intent.rank(), shard.id(), keyspace, keys, ageMillis));
+                id.toString(),
+                intent.rank(),
+                shard.id(),
+                keyspace,
+                keys,
+                ageMillis,
+                map.get().nameOfShard(id.shard())));
       }
     }
     for (var holder : transactions.lockHolders(limit - open.size(), now)) {
@@ -196,7 +272,12 @@ final class LedShard {
   }
 
   void time() {
-    transactions.time(env.clock().nanos());
+    long now = env.clock().nanos();
+    transactions.time(now);
+    copies.time(now);
+    if (fence.isCurrent()) {
+      orphans.time(map.get(), now);
+    }
     perform();
   }
 
@@ -237,7 +318,7 @@ final class LedShard {
   private void perform(TransactionOutput output) {
     mark(output);
     switch (output) {
-      case TransactionOutput.Send(var to, var message) -> sender.send(this, to, message);
+      case TransactionOutput.Send(var to, var message) -> send(to, message);
       case TransactionOutput.Propose(var entry) -> propose(entry);
       case TransactionOutput.Answer(var id, var result) -> {
         var gateway = gateways.remove(id);
@@ -250,6 +331,13 @@ final class LedShard {
           sender.sendToGateway(shard.id(), probe.gateway(), new LockMessage.Search(probe, false));
       case TransactionOutput.AbortLock(var to, var rank, var reason) ->
           sender.send(to, new LockMessage.Abort(rank, reason));
+    }
+  }
+
+  private void send(long to, TransactionMessage message) {
+    var allowed = message instanceof TransactionMessage.Vote ? fence.filter(message) : message;
+    if (allowed != null) {
+      sender.send(this, to, allowed);
     }
   }
 
@@ -277,7 +365,13 @@ final class LedShard {
 
   private void propose(TransactionEntry entry) {
     var refused =
-        shard.steps().propose(command(entry), user(entry), result -> applied(entry, result));
+        entry instanceof TransactionEntry.Resolve(var id, var committed) && committed
+            ? copies.propose(id)
+            : null;
+    if (refused == null) {
+      refused =
+          shard.steps().propose(command(entry), user(entry), result -> applied(entry, result));
+    }
     if (refused != null) {
       applied(
           entry,

@@ -10,9 +10,28 @@ import java.util.List;
 /// @param keyspace the keyspace of the shard
 /// @param keys the first locked keys
 /// @param ageMillis the time since this node saw the locks first
+/// @param coordinator the name of the keyspace that decides about the commit, or else a description
+///   of its shard. Empty: the commit has not begun
 public record OpenTransaction(
-    String name, TransactionRank rank, long shard, int keyspace, List<Bytes> keys, long ageMillis) {
+    String name,
+    TransactionRank rank,
+    long shard,
+    int keyspace,
+    List<Bytes> keys,
+    long ageMillis,
+    String coordinator) {
   public OpenTransaction {
     keys = List.copyOf(keys);
+  }
+
+  /// A transaction before its commit.
+  public OpenTransaction(
+      String name,
+      TransactionRank rank,
+      long shard,
+      int keyspace,
+      List<Bytes> keys,
+      long ageMillis) {
+    this(name, rank, shard, keyspace, keys, ageMillis, "");
   }
 }

@@ -24,7 +24,7 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
     var divided = new ArrayList<ShardPart>();
     for (var part :
         request.parts().stream()
-            .sorted(Comparator.comparingInt(CommitRequest.Part::keyspace))
+            .sorted(Comparator.comparing(CommitRequest.Part::keyspace, order(map)))
             .toList()) {
       divided.addAll(divided(part, map, routers));
     }
@@ -42,6 +42,11 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
     return new PartPlan(
         divided.stream().map(ShardPart::part).toList(),
         divided.stream().map(ShardPart::origin).toList());
+  }
+
+  /// The order of keyspaces, by their ids, in all commits. The last one of a commit coordinates it.
+  static Comparator<Integer> order(ShardMap map) {
+    return Comparator.naturalOrder();
   }
 
   private static void check(long shards, int most, String what, String advice) {

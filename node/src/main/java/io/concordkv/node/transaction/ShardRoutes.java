@@ -1,9 +1,11 @@
 package io.concordkv.node.transaction;
 
 import io.concordkv.node.cluster.ShardMap;
+import java.util.List;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The nodes that lead shards, as far as this node knows them. Without a replica of a shard, it
@@ -40,6 +42,22 @@ final class ShardRoutes {
     var nodes = descriptor.placement();
     turn = (turn + 1) % nodes.size();
     return nodes.get(turn);
+  }
+
+  /// The nodes of which one leads the shard or knows its leader, if it has one.
+  List<Long> candidates(long shard) {
+    var local = shards.apply(shard);
+    long leader = local == null ? 0 : local.steps().leadership().leader();
+    var descriptor = map.get().shard(shard);
+    if (leader != 0) {
+      return List.of(leader);
+    }
+    // The replicas may still be on their way from the founders to the placement.
+    return descriptor == null
+        ? List.of()
+        : Stream.concat(descriptor.placement().stream(), descriptor.founders().stream())
+            .distinct()
+            .toList();
   }
 
   /// Whether the replica here knows another leader than `node`.

@@ -4,8 +4,11 @@ import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Timer;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestStep;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.intent.ReadBarriers;
+import io.concordkv.node.transaction.ShardPolls.Findings;
+import io.concordkv.node.transaction.ShardPolls.Inquiry;
 import io.concordkv.node.transaction.TransactionFrames.Attempt;
 import io.concordkv.node.transaction.TransactionFrames.AttemptLimit;
 import io.concordkv.node.transaction.TransactionFrames.Barrier;
@@ -30,8 +33,8 @@ import io.concordkv.txn.TransactionRank;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +65,8 @@ public final class TransactionDriver implements Transactions {
   private final CommitGateway gateway;
   private final CommitAdmission admission;
   private final LockGateway locks;
+  private final ShardPolls polls;
+  private final BlockedKeys blocked;
   private final DeadlockRule deadlocks;
 
   /// The shards that this node leads and that have transactions.
@@ -124,6 +129,8 @@ public final class TransactionDriver implements Transactions {
         };
     var outcomes = new LocalOutcomes(env.loop(), shards);
     locks = new LockGateway(env.clock(), self, env.random("locks"), map, leaders, outcomes);
+    blocked = new BlockedKeys(env.clock().nanos());
+    polls = new ShardPolls(env.clock(), env.random("polls").nextLong(), this::inquire);
   }
 
   @Override
@@ -161,6 +168,11 @@ public final class TransactionDriver implements Transactions {
     env.loop().post(() -> reply.done(open()));
   }
 
+  @Override
+  public void observeBlocked(Consumer<String> observer) {
+    env.loop().post(() -> blocked.observe(observer));
+  }
+
   private List<OpenTransaction> open() {
     var open = new ArrayList<OpenTransaction>();
     for (long id : List.copyOf(led.keySet())) {
@@ -171,6 +183,17 @@ public final class TransactionDriver implements Transactions {
       }
     }
     return open;
+  }
+
+  /// Begins the check whether a keyspace can be deleted. It is closing in `closed`.
+  public DropCheck checkDrop(ShardMap closed, KeyspaceDescriptor keyspace) {
+    return new DropCheck(polls, map, closed, keyspace);
+  }
+
+  private void inquire(long shard, Inquiry inquiry) {
+    if (!closed) {
+      routes.candidates(shard).forEach(node -> send(node, shard, inquiry));
+    }
   }
 
   /// Returns the way to the leader of `shard` for reads that wait on this node.
@@ -211,6 +234,10 @@ public final class TransactionDriver implements Transactions {
       gateway.ended(number, result);
       return;
     }
+    if (envelope.content() instanceof Findings findings) {
+      polls.found(shard, findings);
+      return;
+    }
     if (envelope.content() instanceof OfLocks(var message)
         && receiveAsGateway(shard, envelope.sender(), message)) {
       return;
@@ -230,7 +257,13 @@ public final class TransactionDriver implements Transactions {
           leader.begin(number, attempt, result -> answer(envelope.sender(), shard, number, result));
       case Barrier(var barrier) -> leader.await(barrier);
       case OfLocks(var message) -> leader.receive(message);
-      case Result _, Revisions _ -> {}
+      case Inquiry inquiry -> {
+        var findings = leader.answer(inquiry);
+        if (findings != null) {
+          send(envelope.sender(), shard, findings);
+        }
+      }
+      case Result _, Revisions _, Findings _ -> {}
     }
     startTimer();
   }
@@ -330,19 +363,26 @@ public final class TransactionDriver implements Transactions {
     if (map.get().wasDropped(shard)) {
       env.loop().post(() -> answerForDropped(from, shard, message));
     } else {
-      var _ = sendToLeader(shard, new ForShard(message));
+      long receiver = sendToLeader(shard, new ForShard(message));
+      if (receiver != 0 && receiver != self && !transport.connected(receiver)) {
+        routes.forget(shard);
+      }
     }
   }
 
-  /// A dropped shard cannot answer. Its transactions are aborted, and it has nothing to resolve.
+  /// A dropped shard cannot answer. It has nothing to resolve, and its transactions are aborted,
+  /// unless other participants may have applied them ([OrphanedCommits]).
   private void answerForDropped(LedShard from, long shard, TransactionMessage message) {
     var id = message.transaction();
     switch (message) {
       case TransactionMessage.Prepare _ ->
           from.receive(new TransactionMessage.Vote(id, shard, new StepResult.Moved()));
       case TransactionMessage.Resolve _ -> from.dropped(id, shard);
-      case TransactionMessage.StatusQuery _ ->
+      case TransactionMessage.StatusQuery _ -> {
+        if (!id.hasSeveralWriters()) {
           from.receive(new TransactionMessage.StatusReply(id, false));
+        }
+      }
       case TransactionMessage.Vote _,
           TransactionMessage.Resolved _,
           TransactionMessage.StatusReply _ -> {}
@@ -364,7 +404,7 @@ public final class TransactionDriver implements Transactions {
       return null;
     }
     long term = local.steps().leadership().term();
-    var started = new LedShard(local, term, env, deadlocks, new ShardSender());
+    var started = new LedShard(local, term, env, deadlocks, new ShardSender(), map, polls);
     led.put(shard, started);
     return started;
   }
@@ -381,33 +421,19 @@ public final class TransactionDriver implements Transactions {
     }
   }
 
-  /// The number of transactions that the shard has committed and others have still to apply. While
-  /// its keyspace is being dropped, shards that are being dropped too do not count: a lost one
-  /// would prevent the removal for ever.
+  /// The number of transactions that the shard has committed and others have still to apply. The
+  /// leader of a closing keyspace leaves out the shards that are being dropped, too.
   public long owedCommits(LocalShard shard) {
-    var state = shard.state();
-    if (!isClosing(shard.id())) {
-      return state.records().size();
-    }
-    var leader = led.get(shard.id());
-    long owed = 0;
-    for (var id : state.records()) {
-      var all = Objects.requireNonNull(state.participants(id));
-      var unresolved = leader == null ? all : leader.unresolved(id, all);
-      owed += unresolved.stream().allMatch(this::isClosing) ? 0 : 1;
-    }
-    return owed;
-  }
-
-  private boolean isClosing(long shard) {
-    var descriptor = map.get().shard(shard);
-    var keyspace = descriptor == null ? null : map.get().keyspace(descriptor.keyspace());
-    return keyspace != null && keyspace.closing();
+    var leader = map.get().isClosing(shard.id()) ? led.get(shard.id()) : null;
+    return leader == null ? shard.state().records().size() : leader.owedCommits();
   }
 
   private static boolean isUsed(LocalShard shard) {
     var state = shard.state();
-    return !state.intents().isEmpty() || !state.records().isEmpty() || state.hasOutcomes();
+    return !state.intents().isEmpty()
+        || !state.records().isEmpty()
+        || state.hasOutcomes()
+        || !state.copies().isEmpty();
   }
 
   private void startTimer() {
@@ -436,6 +462,9 @@ public final class TransactionDriver implements Transactions {
       if (leader != null && !leader.isIdle()) {
         leader.time();
       }
+    }
+    if (blocked.isDue(env.clock().nanos())) {
+      blocked.report(open(), map.get(), env.clock().nanos());
     }
     startTimer();
   }

@@ -6,6 +6,8 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.command.TransactionCodec;
+import io.concordkv.node.transaction.ShardPolls.Findings;
+import io.concordkv.node.transaction.ShardPolls.Inquiry;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Lane;
 import io.concordkv.txn.AttemptResult;
@@ -30,6 +32,8 @@ final class TransactionFrames {
   private static final int BARRIER = 92;
   private static final int ATTEMPT_LIMIT = 99;
   private static final int REVISIONS = 100;
+  private static final int INQUIRY = 101;
+  private static final int FINDINGS = 102;
 
   private TransactionFrames() {}
 
@@ -37,7 +41,16 @@ final class TransactionFrames {
   /// @param forwarded whether another node has passed it on
   record Envelope(long sender, boolean forwarded, Content content) {}
 
-  sealed interface Content {}
+  sealed interface Content
+      permits ForShard,
+          Attempt,
+          AttemptLimit,
+          Revisions,
+          Result,
+          Barrier,
+          OfLocks,
+          Inquiry,
+          Findings {}
 
   /// A message for the leader of a shard.
   record ForShard(TransactionMessage message) implements Content {}
@@ -60,7 +73,7 @@ final class TransactionFrames {
   record OfLocks(LockMessage message) implements Content {}
 
   static boolean has(int kind) {
-    return kind >= PREPARE && kind <= REVISIONS;
+    return kind >= PREPARE && kind <= FINDINGS;
   }
 
   static Frame encode(long shard, Envelope envelope) {
@@ -89,6 +102,20 @@ final class TransactionFrames {
             write(out, barrier);
             yield BARRIER;
           }
+          case Inquiry(var number, var mapVersion, var coordinators, var committed) -> {
+            out.u64(number)
+                .varint(mapVersion)
+                .list(coordinators, ByteWriter::u64)
+                .list(committed, TransactionCodec::writeId);
+            yield INQUIRY;
+          }
+          case Findings(var number, var pending, var committed, var owed) -> {
+            out.u64(number)
+                .list(pending, TransactionCodec::writeId)
+                .list(committed, TransactionCodec::writeId)
+                .varint(owed);
+            yield FINDINGS;
+          }
           case OfLocks(var message) -> LockFrames.write(out, message);
         };
     return new Frame(Lane.DATA, shard, kind, out.finish());
@@ -107,6 +134,18 @@ final class TransactionFrames {
                   in.u64(), in.list(each -> new ShardRevision(each.u64(), each.varint())));
           case RESULT -> new Result(in.u64(), readAttemptResult(in));
           case BARRIER -> new Barrier(readBarrier(in));
+          case INQUIRY ->
+              new Inquiry(
+                  in.u64(),
+                  in.varint(),
+                  in.list(ByteReader::u64),
+                  in.list(TransactionCodec::readId));
+          case FINDINGS ->
+              new Findings(
+                  in.u64(),
+                  in.list(TransactionCodec::readId),
+                  in.list(TransactionCodec::readId),
+                  in.varint());
           default ->
               frame.kind() < LockFrames.FIRST
                   ? new ForShard(readMessage(frame.kind(), in))

@@ -3,6 +3,7 @@ package io.concordkv.node.transaction;
 import io.concordkv.node.api.Reply;
 import io.concordkv.txn.TransactionRank;
 import java.util.List;
+import java.util.function.Consumer;
 
 /// Atomic commits over several keyspaces. Any thread may call it. Replies run on the loop of the
 /// node and must not block.
@@ -39,4 +40,8 @@ public interface Transactions {
 
   /// The transactions that hold locks in the shards which this node leads.
   void list(Reply<List<OpenTransaction>> reply);
+
+  /// Reports commits that have blocked keys for 5 s in the shards which this node leads, one line
+  /// for each coordinator, every 30 s.
+  default void observeBlocked(Consumer<String> observer) {}
 }

@@ -2,6 +2,7 @@ package io.concordkv.server.rpc;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.ClusterPlacement;
+import io.concordkv.node.ForcedDrop;
 import io.concordkv.node.KeyspaceChanges;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
@@ -35,11 +36,18 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Creates, lists, alters and drops keyspaces.
 final class KeyspaceService {
   /// Limit of the shards of a keyspace. Each costs memory on its members, even if it is idle.
   private static final int MAX_SHARDS = 1024;
+
+  /// Maximum number of transactions that the answer to a forced drop names.
+  private static final int MAX_UNSETTLED = 1000;
+
+  private static final Logger LOG = LoggerFactory.getLogger(KeyspaceService.class);
 
   private final KeyspaceChanges keyspaces;
   private final HostedKeyspaces hosted;
@@ -167,11 +175,20 @@ final class KeyspaceService {
   /// Answers as soon as this member no longer serves the keyspace.
   private void drop(DropKeyspaceRequest request, UnaryCall<DropKeyspaceResponse> call) {
     var name = request.getName();
-    keyspaces.drop(
-        name,
-        call.handle(map ->
-            hosted.whenFollowed(
-                map, () -> call.answer(DropKeyspaceResponse.getDefaultInstance()))));
+    if (request.getForce()) {
+      keyspaces.dropByForce(name, call.handle(forced -> dropped(name, forced, call)));
+    } else {
+      keyspaces.drop(name, call.handle(map -> dropped(name, new ForcedDrop(map, List.of()), call)));
+    }
+  }
+
+  private void dropped(String name, ForcedDrop result, UnaryCall<DropKeyspaceResponse> call) {
+    var unsettled = result.unsettled().stream().limit(MAX_UNSETTLED).map(Object::toString).toList();
+    if (!unsettled.isEmpty()) {
+      LOG.warn("keyspace dropped by force name={} unsettled-transactions={}", name, unsettled);
+    }
+    var response = DropKeyspaceResponse.newBuilder().addAllUnsettledTransactions(unsettled).build();
+    hosted.whenFollowed(result.map(), () -> call.answer(response));
   }
 
   private void list(ListKeyspacesRequest request, UnaryCall<ListKeyspacesResponse> call) {

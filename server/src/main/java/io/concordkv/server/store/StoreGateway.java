@@ -297,6 +297,7 @@ public final class StoreGateway {
                     .setKeyspace(keyspaces.name(each.keyspace()))
                     .setShard(each.shard())
                     .addAllKeys(each.keys().stream().map(ByteStrings::of).toList())
+                    .setCoordinator(each.coordinator())
                     .setAgeMillis(each.ageMillis()));
           }
           return response.build();

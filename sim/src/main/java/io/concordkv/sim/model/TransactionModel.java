@@ -7,6 +7,7 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.command.Command;
+import io.concordkv.node.intent.KeptRecords;
 import io.concordkv.txn.StepResult;
 import io.concordkv.txn.TransactionId;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /// The steps of transactions over several shards, as one shard applies them to the [ApiModel]. Each
@@ -46,9 +48,11 @@ final class TransactionModel {
     return Set.copyOf(intents.keySet());
   }
 
-  /// The committed transactions that other shards may not have resolved.
+  /// The committed transactions that other shards may not have resolved: records and their copies.
   Set<TransactionId> records() {
-    return Set.copyOf(records.keySet());
+    return records.keySet().stream()
+        .filter(id -> !id.equals(KeptRecords.fence(id.number())))
+        .collect(Collectors.toUnmodifiableSet());
   }
 
   /// A transaction that excludes `change`, which is no step of a transaction; null: none.
@@ -86,6 +90,10 @@ final class TransactionModel {
   }
 
   private StepResult decide(Command.Decide decide, long index, @Nullable ErrorCode refusal) {
+    if (KeptRecords.isKept(decide.participants())) {
+      records.put(decide.transaction(), decide.participants());
+      return done();
+    }
     var key = decide.idempotencyKey();
     var known = decisions.get(key);
     if (known != null) {

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Checks I13 and I14: the state of a member equals the replay of the log up to its last applied
@@ -241,7 +242,10 @@ public final class StateCheck {
   private static void transactions(
       String check, String name, ShardStateMachine shard, ReplayStep step) {
     var intents = shard.transactions().intents();
-    var records = shard.transactions().records();
+    var records =
+        Stream.concat(
+                shard.transactions().records().stream(), shard.transactions().copies().stream())
+            .toList();
     Violation.unless(
         step.intents().equals(Set.copyOf(intents)) && step.records().equals(Set.copyOf(records)),
         check,
