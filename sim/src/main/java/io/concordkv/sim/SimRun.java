@@ -49,6 +49,9 @@ public final class SimRun {
 
   private static final Duration AFTER_HEALING = Duration.ofSeconds(3);
 
+  /// Time after the last fault in which a drop without a quorum can still end.
+  private static final Duration DROPS_END = Duration.ofSeconds(5);
+
   private final RunSetup setup;
   private final List<FrameObserver> taps = new ArrayList<>();
   private final Simulation simulation;
@@ -191,7 +194,8 @@ public final class SimRun {
         bank.start();
       }
       nemesis.start();
-      simulation.runFor(setup.chaos());
+      simulation.runFor(
+          setup.chaos().plus(swarm.has(SwarmToggle.DROPS) ? DROPS_END : Duration.ZERO));
       nemesis.rest();
       phases.healCore();
       nemesis.healAll();
@@ -253,6 +257,10 @@ public final class SimRun {
   /// Waits until every node has the replicas that the shard map gives it, and reads all keyspaces.
   private void settleKeyspaces() {
     Violation.unless(
+        phases.await(keyspaces::hasNoClosing),
+        "keyspace.drop-ends",
+        () -> "a keyspace is closed, but never deleted:" + keyspaces.describe());
+    Violation.unless(
         phases.await(keyspaces::settled),
         "keyspace.settles",
         () -> "the replicas differ from their placement:" + keyspaces.describe());
@@ -260,7 +268,8 @@ public final class SimRun {
     Violation.unless(phases.await(open::isEmpty), "keyspace.answers", () -> "no answer: " + open);
     if (swarm.has(SwarmToggle.TRANSACTIONS)) {
       Violation.unless(
-          phases.await(() -> bank.unanswered().isEmpty() && shards.hasNoTransactions()),
+          phases.await(
+              () -> bank.unanswered().isEmpty() && shards.hasNoTransactions(keyspaces::exists)),
           TransactionCheck.ENDS,
           () ->
               "intents or records remain, or these commits without an answer: "

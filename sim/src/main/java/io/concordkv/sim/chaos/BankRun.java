@@ -14,7 +14,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /// `make bank`: transfers money between accounts in five keyspaces of four nodes, while nodes are
-/// killed or isolated and replicas move. One of the keyspaces is sharded.
+/// killed or isolated, replicas move, and keyspaces of dead nodes are dropped. One of the keyspaces
+/// is sharded.
 public final class BankRun {
   private static final int NODES = 4;
   private static final int REPLICAS = 3;
@@ -31,6 +32,7 @@ public final class BankRun {
   private final Duration duration;
   private final KeyspaceTransfers transfers = new KeyspaceTransfers();
   private final TreeMap<String, Integer> faults = new TreeMap<>();
+  private int drops;
   private volatile boolean over;
 
   /// Result of a run.
@@ -138,7 +140,7 @@ public final class BankRun {
 
   private void disturb(RealCluster cluster, ConcordClient client) {
     int victim = chance.nextInt(cluster.size());
-    switch (chance.nextInt(5)) {
+    switch (chance.nextInt(7)) {
       case 0, 1 -> {
         note("kill");
         cluster.node(victim).kill();
@@ -155,7 +157,10 @@ public final class BankRun {
           }
         }
       }
-      default -> move(cluster, client);
+      case 3, 4 -> move(cluster, client);
+      default ->
+          note(
+              new DeadKeyspaceDrop(cluster, transfers, "transient-" + ++drops).run(client, chance));
     }
   }
 

@@ -48,6 +48,29 @@ final class KeyspaceTransfers {
 
   private final AtomicInteger views = new AtomicInteger();
 
+  /// The transient keyspace of the transfers that had one.
+  private final Map<String, String> transients = new ConcurrentHashMap<>();
+
+  /// The transient keyspaces that were dropped by force.
+  private final Set<String> forced = ConcurrentHashMap.newKeySet();
+
+  private volatile String transientKeyspace = "";
+
+  /// Lets later transfers also write to a keyspace that will be dropped; empty: to none.
+  void involve(String keyspace) {
+    transientKeyspace = keyspace;
+  }
+
+  /// The number of committed transfers that wrote to the transient keyspace.
+  long involving(String keyspace) {
+    return committed.stream().filter(id -> keyspace.equals(transients.get(id))).count();
+  }
+
+  /// Accepts that committed transfers with this keyspace are undone, but only completely.
+  void mayUndo(String keyspace) {
+    forced.add(keyspace);
+  }
+
   /// Creates the keyspaces and the accounts.
   void open(ConcordClient client) {
     var settings = KeyspaceSettings.newBuilder().setReplicas(3).setTransactions(true).build();
@@ -89,11 +112,24 @@ final class KeyspaceTransfers {
     }
     int giver = chance.nextInt(ACCOUNTS);
     int taker = (giver + 1 + chance.nextInt(ACCOUNTS - 1)) % ACCOUNTS;
+    var more = transientKeyspace;
+    if (!more.isEmpty()) {
+      transients.put(id, more);
+    }
     try {
-      client.transact(LEVEL, tx -> transfer(tx, giver, taker, chance.nextInt(50), id));
+      client.transact(
+          LEVEL,
+          tx -> {
+            if (!more.isEmpty()) {
+              tx.put(more, RECEIPT + id, "");
+            }
+            return transfer(tx, giver, taker, chance.nextInt(50), id);
+          });
       committed.add(id);
     } catch (ClientException.OutcomeUnknown unknown) {
-      wrong.add("the outcome of " + id + " stayed unknown: " + unknown.getMessage());
+      if (more.isEmpty()) {
+        wrong.add("the outcome of " + id + " stayed unknown: " + unknown.getMessage());
+      }
     } catch (ClientException failure) {
       refused.put(id, String.valueOf(failure.getMessage()));
     }
@@ -173,7 +209,7 @@ final class KeyspaceTransfers {
       }
     });
     for (var id : committed) {
-      if (!receipts.containsKey(id)) {
+      if (!receipts.containsKey(id) && !forced.contains(transients.getOrDefault(id, ""))) {
         wrong.add(id + " was reported as committed and left no receipt");
       }
     }

@@ -64,10 +64,7 @@ public record SwarmConfig(
     if (separate && (drawn.contains(SwarmToggle.ROT) || drawn.contains(SwarmToggle.MEMBERS))) {
       drawn.remove(SwarmToggle.KEYSPACES);
     }
-    if (drawn.contains(SwarmToggle.KEYSPACES)) {
-      drawn.remove(SwarmToggle.USERS);
-      drawn.remove(SwarmToggle.QUOTA);
-    } else {
+    if (!drawn.contains(SwarmToggle.KEYSPACES)) {
       drawn.removeAll(Set.of(SwarmToggle.TRANSACTIONS, SwarmToggle.SHARDS));
     }
     int clients = own.apply("clients").nextInt(2, 12);
@@ -163,7 +160,7 @@ public record SwarmConfig(
     boolean possible =
         switch (toggle) {
           case TRANSACTIONS, SHARDS -> has(SwarmToggle.KEYSPACES);
-          case LOCKS -> has(SwarmToggle.TRANSACTIONS);
+          case LOCKS, DROPS -> has(SwarmToggle.TRANSACTIONS);
           default -> true;
         };
     return possible && drawn.contains(toggle) && !setup.off().contains(toggle);

@@ -62,9 +62,9 @@ public enum SwarmToggle {
   TRANSACTIONS(3),
   /// Some of these clients lock the accounts first, in any order. Only with transactions.
   LOCKS(2),
-  /// Users, roles and permissions change while users send requests. Never combined with keyspaces.
+  /// Users, roles and permissions change while users send requests.
   USERS(1),
-  /// A small storage quota raises alarms, which an operator ends. Never combined with keyspaces.
+  /// A small storage quota raises alarms, which an operator ends.
   QUOTA(1),
   /// The leader compacts automatically.
   RETENTION(1),
@@ -72,6 +72,9 @@ public enum SwarmToggle {
   ENCRYPTION(1),
   /// Keyspaces are divided over several shards. Only with keyspaces.
   SHARDS(1),
+  /// Keyspaces with one or two copies take part in transactions, lose their quorum, and are
+  /// dropped. Only with transactions.
+  DROPS(2),
   /// Seeds with keyspaces keep [#ROT] and [#MEMBERS]. No seed draws this toggle, so recorded seeds
   /// keep their runs.
   ALL_FAULTS(0);

@@ -16,6 +16,7 @@ import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardRouter;
+import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.shard.Member;
 import io.concordkv.sim.cluster.SimCluster;
@@ -53,6 +54,7 @@ public final class KeyspaceClients {
   private final SimCluster cluster;
   private final SplittableRandom chance;
   private final boolean sharded;
+  private final boolean quota;
 
   /// The number of nodes, from the first one on, that every placement must have.
   private final int spared;
@@ -78,6 +80,7 @@ public final class KeyspaceClients {
 
   public KeyspaceClients(Simulation simulation, SimCluster cluster, SwarmConfig swarm) {
     sharded = swarm.has(SwarmToggle.SHARDS);
+    quota = swarm.has(SwarmToggle.QUOTA);
     spared = swarm.sparesMajority() ? swarm.nodes() - swarm.expendable() : 0;
     this.simulation = simulation;
     this.cluster = cluster;
@@ -203,6 +206,7 @@ public final class KeyspaceClients {
     if (shard == null) {
       return;
     }
+    endAlarms(shard);
     var known = registers.computeIfAbsent(id, _ -> new ArrayList<>());
     var register = known.isEmpty() ? null : known.get(chance.nextInt(known.size()));
     if (register != null && !write) {
@@ -213,6 +217,22 @@ public final class KeyspaceClients {
       register = new Register(newKey(new ShardRouter(keyspace, shards), id, known));
       known.add(register);
       write(shard, register);
+    }
+  }
+
+  /// As an operator, lets a full shard accept writes again.
+  private void endAlarms(HostedShard shard) {
+    if (quota) {
+      shard
+          .alarms()
+          .list(
+              Reply.from(
+                  (Answer<List<Alarm>> answer) ->
+                      answer
+                          .value()
+                          .forEach(
+                              alarm -> shard.alarms().end(alarm, Reply.from(_ -> {}, _ -> {}))),
+                  _ -> {}));
     }
   }
 
@@ -321,6 +341,23 @@ public final class KeyspaceClients {
     return cluster.keepers().stream()
         .allMatch(
             node -> node.up() != null && hasNoDropped(map, Objects.requireNonNull(node.up())));
+  }
+
+  /// Whether every drop that has begun has also ended.
+  public boolean hasNoClosing() {
+    return maps().flatMap(map -> map.keyspaces().stream()).noneMatch(KeyspaceDescriptor::closing);
+  }
+
+  /// Whether no node knows that the shard was dropped.
+  public boolean exists(long shard) {
+    return maps().noneMatch(map -> map.wasDropped(shard));
+  }
+
+  private Stream<ShardMap> maps() {
+    return cluster.keepers().stream()
+        .map(SimNode::up)
+        .filter(Objects::nonNull)
+        .map(node -> node.defaultShard().stateMachine().shardMap());
   }
 
   /// The members that may keep replicas. Drained ones keep them only if all voters are drained.

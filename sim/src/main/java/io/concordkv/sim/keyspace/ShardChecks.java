@@ -15,6 +15,7 @@ import io.concordkv.sim.violation.Violation;
 import io.concordkv.transport.Frame;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -77,9 +78,12 @@ public final class ShardChecks implements FrameObserver {
   }
 
   /// Whether no transaction holds locks, or waits for other shards, after the committed log.
-  public boolean hasNoTransactions() {
-    return byShard.values().stream()
-        .map(checks -> checks.replay)
+  ///
+  /// @param exists false for dropped shards
+  public boolean hasNoTransactions(LongPredicate exists) {
+    return byShard.keySet().stream()
+        .filter(exists::test)
+        .map(shard -> checks(shard).replay)
         .filter(replay -> replay.size() > 0)
         .map(replay -> replay.step(replay.size()))
         .allMatch(step -> step.intents().isEmpty() && step.records().isEmpty());

@@ -131,6 +131,7 @@ public final class CoverageMarks {
           "txn/decided",
           "txn/deciding",
           "txn/locked",
+          "txn/orphan-aborted",
           "txn/prepared",
           "txn/resolving");
 

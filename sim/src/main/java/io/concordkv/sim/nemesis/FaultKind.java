@@ -81,7 +81,9 @@ enum FaultKind {
   /// A member saves a snapshot. Snapshots are planned separately, so they replace no other fault.
   SNAPSHOT(SwarmToggle.SNAPSHOTS, 0),
   /// A coordinator of transactions ends shortly after a step. Planned separately, as snapshots.
-  COORDINATOR_CRASH(SwarmToggle.TRANSACTIONS, 0);
+  COORDINATOR_CRASH(SwarmToggle.TRANSACTIONS, 0),
+  /// A keyspace is dropped without a quorum. Planned separately, as snapshots.
+  KEYSPACE_LOSS(SwarmToggle.DROPS, 0);
 
   private final SwarmToggle toggle;
   private final int weight;

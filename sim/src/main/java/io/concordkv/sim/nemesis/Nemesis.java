@@ -45,6 +45,7 @@ public final class Nemesis {
     faults = new ArrayList<>(PlannedFault.plan(swarm, simulation.random("nemesis")));
     faults.addAll(PlannedFault.snapshots(swarm, simulation.random("snapshots")));
     faults.addAll(PlannedFault.coordinatorCrashes(swarm, simulation.random("coordinatorCrashes")));
+    faults.addAll(PlannedFault.keyspaceLosses(swarm, simulation.random("keyspaceLosses")));
     between = new LinkFaults(field);
     process = new ProcessFaults(field);
     disk = new DiskFaults(field);
@@ -169,6 +170,7 @@ public final class Nemesis {
       case FADING_LEASE -> fading.strike(fault);
       case DEAF_HANDOVER -> plots.deafHandover(fault);
       case COORDINATOR_CRASH -> process.dieAsCoordinator(fault);
+      case KEYSPACE_LOSS -> new KeyspaceLoss(field, fault).strike();
       case SNAPSHOT -> operator.save(victim, fault.chance(), fault.harmMillis());
     }
   }

@@ -28,6 +28,9 @@ record PlannedFault(
   private static final int FIRST_COORDINATOR_CRASH = 2001;
   private static final long COORDINATOR_CRASH_MILLIS = 2000;
 
+  private static final int FIRST_KEYSPACE_LOSS = 3001;
+  private static final long KEYSPACE_LOSS_MILLIS = 1500;
+
   /// Plans the faults of a run, in order of time. Leaving out a fault does not change the others.
   static List<PlannedFault> plan(SwarmConfig swarm, SplittableRandom chance) {
     var blows = new ArrayList<FaultKind>();
@@ -71,6 +74,11 @@ record PlannedFault(
         COORDINATOR_CRASH_MILLIS,
         swarm,
         chance);
+  }
+
+  /// Plans the drops of keyspaces without a quorum.
+  static List<PlannedFault> keyspaceLosses(SwarmConfig swarm, SplittableRandom chance) {
+    return plan(FaultKind.KEYSPACE_LOSS, FIRST_KEYSPACE_LOSS, KEYSPACE_LOSS_MILLIS, swarm, chance);
   }
 
   /// Plans all faults of one kind, apart from the others.

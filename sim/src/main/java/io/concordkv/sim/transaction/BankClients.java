@@ -60,6 +60,7 @@ public final class BankClients {
   private final SimCluster cluster;
   private final SplittableRandom chance;
   private final TransferGenerator transfers;
+  private final TransientKeyspaces transients;
 
   /// Null: no client uses locks.
   private final @Nullable SplittableRandom lockChance;
@@ -78,6 +79,7 @@ public final class BankClients {
     this.cluster = cluster;
     chance = simulation.random("bank");
     transfers = new TransferGenerator(simulation.random("bank/transfers"));
+    transients = new TransientKeyspaces(simulation.random("bank/transients"));
     keyspaces = chance.nextInt(2, 5);
   }
 
@@ -107,11 +109,13 @@ public final class BankClients {
       Reply<ShardMap> ignored = Reply.from(_ -> {}, _ -> {});
       node.keyspaces().create(PREFIX + chance.nextInt(keyspaces), settings, ignored);
     }
-    if (banks.size() < 2) {
+    if (node == null || banks.size() < 2) {
       later(this::next);
       return;
     }
-    proceed(plan(new ArrayList<>(banks.keySet())));
+    var transaction = plan(new ArrayList<>(banks.keySet()));
+    transaction.transients = transients.parts(transaction.number, map(node));
+    proceed(transaction);
   }
 
   private PlannedTransaction plan(List<Long> shards) {
@@ -248,6 +252,15 @@ public final class BankClients {
       later(() -> commit(transaction, then));
       return;
     }
+    var map = map(node);
+    if (!transaction.transients.stream()
+        .allMatch(part -> TransientKeyspaces.isOpen(map, part.keyspace()))) {
+      // A dropped keyspace may have been the only one that knew the outcome.
+      open.remove(transaction.number);
+      history.add(transaction.record(Outcome.UNKNOWN, ObservedTransaction.NEVER));
+      then.run();
+      return;
+    }
     boolean resent = transaction.wasSent();
     var answering =
         new Answering<CommitOutcome>(
@@ -257,20 +270,23 @@ public final class BankClients {
               then.run();
             },
             code -> {
-              // An earlier request may still commit.
-              if (!resent && (code == ErrorCode.LOCK_TIMEOUT || code == ErrorCode.NOT_CAPABLE)) {
+              // An earlier request may still commit, unless a shard has refused this one.
+              if (code == ErrorCode.NO_SPACE
+                  || (!resent
+                      && (code == ErrorCode.LOCK_TIMEOUT || code == ErrorCode.NOT_CAPABLE))) {
                 end(transaction, Outcome.FAILED);
                 then.run();
               } else {
                 later(() -> commit(transaction, then));
               }
             });
-    node.transactions().commit(transaction.request(banks(map(node))), answering.reply());
+    node.transactions().commit(transaction.request(banks(map)), answering.reply());
   }
 
   private void end(PlannedTransaction transaction, Outcome outcome) {
     open.remove(transaction.number);
-    history.add(transaction.record(outcome, simulation.nanos()));
+    history.add(
+        transaction.record(transients.promised(transaction.number, outcome), simulation.nanos()));
   }
 
   /// A request that ends by its first answer, or after [#PATIENCE].

@@ -38,6 +38,9 @@ final class PlannedTransaction {
   /// Null: a client without locks.
   @Nullable AccountLocks locks;
 
+  /// The parts in [TransientKeyspaces].
+  List<CommitRequest.Part> transients = List.of();
+
   /// What a transaction does with its keys.
   enum Kind {
     /// Moves an amount between accounts, if they are unchanged since it read them.
@@ -97,7 +100,7 @@ final class PlannedTransaction {
     changes
         .keySet()
         .forEach(key -> byShard.computeIfAbsent(key.shard(), _ -> new ArrayList<>()).add(key));
-    var parts = new ArrayList<CommitRequest.Part>();
+    var parts = new ArrayList<>(transients);
     // A node with an old shard map does not know all keyspaces, and refuses the commit.
     byShard.forEach(
         (shard, keys) -> parts.add(part(keyspaces.getOrDefault(shard, -shard.intValue()), keys)));
