@@ -67,17 +67,28 @@ final class LoadSurvey {
     return node == self || transport.connected(node);
   }
 
-  /// The names of the keyspaces with a shard on `node` that has no quorum on the connected nodes.
+  /// The names of the keyspaces with a shard that has neither a leader nor a quorum without `node`,
+  /// which is dead. Asks for newer reports, which the next call has.
   List<String> stranded(long node) {
+    if (isAlive(node)) {
+      return List.of();
+    }
+    ask();
     var map = shards.defaultShard().stateMachine().shardMap();
     return map.shards().stream()
-        .filter(shard -> shard.placement().contains(node) && !isAlive(node))
-        .filter(shard ->
-            2 * shard.placement().stream().filter(this::isAlive).count()
-                <= shard.placement().size())
+        .filter(shard -> reports.leader(shard.id()) == 0 || !isAlive(reports.leader(shard.id())))
+        .filter(shard -> {
+          var known = reports.replica(shard.id());
+          var voters = known == null || known.voters().isEmpty() ? shard.founders() : known.voters();
+          return needs(voters, node) || needs(shard.placement(), node);
+        })
         .map(shard -> map.nameOfShard(shard.id()))
         .distinct()
         .toList();
+  }
+
+  private boolean needs(List<Long> voters, long node) {
+    return voters.contains(node) && 2 * voters.stream().filter(this::isAlive).count() <= voters.size();
   }
 
   void ask() {

@@ -191,7 +191,7 @@ final class PlacementDriverTest {
                 reply -> nodes.one("n0").node().membership().remove(member, reply)))
         .isInstanceOfSatisfying(
             ConcordException.class,
-            refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.KEYSPACE_NEEDS_MEMBER));
+            refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.KEYSPACE_WITHOUT_QUORUM));
   }
 
   private long id(String name) {

@@ -129,11 +129,12 @@ public final class ClusterMembership {
             caller,
             _ -> {},
             failed -> {
+              var explained = explained(command, failed);
               if (failed.code() == ErrorCode.KEYSPACE_NEEDS_MEMBER
                   && env.clock().nanos() - deadlineNanos < 0) {
                 env.loop().after(RETRY, () -> leave(command, caller, done, deadlineNanos));
               } else {
-                caller.failed(explained(command, failed));
+                caller.failed(explained);
               }
             }),
         done);
@@ -141,6 +142,9 @@ public final class ClusterMembership {
 
   /// The leader sends only a code, and older releases know none for a keyspace without a quorum.
   private ConcordException explained(Command.Membership command, ConcordException failed) {
+    if (failed.code() != ErrorCode.KEYSPACE_NEEDS_MEMBER) {
+      return failed;
+    }
     Stream<Long> leaving =
         switch (command) {
           case Command.RemoveMember(var member) -> Stream.of(member);
@@ -148,7 +152,7 @@ public final class ClusterMembership {
           default -> Stream.empty();
         };
     var names = leaving.flatMap(member -> stranded.apply(member).stream()).distinct().toList();
-    if (failed.code() != ErrorCode.KEYSPACE_NEEDS_MEMBER || names.isEmpty()) {
+    if (names.isEmpty()) {
       return failed;
     }
     return new ConcordException(
