@@ -79,7 +79,8 @@ final class LoadSurvey {
         .filter(shard -> reports.leader(shard.id()) == 0 || !isAlive(reports.leader(shard.id())))
         .filter(shard -> {
           var known = reports.replica(shard.id());
-          var voters = known == null || known.voters().isEmpty() ? shard.founders() : known.voters();
+          var voters =
+              known == null || known.voters().isEmpty() ? shard.founders() : known.voters();
           return needs(voters, node) || needs(shard.placement(), node);
         })
         .map(shard -> map.nameOfShard(shard.id()))
@@ -88,7 +89,8 @@ final class LoadSurvey {
   }
 
   private boolean needs(List<Long> voters, long node) {
-    return voters.contains(node) && 2 * voters.stream().filter(this::isAlive).count() <= voters.size();
+    return voters.contains(node)
+        && 2 * voters.stream().filter(this::isAlive).count() <= voters.size();
   }
 
   void ask() {

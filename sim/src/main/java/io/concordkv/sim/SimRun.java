@@ -49,9 +49,6 @@ public final class SimRun {
 
   private static final Duration AFTER_HEALING = Duration.ofSeconds(3);
 
-  /// Time after the last fault in which a drop without a quorum can still end.
-  private static final Duration DROPS_END = Duration.ofSeconds(5);
-
   private final RunSetup setup;
   private final List<FrameObserver> taps = new ArrayList<>();
   private final Simulation simulation;
@@ -194,8 +191,7 @@ public final class SimRun {
         bank.start();
       }
       nemesis.start();
-      simulation.runFor(
-          setup.chaos().plus(swarm.has(SwarmToggle.DROPS) ? DROPS_END : Duration.ZERO));
+      simulation.runFor(setup.chaos().plusMillis(swarm.dropMillis()));
       nemesis.rest();
       phases.healCore();
       nemesis.healAll();

@@ -36,6 +36,8 @@ public record SwarmConfig(
   /// Clock rate error in parts per million, unless read leases tolerate more.
   private static final long CLOCK_DRIFT = 500;
 
+  private static final long DROP_MILLIS = 5000;
+
   /// One percent, in parts per million.
   private static final long PERCENT = 10_000;
 
@@ -164,6 +166,11 @@ public record SwarmConfig(
           default -> true;
         };
     return possible && drawn.contains(toggle) && !setup.off().contains(toggle);
+  }
+
+  /// Time by which the faults last longer, so that a drop without a quorum can end among them.
+  public long dropMillis() {
+    return has(SwarmToggle.DROPS) ? DROP_MILLIS : 0;
   }
 
   /// Whether a new keyspace gets a replica on each node.

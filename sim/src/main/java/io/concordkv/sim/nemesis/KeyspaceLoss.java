@@ -27,6 +27,9 @@ final class KeyspaceLoss {
   private static final int MAX_SHARDS = 3;
   private static final int MAX_ABSENCE_MILLIS = 9000;
 
+  /// The time in which a drop without a quorum ends, if the default keyspace has a leader.
+  private static final long DROP_MILLIS = 3500;
+
   /// The time in which a participant learns an outcome and writes it to its log.
   private static final int MAX_DELAY_MICROS = 4000;
 
@@ -120,7 +123,8 @@ final class KeyspaceLoss {
 
   /// The leader of another keyspace hears nothing of the outcome, and the others perhaps in part.
   private void lose(SimNode victim) {
-    long absence = chance.nextLong(RETRY_MILLIS, MAX_ABSENCE_MILLIS);
+    long absence =
+        chance.nextLong(chance.nextBoolean() ? RETRY_MILLIS : DROP_MILLIS, MAX_ABSENCE_MILLIS);
     var others =
         field.cluster.up().stream().filter(each -> each != victim && hasIntents(each)).toList();
     if (!others.isEmpty()) {

@@ -45,6 +45,10 @@ public final class Nemesis {
     faults = new ArrayList<>(PlannedFault.plan(swarm, simulation.random("nemesis")));
     faults.addAll(PlannedFault.snapshots(swarm, simulation.random("snapshots")));
     faults.addAll(PlannedFault.coordinatorCrashes(swarm, simulation.random("coordinatorCrashes")));
+    // Other faults mostly prevent a drop, so they often begin later.
+    long more = swarm.dropMillis();
+    long delay = Math.min(more, simulation.random("delay").nextLong(2 * more + 1));
+    faults.replaceAll(fault -> fault.delayed(delay));
     faults.addAll(PlannedFault.keyspaceLosses(swarm, simulation.random("keyspaceLosses")));
     between = new LinkFaults(field);
     process = new ProcessFaults(field);

@@ -29,7 +29,10 @@ record PlannedFault(
   private static final long COORDINATOR_CRASH_MILLIS = 2000;
 
   private static final int FIRST_KEYSPACE_LOSS = 3001;
-  private static final long KEYSPACE_LOSS_MILLIS = 1500;
+  private static final long KEYSPACE_LOSS_MILLIS = 2500;
+
+  /// Latest time of the first loss of a keyspace.
+  private static final long FIRST_LOSS_MILLIS = 300;
 
   /// Plans the faults of a run, in order of time. Leaving out a fault does not change the others.
   static List<PlannedFault> plan(SwarmConfig swarm, SplittableRandom chance) {
@@ -78,7 +81,9 @@ record PlannedFault(
 
   /// Plans the drops of keyspaces without a quorum.
   static List<PlannedFault> keyspaceLosses(SwarmConfig swarm, SplittableRandom chance) {
-    return plan(FaultKind.KEYSPACE_LOSS, FIRST_KEYSPACE_LOSS, KEYSPACE_LOSS_MILLIS, swarm, chance);
+    long at = chance.nextLong(FIRST_LOSS_MILLIS);
+    return plan(
+        FaultKind.KEYSPACE_LOSS, FIRST_KEYSPACE_LOSS, at, KEYSPACE_LOSS_MILLIS, swarm, chance);
   }
 
   /// Plans all faults of one kind, apart from the others.
@@ -87,9 +92,19 @@ record PlannedFault(
   /// @param averageMillis average time between two faults
   private static List<PlannedFault> plan(
       FaultKind blow, int first, long averageMillis, SwarmConfig swarm, SplittableRandom chance) {
+    return plan(blow, first, chance.nextLong(2 * averageMillis), averageMillis, swarm, chance);
+  }
+
+  private static List<PlannedFault> plan(
+      FaultKind blow,
+      int first,
+      long firstMillis,
+      long averageMillis,
+      SwarmConfig swarm,
+      SplittableRandom chance) {
     var faults = new ArrayList<PlannedFault>();
     long end = swarm.setup().chaos().toMillis();
-    long at = chance.nextLong(2 * averageMillis);
+    long at = firstMillis;
     for (int number = first; swarm.has(blow.toggle()) && at < end; number++) {
       int victim = chance.nextInt(VICTIMS);
       long harm = chance.nextLong(50, MAX_HARM_MILLIS / 2);
@@ -100,6 +115,10 @@ record PlannedFault(
       at += 1 + chance.nextLong(2 * averageMillis);
     }
     return faults;
+  }
+
+  PlannedFault delayed(long millis) {
+    return new PlannedFault(number, atMillis + millis, blow, victim, harmMillis, seed);
   }
 
   SplittableRandom chance() {
