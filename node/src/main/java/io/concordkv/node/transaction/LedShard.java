@@ -27,7 +27,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -169,7 +169,7 @@ final class LedShard {
       return null;
     }
     var state = shard.state();
-    var coordinators = Set.copyOf(inquiry.coordinators());
+    var coordinators = new TreeSet<>(inquiry.coordinators());
     Predicate<TransactionId> asked = id -> coordinators.contains(id.shard());
     return new Findings(
         inquiry.number(),
