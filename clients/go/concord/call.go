@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/stats"
 	"google.golang.org/grpc/status"
@@ -98,6 +100,18 @@ func (traceHandler) HandleRPC(ctx context.Context, event stats.RPCStats) {
 func (traceHandler) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
 
 func (traceHandler) HandleConn(context.Context, stats.ConnStats) {}
+
+// failFast ends a routed request at once if its member has no connection, so that it can move on. The
+// methods of clientv3 would wait for a connection until their time is over.
+func failFast(
+	ctx context.Context, method string, request, answer any, connection *grpc.ClientConn, invoke grpc.UnaryInvoker,
+	options ...grpc.CallOption,
+) error {
+	if ctx.Value(traceKey{}) != nil {
+		options = append(slices.Clip(options), grpc.WaitForReady(false))
+	}
+	return invoke(ctx, method, request, answer, connection, options...)
+}
 
 // verdict is the consequence of an attempt.
 type verdict int
@@ -248,6 +262,8 @@ func try[T any](
 	} else {
 		t = &trace{}
 		result.value, err = send(context.WithValue(ctx, traceKey{}, t), etcd)
+		// Only the methods of clientv3 convert the errors of etcd, but not its stubs.
+		err = rpctypes.Error(err)
 		result.verdict = judge(r, t, err)
 	}
 	result.err = err

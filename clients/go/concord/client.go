@@ -2,10 +2,12 @@ package concord
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -47,7 +49,7 @@ func Open(ctx context.Context, cfg Config) (*Client, error) {
 	// Clients start at different members, so that they share the load.
 	c.preferred.Store(rand.Int32N(int32(len(c.members))))
 	r := request{op: "open", repeatable: true, local: true}
-	_, err = call(ctx, c, r, askStatus)
+	_, err = call(ctx, c, r, greet)
 	if err != nil {
 		_ = c.Close()
 		return nil, err
@@ -59,11 +61,17 @@ func Open(ctx context.Context, cfg Config) (*Client, error) {
 // maintenance. It calls the member that this client prefers, with its token, and ends with this client.
 // It does not move on to other members.
 func (c *Client) Etcd(ctx context.Context) (*clientv3.Client, error) {
-	r := request{op: "find a member", repeatable: true}
-	return call(ctx, c, r, func(ctx context.Context, etcd *clientv3.Client) (*clientv3.Client, error) {
-		_, err := askStatus(ctx, etcd)
-		return etcd, err
-	})
+	return call(ctx, c, request{op: "find a member", repeatable: true}, greet)
+}
+
+// greet returns etcd if its member answers and accepts the token. The user needs no permission, although
+// some versions of etcd tell their status only to root.
+func greet(ctx context.Context, etcd *clientv3.Client) (*clientv3.Client, error) {
+	_, err := askStatus(ctx, etcd)
+	if err != nil && !errors.Is(rpctypes.Error(err), rpctypes.ErrPermissionDenied) {
+		return nil, err
+	}
+	return etcd, nil
 }
 
 // Close ends all requests, watches and leases of the client, and its connections. When it returns, no

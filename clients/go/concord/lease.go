@@ -115,14 +115,11 @@ func (l *Lease) Revoke(ctx context.Context) error {
 // renew keeps the lease until ctx ends or the lease is lost, and returns the reason. The server counts
 // the time from the arrival of a renewal, so counting from its start is on the safe side.
 func (l *Lease) renew(ctx context.Context, begun time.Time) error {
-	r := request{op: "renew a lease", repeatable: true, brief: true}
 	for {
 		limit, cancel := context.WithDeadline(ctx, begun.Add(l.ttl-l.ttl/10))
 		sleep(limit, time.Until(begun.Add(l.ttl/3)))
 		next := time.Now()
-		left, err := call(limit, l.client, r, func(ctx context.Context, etcd *clientv3.Client) (int64, error) {
-			return renewOnce(ctx, etcd, l.id)
-		})
+		left, err := l.renewal(limit)
 		cancel()
 		switch {
 		case ctx.Err() != nil:
@@ -134,6 +131,14 @@ func (l *Lease) renew(ctx context.Context, begun time.Time) error {
 		}
 		begun = next
 	}
+}
+
+// renewal renews the lease at any member, and returns as renewOnce.
+func (l *Lease) renewal(ctx context.Context) (int64, error) {
+	r := request{op: "renew a lease", repeatable: true, brief: true}
+	return call(ctx, l.client, r, func(ctx context.Context, etcd *clientv3.Client) (int64, error) {
+		return renewOnce(ctx, etcd, l.id)
+	})
 }
 
 // renewOnce returns the remaining time in seconds, which is 0 if the lease does not exist.

@@ -103,6 +103,7 @@ func newMember(endpoint string, cfg Config, login *login) (*member, error) {
 			MaxCallRecvMsgSize:   math.MaxInt32,
 			DialOptions: append(slices.Clone(cfg.DialOptions),
 				grpc.WithStatsHandler(traceHandler{}),
+				grpc.WithChainUnaryInterceptor(failFast),
 				grpc.WithPerRPCCredentials(login),
 				grpc.WithConnectParams(grpc.ConnectParams{
 					Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},

@@ -24,7 +24,9 @@ import (
 	"go.uber.org/zap"
 
 	"concordkv.invalid/concordkv.git/clients/go/concord"
+	"concordkv.invalid/concordkv.git/clients/go/election"
 	"concordkv.invalid/concordkv.git/clients/go/internal/testcluster"
+	"concordkv.invalid/concordkv.git/clients/go/lock"
 )
 
 // A member with TLS, certificates of clients and users.
@@ -76,6 +78,7 @@ func TestTLSAndUsers(t *testing.T) {
 	must(t, err)
 	_, err = client.Put(ctx, "app/b", nil)
 	must(t, err)
+	callWithExpiredTokens(t, client)
 	cfg.Password = "wrong"
 	if _, err = concord.Open(ctx, cfg); !errors.Is(err, rpctypes.ErrAuthFailed) || !strings.Contains(err.Error(), "Password") {
 		t.Fatalf("a wrong password gave %v", err)
@@ -90,6 +93,36 @@ func TestTLSAndUsers(t *testing.T) {
 	})
 	if _, err := concord.LoadTLS(files.key, "", ""); err == nil {
 		t.Fatal("a key was accepted as an authority")
+	}
+}
+
+// callWithExpiredTokens checks that each kind of call logs in again.
+func callWithExpiredTokens(t *testing.T, client *concord.Client) {
+	ctx := limited(t)
+	lease, err := client.Grant(ctx, testcluster.LongTTL)
+	must(t, err)
+	revoked, err := client.Grant(ctx, testcluster.LongTTL)
+	must(t, err)
+	write := []concord.Op{concord.OpPut("app/c", nil)}
+	for name, call := range map[string]func() error{
+		"get":      func() error { return second(client.Get(ctx, "app/a")) },
+		"put":      func() error { return second(client.Put(ctx, "app/c", nil)) },
+		"delete":   func() error { return second(client.Delete(ctx, "app/c")) },
+		"count":    func() error { return second(client.Count(ctx, concord.Prefix("app/"))) },
+		"txn":      func() error { return second(client.Txn(ctx, concord.Txn{Then: write})) },
+		"transact": func() error { return client.Transact(ctx, increment("app/counter")) },
+		"watch":    func() error { return second(client.Watch(ctx, concord.Prefix("app/"))) },
+		"grant":    func() error { return second(client.Grant(ctx, testcluster.LongTTL)) },
+		"renew":    func() error { return second(lease.RenewNow(ctx)) },
+		"revoke":   func() error { return revoked.Revoke(ctx) },
+		"etcd":     func() error { return second(client.Etcd(ctx)) },
+		"lock":     func() error { return second(lock.Acquire(ctx, client, "app/lock")) },
+		"election": func() error { return second(election.Campaign(ctx, client, "app/election", nil)) },
+	} {
+		client.ExpireToken()
+		if err := call(); err != nil {
+			t.Errorf("%s with an expired token: %v", name, err)
+		}
 	}
 }
 

@@ -229,12 +229,12 @@ func (w *Watcher) run() error {
 		}
 		etcd := m.connection()
 		ctx := clientv3.WithRequireLeader(w.ctx)
-		s, err := w.client.login.ensure(ctx, etcd, old)
+		s, err := w.logIn(ctx, etcd, old)
 		if err == nil {
 			position := w.request.StartRevision
-			err = w.stream(ctx, m, etcd)
+			err = w.stream(ctx, m, etcd, func() { logins = 0 })
 			if w.request.StartRevision != position {
-				failures, logins = 0, 0
+				failures = 0
 			}
 		}
 		err = rpctypes.Error(err)
@@ -251,7 +251,7 @@ func (w *Watcher) run() error {
 		case errors.As(err, &compacted):
 			next := "read the keys again, and watch from the revision of that read"
 			return &Error{Op: w.op, Endpoint: m.endpoint, Err: err, Next: next}
-		case refusal(codeOf(err)) && !wrongRole(err):
+		case refusal(codeOf(err)) && !wrongRole(err), exceedsLimit(err):
 			return &Error{Op: w.op, Endpoint: m.endpoint, Err: err, Next: nextStep(err)}
 		default:
 			m.hasFailed()
@@ -262,8 +262,21 @@ func (w *Watcher) run() error {
 	}
 }
 
-// stream passes on the events of one member until the stream breaks, and returns the reason.
-func (w *Watcher) stream(ctx context.Context, m *member, etcd *clientv3.Client) error {
+// logIn is login.ensure with the limits of a request, since a watch has no deadline and its member may die.
+func (w *Watcher) logIn(ctx context.Context, etcd *clientv3.Client, refused *session) (*session, error) {
+	ctx, cancel := context.WithTimeout(context.WithValue(ctx, traceKey{}, &trace{}), w.client.cfg.RequestTimeout)
+	defer cancel()
+	return w.client.login.ensure(ctx, etcd, refused)
+}
+
+// exceedsLimit tells whether a member has refused a call by a limit that other members have, too.
+func exceedsLimit(err error) bool {
+	return codeOf(err) == codes.ResourceExhausted && !errors.Is(err, rpctypes.ErrTooManyRequests)
+}
+
+// stream passes on the events of one member until the stream breaks, and returns the reason. It calls
+// accepted when the member has created the watch.
+func (w *Watcher) stream(ctx context.Context, m *member, etcd *clientv3.Client, accepted func()) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer m.watchOver(w.client, &stream{cancel})()
@@ -289,6 +302,7 @@ func (w *Watcher) stream(ctx context.Context, m *member, etcd *clientv3.Client) 
 		case answer.Canceled:
 			return refusedWatch(answer.CancelReason)
 		case answer.Created:
+			accepted()
 			w.interruption.Store(nil)
 			w.begin(answer.Header.Revision)
 			continue
