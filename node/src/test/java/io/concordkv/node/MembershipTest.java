@@ -18,6 +18,8 @@ import java.time.Duration;
 import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class MembershipTest {
   static final NodeConfig SMALL_LOG = small(NodeConfig.DEFAULT);
@@ -205,12 +207,33 @@ class MembershipTest {
     assertThat(follower.node().shard().neededMembers()).containsExactly(id);
   }
 
+  @ParameterizedTest
+  @CsvSource({"3, 1, false", "4, 1, true", "5, 1, true", "5, 2, false"})
+  void a_member_is_added_if_the_connected_voters_are_a_quorum_of_one_more(
+      int size, int down, boolean permitted) {
+    nodes = TestNodes.found(size, NodeConfig.DEFAULT);
+    for (int i = 0; i < down; i++) {
+      nodes.kill(nodes.name(nodes.follower()));
+    }
+    nodes.simulation.runFor(Duration.ofSeconds(10));
+    for (boolean learner : List.of(true, false)) {
+      if (permitted) {
+        nodes.add(nodes.leader(), "new-" + learner, learner);
+      } else {
+        refused(ErrorCode.UNHEALTHY, () -> nodes.add(nodes.leader(), "new", learner));
+      }
+    }
+    assertThat(nodes.leader().node().shard().members()).hasSize(permitted ? size + 2 : size);
+  }
+
   @Test
-  void an_added_voter_that_never_starts_blocks_the_next_addition() {
+  void added_voters_that_never_start_block_the_addition_that_would_cost_the_quorum() {
     nodes = TestNodes.found(3, NodeConfig.DEFAULT);
     var leader = nodes.leader();
     nodes.add(leader, "n3", false);
-    refused(ErrorCode.UNHEALTHY, () -> nodes.add(leader, "n4", false));
+    nodes.add(leader, "n4", false);
+    refused(ErrorCode.NOT_ENOUGH_STARTED, () -> nodes.add(leader, "n5", false));
+    refused(ErrorCode.UNHEALTHY, () -> nodes.add(leader, "n5", true));
   }
 
   private ClusterMembership.Replaced replace(One at, Command.Succession... wanted) {

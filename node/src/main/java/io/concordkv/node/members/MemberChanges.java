@@ -179,14 +179,13 @@ public final class MemberChanges {
   private @Nullable ErrorCode checkAdded(Command.AddMember add) {
     var voters = voters();
     boolean learner = add.type() == MemberType.LEARNER;
-    if (rules.strict()) {
-      long started = started(voters);
-      // One of two restored alone may be given a second one again.
-      boolean restored = started == 1 && voters.size() == 2;
-      if (!learner && !restored && started < quorum(voters.size())) {
+    // The present voters must be a quorum of the larger cluster. A single one could never grow so.
+    if (rules.strict() && voters.size() > 1) {
+      int quorum = quorum(voters.size() + 1);
+      if (!learner && started(voters) < quorum) {
         return ErrorCode.NOT_ENOUGH_STARTED;
       }
-      if (healthy(voters) < voters.size()) {
+      if (healthy(voters) < quorum) {
         return ErrorCode.UNHEALTHY;
       }
     }
