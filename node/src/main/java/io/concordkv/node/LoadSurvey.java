@@ -25,15 +25,19 @@ final class LoadSurvey {
   private final ToLongFunction<LocalShard> commits;
   private final Transport transport;
   private final long self;
+  private final int priority;
   private final LoadReports reports = new LoadReports();
 
   /// @param commits counts the committed transactions of a shard that others have still to apply
+  /// @param priority the priority of this node in elections
   LoadSurvey(
       Env env,
       HostedShards shards,
       ToLongFunction<LocalShard> commits,
       Transport transport,
-      long self) {
+      long self,
+      int priority) {
+    this.priority = priority;
     this.commits = commits;
     this.env = env;
     this.shards = shards;
@@ -96,12 +100,16 @@ final class LoadSurvey {
   void ask() {
     long now = env.clock().nanos();
     reports.retain(voters(), now);
-    reports.put(self, shards.report(commits), now);
+    reports.put(self, report(), now);
     for (long node : voters()) {
       if (node != self) {
         transport.send(node, LoadReport.question());
       }
     }
+  }
+
+  private LoadReport report() {
+    return shards.report(commits).withPriority(priority);
   }
 
   /// Asks the leader of a shard to let another node lead. A lost request is no harm.
@@ -130,7 +138,7 @@ final class LoadSurvey {
       return false;
     }
     if (frame.payload().isEmpty()) {
-      transport.send(from, shards.report(commits).frame());
+      transport.send(from, report().frame());
     } else {
       reports.put(from, LoadReport.read(frame.payload()), env.clock().nanos());
     }

@@ -112,7 +112,9 @@ public final class Node implements EtcdStore {
             transport,
             config.leaders().deadlocks());
     shards.connect(transactions::barriers);
-    survey = new LoadSurvey(env, shards, transactions::owedCommits, transport, identity.member());
+    survey =
+        new LoadSurvey(
+            env, shards, transactions::owedCommits, transport, id(), config.leaders().priority());
     hosted.membership().explainWith(survey::stranded);
     keyspaces = new KeyspaceChanges(env, hosted, shards.levels(), survey, transactions);
     placement = new ClusterPlacement(env, hosted, keyspaces, survey);

@@ -3,6 +3,7 @@ package io.concordkv.node.placement;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.raft.RaftConfig;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Lane;
 import java.util.List;
@@ -11,7 +12,8 @@ import java.util.List;
 /// docs/formats/node-frames.md.
 ///
 /// @param version the version of the shard map that the node follows
-public record LoadReport(long version, List<Replica> replicas) {
+/// @param priority the priority of the node in elections
+public record LoadReport(long version, List<Replica> replicas, int priority) {
   /// The kind of the question, which has no payload, and of the answer.
   public static final int FRAME = 80;
 
@@ -40,6 +42,14 @@ public record LoadReport(long version, List<Replica> replicas) {
     replicas = List.copyOf(replicas);
   }
 
+  public LoadReport(long version, List<Replica> replicas) {
+    this(version, replicas, RaftConfig.HIGHEST_PRIORITY);
+  }
+
+  public LoadReport withPriority(int priority) {
+    return new LoadReport(version, replicas, priority);
+  }
+
   public static Frame question() {
     return new Frame(Lane.DATA, 1, FRAME, Bytes.EMPTY);
   }
@@ -57,7 +67,8 @@ public record LoadReport(long version, List<Replica> replicas) {
                         .varint(each.bytes)
                         .varint(each.entries)
                         .varint(each.commits)
-                        .list(each.voters, ByteWriter::u64));
+                        .list(each.voters, ByteWriter::u64))
+            .u8(priority);
     return new Frame(Lane.DATA, 1, FRAME, payload.finish());
   }
 
@@ -73,6 +84,7 @@ public record LoadReport(long version, List<Replica> replicas) {
                 each.varint(),
                 each.varint(),
                 each.varint(),
-                each.list(ByteReader::u64))));
+                each.list(ByteReader::u64))),
+        in.remaining() == 0 ? RaftConfig.HIGHEST_PRIORITY : in.u8());
   }
 }

@@ -130,12 +130,27 @@ public final class LoadReports {
       if (isSettled(shard) && known != null) {
         loads.put(
             shard.id(),
-            new ShardLoad(known.node, known.replica.bytes(), rate == null ? 0 : rate.perSecond()));
+            new ShardLoad(
+                known.node,
+                known.replica.bytes(),
+                rate == null ? 0 : rate.perSecond(),
+                outranked(shard)));
       } else if (known != null) {
         loads.put(shard.id(), ShardLoad.unsettled(known.replica.bytes()));
       }
     }
     return loads;
+  }
+
+  private List<Long> outranked(ShardDescriptor shard) {
+    int highest = shard.placement().stream().mapToInt(this::priority).max().orElse(0);
+    return shard.placement().stream().filter(node -> priority(node) < highest).toList();
+  }
+
+  /// A node without a report is silent, and takes no leadership.
+  private int priority(long node) {
+    var known = byNode.get(node);
+    return known == null ? 0 : known.report.priority();
   }
 
   /// Whether the shard has a leader, and its members are those of its placement.

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// 1. Replicas in the same zone, or on the same machine, move apart.
 /// 2. The node with the most load gives replicas to the one with the least.
-/// 3. The same for leaders, which only move between the replicas of their shard.
+/// 3. The same for leaders, which only move to a replica of their shard with the highest priority.
 ///
 /// Invariants:
 /// - A run changes a shard at most once, and moves at most [#MAX_MOVES] replicas from or to a node.
@@ -208,6 +208,7 @@ public final class ShardBalancer {
               (shard, from, to) ->
                   load(shard).leader() == from
                       && shard.placement().contains(to)
+                      && !load(shard).outranked().contains(to)
                       && mayMove(from, to));
       if (step == null) {
         return;

@@ -1,10 +1,21 @@
 package io.concordkv.node.placement;
 
+import java.util.List;
+
 /// The load of a shard.
 ///
 /// @param leader the node that leads the shard; 0: it has no leader, or its replicas still move
 /// @param bytes the stored data
-public record ShardLoad(long leader, long bytes, double entriesPerSecond) {
+/// @param outranked the nodes that would hand the leadership to a replica with a higher priority
+public record ShardLoad(long leader, long bytes, double entriesPerSecond, List<Long> outranked) {
+  public ShardLoad {
+    outranked = List.copyOf(outranked);
+  }
+
+  public ShardLoad(long leader, long bytes, double entriesPerSecond) {
+    this(leader, bytes, entriesPerSecond, List.of());
+  }
+
   /// The load of a shard that must not change at present.
   public static ShardLoad unsettled(long bytes) {
     return new ShardLoad(0, bytes, 0);

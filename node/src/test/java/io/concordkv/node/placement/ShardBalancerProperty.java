@@ -45,6 +45,25 @@ final class ShardBalancerProperty {
     assertThat(plan.placements()).isEmpty();
   }
 
+  /// A node with a lower priority would hand the leadership back.
+  @Test
+  void leaders_move_only_to_nodes_with_the_highest_priority() {
+    var all = List.of(1L, 2L, 3L);
+    var led = new ArrayList<LoadReport.Replica>();
+    for (long shard = 2; shard <= 7; shard++) {
+      map = map.with(map.create("k" + shard, KeyspaceSettings.DEFAULT, all));
+      led.add(new LoadReport.Replica(shard, 1, true, 0, 0, 0, all));
+    }
+    var reports = new LoadReports();
+    for (long node : all) {
+      var report = new LoadReport(map.version(), node == 1 ? led : List.of(), node == 2 ? 3 : 7);
+      reports.put(node, LoadReport.read(report.frame().payload()), 0);
+    }
+    nodes = all.stream().map(node -> PlacementNode.of(map, node, false, true)).toList();
+    var plan = ShardBalancer.plan(map, nodes, reports.loads(map), BalancingStrategy.COUNT, false);
+    assertThat(plan.leaders().values()).containsExactly(3L, 3L);
+  }
+
   private void run(Gen gen) {
     int size = gen.between(1, 7);
     int shards = gen.between(1, 40);
