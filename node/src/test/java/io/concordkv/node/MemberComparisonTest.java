@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.Result;
+import io.concordkv.mvcc.store.MvccStore.KeyspaceHash;
 import io.concordkv.node.TestNodes.One;
 import io.concordkv.node.api.ComparisonRules;
 import io.concordkv.node.api.NodeConfig;
@@ -12,6 +13,7 @@ import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.WriteBatch;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -57,6 +59,43 @@ final class MemberComparisonTest {
       nodes.simulation.runFor(MINUTE);
     }
     assertThat(alarms(nodes)).isEmpty();
+  }
+
+  private static KeyspaceHash hash(TestNodes nodes, String name, long revision) {
+    return nodes.ask(reply -> nodes.one(name).node().hashKeyspace(revision, reply));
+  }
+
+  @Test
+  void a_compaction_keeps_the_hash_at_its_revision_on_all_members() {
+    var nodes = found(new ComparisonRules(false, MINUTE, MINUTE));
+    var leader = nodes.leader().node();
+    var before = new ArrayList<KeyspaceHash>();
+    for (long revision : List.of(3L, 5L)) {
+      nodes.put(nodes.leader(), "a");
+      nodes.put(nodes.leader(), "a");
+      before.add(hash(nodes, nodes.name(nodes.leader()), revision));
+      nodes.<Result>ask(reply -> leader.compact(revision, true, reply));
+    }
+    nodes.settle();
+    for (var name : List.of("n0", "n1", "n2")) {
+      assertThat(List.of(hash(nodes, name, 3), hash(nodes, name, 5))).isEqualTo(before);
+    }
+    nodes.simulation.runFor(MINUTE.multipliedBy(2));
+    assertThat(alarms(nodes)).isEmpty();
+  }
+
+  /// Members compare hashes with equal compact revisions, and one may lack the latest compaction.
+  @Test
+  void a_hash_without_the_compacted_versions_names_their_compaction() {
+    var nodes = found(new ComparisonRules(false, Duration.ZERO, Duration.ZERO));
+    var leader = nodes.leader().node();
+    var store = leader.shard().store();
+    var before = store.hash(3).get();
+    nodes.<Result>ask(reply -> leader.compact(3, false, reply));
+    var after = store.hash(3).get();
+
+    assertThat(after.hash()).isNotEqualTo(before.hash());
+    assertThat(after.compactRevision()).isEqualTo(3).isNotEqualTo(before.compactRevision());
   }
 
   @Test

@@ -131,7 +131,6 @@ public final class DifferentialRun {
     }
     return switch (request.method().name()) {
       case "Downgrade", "Status" -> LOWERED.matcher(etcd.text()).find();
-      case "HashKV" -> ours.kind().equals("OUT_OF_RANGE");
       case "Authenticate" ->
           ours.kind().equals("INVALID_ARGUMENT")
               && !request.toString().contains("password: \"secret\"");

@@ -1,6 +1,7 @@
 package io.concordkv.mvcc.store;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;
 import java.util.zip.CRC32C;
@@ -8,41 +9,74 @@ import org.jspecify.annotations.Nullable;
 
 /// The CRC32C of all versions that are readable from the compact revision up to a given one.
 /// Unreadable versions are excluded, so members agree however far each has purged them.
-final class KeyspaceHasher {
+///
+/// It holds a view until it is closed. One thread at a time may use it.
+public final class KeyspaceHasher implements AutoCloseable {
   private static final int TABLE_AND_KEYSPACE = 5;
 
+  /// A step ends after it has read this much, so that other background work gets its turn.
+  private static final int STEP_BYTES = 4 << 20;
+
   private final CRC32C crc = new CRC32C();
+  private final View view;
   private final KeyspaceFormat format;
   private final long compactRevision;
   private final long revision;
+  private KeyRange rest;
+  private @Nullable Bytes baseOf;
 
-  KeyspaceHasher(KeyspaceFormat format, long compactRevision, long revision) {
+  KeyspaceHasher(View view, KeyspaceFormat format, long compactRevision, long revision) {
+    this.view = view;
     this.format = format;
     this.compactRevision = compactRevision;
     this.revision = revision;
+    rest = format.dataRange();
   }
 
-  int hash(View view) {
-    @Nullable Bytes baseOf = null;
-    try (var cursor = view.scan(format.dataRange(), Order.ASCENDING)) {
+  /// Reads the next versions. Returns whether it has read all.
+  public boolean step() {
+    long bytes = 0;
+    try (var cursor = view.scan(rest, Order.ASCENDING)) {
       while (cursor.next()) {
-        var at = format.readDataKey(cursor.key());
-        if (at.main() > revision) {
-          continue;
+        if (bytes >= STEP_BYTES) {
+          rest = new KeyRange(cursor.key().detached(), rest.to());
+          baseOf = baseOf == null ? null : baseOf.detached();
+          return false;
         }
-        boolean readable = at.main() >= compactRevision;
-        if (at.main() <= compactRevision) {
-          // Of these versions, only the newest one was still readable at the compaction.
-          readable |= !at.key().equals(baseOf) && !format.readVersion(cursor.value()).tombstone();
-          baseOf = at.key();
-        }
-        if (readable) {
-          add(cursor.key().slice(TABLE_AND_KEYSPACE));
-          add(cursor.value());
+        var key = cursor.key();
+        var value = cursor.value();
+        bytes += key.length() + value.length();
+        if (isReadable(key, value)) {
+          add(key.slice(TABLE_AND_KEYSPACE));
+          add(value);
         }
       }
     }
-    return (int) crc.getValue();
+    return true;
+  }
+
+  private boolean isReadable(Bytes key, Bytes value) {
+    var at = format.readDataKey(key);
+    if (at.main() > revision) {
+      return false;
+    }
+    boolean readable = at.main() >= compactRevision;
+    if (at.main() <= compactRevision) {
+      // Of these versions, only the newest one was still readable at the compaction.
+      readable |= !at.key().equals(baseOf) && !format.readVersion(value).tombstone();
+      baseOf = at.key();
+    }
+    return readable;
+  }
+
+  /// The hash, after the last step.
+  public MvccStore.KeyspaceHash result() {
+    return new MvccStore.KeyspaceHash((int) crc.getValue(), revision, compactRevision);
+  }
+
+  @Override
+  public void close() {
+    view.close();
   }
 
   private void add(Bytes bytes) {

@@ -69,6 +69,9 @@ public final class MvccStore {
   private long purging;
   private @Nullable HistoryKey purgedTo;
 
+  // Whether all rows that the latest compaction made unreadable are certainly still stored.
+  private boolean unpurged;
+
   private MvccStore(Engine engine, MvccOptions options) {
     this.engine = engine;
     this.options = options;
@@ -249,6 +252,7 @@ public final class MvccStore {
           answered || outcome instanceof Outcome.Rejected ? outcome : new Outcome.Unanswered());
     }
     evaluation.end();
+    unpurged |= keyspace.compactRevision != before.compactRevision();
     if (!keyspace.meta().equals(before)) {
       batch.put(format.metaKey(), format.meta(keyspace.meta()));
     }
@@ -343,6 +347,7 @@ public final class MvccStore {
   /// Adds the deletions of a [#purge(PurgeStep)] to `batch`. Nothing may be written in between.
   public void purged(PurgeRows found, WriteBatch batch) {
     found.deletions.forEach(batch::delete);
+    unpurged = false;
     purging = found.target;
     purgedTo = found.last;
     if (found.complete) {
@@ -380,17 +385,23 @@ public final class MvccStore {
       throw new ConcordException(wrong);
     }
     long upTo = revision == 0 ? revision() : revision;
-    long compact = compactRevision();
-    // At the compact revision, etcd returns the hash that it computed during the compaction. That
-    // hash names the previous compact revision.
-    long named = revision == compact ? keyspace.previousCompactRevision : compact;
-    var view = engine.view();
+    var hasher = new KeyspaceHasher(engine.view(), format, compactRevision(), upTo);
     return () -> {
-      try (view) {
-        int hash = new KeyspaceHasher(format, compact, upTo).hash(view);
-        return new KeyspaceHash(hash, upTo, named);
+      try (hasher) {
+        boolean complete = false;
+        while (!complete) {
+          complete = hasher.step();
+        }
+        return hasher.result();
       }
     };
+  }
+
+  /// Computes the hash that the compact revision had before its compaction. Null unless this store
+  /// has applied that compaction, and no step of its purge.
+  public @Nullable KeyspaceHasher hashBeforeCompaction() {
+    long previous = keyspace.previousCompactRevision;
+    return unpurged ? new KeyspaceHasher(engine.view(), format, previous, compactRevision()) : null;
   }
 
   /// Reloads the memory after the content of the engine was replaced. Run the supplier on a worker,
@@ -399,6 +410,7 @@ public final class MvccStore {
   public Supplier<Runnable> reload() {
     reloading = true;
     era++;
+    unpurged = false;
     purgedTo = null;
     var view = engine.view();
     return () -> {

@@ -64,6 +64,17 @@ public final class NodeDiagnostics {
 
   /// The checksum of the keyspace up to `revision`; 0: the latest.
   public void hashKeyspace(long revision, Reply<Answer<KeyspaceHash>> reply) {
+    if (!shard.purges().hashes().await(revision, () -> answerHash(revision, reply))) {
+      reply.failed(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));
+    }
+  }
+
+  private void answerHash(long revision, Reply<Answer<KeyspaceHash>> reply) {
+    var kept = shard.purges().hashes().find(revision);
+    if (kept != null) {
+      headers.answer(reply, kept);
+      return;
+    }
     try {
       scans.run(shard.store().hash(revision), hash -> headers.answer(reply, hash), reply::failed);
     } catch (ConcordException refused) {

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class PurgeSearch {
   private final Env env;
   private final MvccStore store;
+  private final CompactionHashes hashes;
   private @Nullable PurgeStep step;
   private long era;
   private boolean searching;
@@ -28,10 +29,17 @@ public final class PurgeSearch {
   PurgeSearch(Env env, MvccStore store) {
     this.env = env;
     this.store = store;
+    hashes = new CompactionHashes(env, store);
+  }
+
+  /// The hashes of the rows before their purge.
+  public CompactionHashes hashes() {
+    return hashes;
   }
 
   /// Starts the search for the next step if there is one. Call it after each change.
   void start() {
+    hashes.start();
     var next = searching || closed ? null : store.purgeStep();
     if (next == null || (next.equals(step) && era == store.era())) {
       return;
@@ -49,6 +57,7 @@ public final class PurgeSearch {
   /// Starts no other search. Call it before the engine closes.
   void close() {
     closed = true;
+    hashes.close();
     whenFound = null;
   }
 

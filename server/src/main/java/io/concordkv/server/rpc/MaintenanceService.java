@@ -40,6 +40,9 @@ import java.util.regex.Pattern;
 
 /// The `Maintenance` service: status, leader transfer and other requests of operators.
 final class MaintenanceService {
+  /// The hash of an empty store in etcd. It replaces 0, which JSON would omit.
+  private static final int EMPTY_HASH = 1084519789;
+
   private static final Status UNKNOWN_ACTION =
       Status.INVALID_ARGUMENT.withDescription("concordkv: the alarm request has an unknown action");
   private static final Status UNKNOWN_METHOD =
@@ -126,7 +129,7 @@ final class MaintenanceService {
     var hash = answer.value();
     return HashKVResponse.newBuilder()
         .setHeader(AnswerHeaders.of(answer.header()))
-        .setHash(hash.hash())
+        .setHash(hash.hash() == 0 ? EMPTY_HASH : hash.hash())
         .setHashRevision(hash.revision())
         .setCompactRevision(hash.compactRevision())
         .build();
