@@ -210,6 +210,35 @@ final class KeyspaceProcessesIT {
     run(endpoints, "keyspace", "drop", "placed");
   }
 
+  @Test
+  void the_table_of_the_status_has_all_members() {
+    var table = run("--endpoints=" + NODES.cluster().endpoint(0), "status", "-w", "table");
+    assertThat(table.lines()).hasSize(7).allMatch(line -> line.length() <= 100);
+    assertThat(table).contains("n1", "n2", "n3", "follower").doesNotContain("QUOTA", "no answer");
+  }
+
+  @Test
+  void a_physical_compaction_keeps_the_hash_at_its_revision() {
+    create("hashed", 0);
+    var endpoint = NODES.cluster().endpoint(0);
+    try (var client = client(0, "hashed")) {
+      assertThat(client.maintenance().hashKv(endpoint, 0).getHash()).isEqualTo(1084519789);
+      // The hash takes several steps.
+      for (int i = 0; i < 6; i++) {
+        client.kv().put("k", "v".repeat(1 << 20));
+      }
+      long before = client.maintenance().hashKv(endpoint, 7).getHash();
+      run(
+          "--endpoints=" + endpoint,
+          "--keyspace=hashed",
+          "--command-timeout=20s",
+          "compact",
+          "7",
+          "--physical");
+      assertThat(client.maintenance().hashKv(endpoint, 7).getHash()).isEqualTo(before);
+    }
+  }
+
   private void createSharded(String name, int shards, int replicas) {
     try (var client = client(0, "")) {
       var settings = KeyspaceSettings.newBuilder().setReplicas(replicas).build();

@@ -85,7 +85,8 @@ final class TransactionsIT {
     run("--keyspace=orders put stock/apples 4");
     assertThat(run("--keyspace=shipping get parcel/17")).isEqualTo("parcel/17\napples\n");
     assertThat(commit("4")).isEqualTo("SUCCESS\n");
-    assertThat(commit("4")).isEqualTo("FAILURE\n");
+    assertThat(commit("4"))
+        .isEqualTo("FAILURE\ncomparison 1 is false: orders value(\"stock/apples\") = \"4\"\n");
     assertThat(run("--keyspace=shipping get parcel/18")).isEqualTo("parcel/18\napples\n");
     Eventually.holds(
         "the transaction has released its locks",
@@ -119,7 +120,7 @@ final class TransactionsIT {
     var words = List.of("--endpoints=" + NODES.cluster().endpoints(), "transaction", "commit");
     var ran = Ran.program(Map.of(), input, ServerUnderTest.command(words));
     assertThat(ran.exit()).as(ran.err()).isZero();
-    return ran.out();
+    return ran.out() + ran.err();
   }
 
   @Test

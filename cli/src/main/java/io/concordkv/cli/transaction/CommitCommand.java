@@ -4,6 +4,7 @@ import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.command.TxnText;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.text.InputLines;
 import io.concordkv.cli.text.WordSplitter;
 import io.concordkv.client.transaction.TransactionPriority;
@@ -11,6 +12,7 @@ import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.Condition;
 import io.concordkv.proto.v1.Write;
 import java.io.IOException;
+import java.util.ArrayList;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -22,7 +24,8 @@ import picocli.CommandLine.Option;
       "Input: comparisons, an empty line, writes. Each line begins with a keyspace:",
       "  orders value(\"stock/apples\") = \"4\"     (also create, mod, ver, lease; = != < >)",
       "  orders put stock/apples 3               (also del)",
-      "Prints SUCCESS, or FAILURE if a comparison is false. Then nothing is written."
+      "Prints SUCCESS, or FAILURE if a comparison is false. Then nothing is written,",
+      "and the error output names that comparison."
     })
 final class CommitCommand extends ClientCommand {
   @Option(
@@ -35,7 +38,9 @@ final class CommitCommand extends ClientCommand {
   public void run() throws IOException {
     var lines = new InputLines(session().in());
     var request = CommitRequest.newBuilder().setPriority(priority.message());
+    var comparisons = new ArrayList<String>();
     for (var line = next(lines); !line.isEmpty(); line = next(lines)) {
+      comparisons.add(line);
       request.addConditions(
           Condition.newBuilder()
               .setKeyspace(keyspace(line))
@@ -50,6 +55,14 @@ final class CommitCommand extends ClientCommand {
     }
     var answer = client().store().commit(request.build());
     out().line(answer.getCommitted() ? "SUCCESS" : "FAILURE");
+    if (answer.hasFailedCondition()) {
+      int index = answer.getFailedCondition();
+      out().flush();
+      session()
+          .err()
+          .println(
+              "comparison " + (index + 1) + " is false: " + ShownText.of(comparisons.get(index)));
+    }
   }
 
   /// Returns the next line; empty at the end of the input.
