@@ -27,17 +27,22 @@ final class LenientParsers {
   private static final String X509 = "X.509";
   private static final String PROVIDER = "ConcordCertificates";
   private static final String IGNORED_EXTENSIONS = "jdk.tls.server.disableExtensions";
-  private static final String SERVER_NAME = "server_name";
+  private static final String STRICT_EXTENSIONS = "server_name,session_ticket";
 
   private LenientParsers() {}
 
-  /// Makes servers ignore the name that a client indicates (SNI). The JDK would end the handshake
-  /// at an underscore or a port. It reads the property once, at the first handshake of a server.
-  static synchronized void ignoreServerNames() {
+  /// Makes servers ignore two extensions at which the JDK would end a handshake:
+  ///
+  /// - the name that a client indicates (SNI), if it has an underscore or a port;
+  /// - a session ticket of TLS 1.2, if its certificates need Bouncy Castle. Session ids still work.
+  ///
+  /// The JDK reads the property once, at the first handshake of a server.
+  static synchronized void ignoreStrictExtensions() {
     var others = System.getProperty(IGNORED_EXTENSIONS, "").replace("\"", "");
-    if (!others.contains(SERVER_NAME)) {
+    if (!others.contains(STRICT_EXTENSIONS)) {
       System.setProperty(
-          IGNORED_EXTENSIONS, others.isEmpty() ? SERVER_NAME : others + "," + SERVER_NAME);
+          IGNORED_EXTENSIONS,
+          others.isEmpty() ? STRICT_EXTENSIONS : others + "," + STRICT_EXTENSIONS);
     }
   }
 

@@ -102,7 +102,7 @@ public final class TlsContext extends SslContext {
     }
     LenientParsers.acceptMoreCertificates();
     if (side != Side.CLIENT) {
-      LenientParsers.ignoreServerNames();
+      LenientParsers.ignoreStrictExtensions();
     }
     current = load(read());
     var own = current.identity;

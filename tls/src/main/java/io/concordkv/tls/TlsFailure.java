@@ -1,6 +1,7 @@
 package io.concordkv.tls;
 
 import io.netty.handler.ssl.NotSslRecordException;
+import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
@@ -38,6 +39,9 @@ public final class TlsFailure {
       if (cause instanceof SSLException && !(found instanceof SSLException)) {
         found = cause;
       }
+    }
+    if (found instanceof ClosedChannelException) {
+      return "the connection was closed during the TLS handshake";
     }
     return explained(String.valueOf(found.getMessage()));
   }

@@ -54,14 +54,19 @@ final class LenientParsingTest {
         .contains("unknown authority");
   }
 
-  @Test
-  void a_client_without_a_subject_connects_again() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+  void a_client_without_a_subject_connects_again(String version) throws IOException {
     var own = leaf("").names(HOST).selfSigned();
     var settings = handshake.presenting(own).withAuthorities(handshake.file(own.pem()));
     var client = TlsContext.client(settings, "stack_etcd_1", false, _ -> {});
     var server = TlsContext.server(settings, true, _ -> {});
-    assertThat(MemoryHandshake.run(client, server)).isEqualTo(ACCEPTED);
-    assertThat(MemoryHandshake.run(client, server)).isEqualTo(ACCEPTED);
+    for (int i = 0; i < 2; i++) {
+      var engine = client.newEngine(ByteBufAllocator.DEFAULT, "server", 1);
+      engine.setEnabledProtocols(new String[] {version});
+      assertThat(MemoryHandshake.run(engine, server.newEngine(ByteBufAllocator.DEFAULT)))
+          .isEqualTo(ACCEPTED);
+    }
   }
 
   @ParameterizedTest
