@@ -137,6 +137,14 @@ final class ShardMapFormat {
     return new Row(keyspaceKey(keyspace.id()), out.finish());
   }
 
+  /// It accepts malformed rows, too. The flags are the last byte of a keyspace.
+  static boolean isOfClosedKeyspace(Row row) {
+    var value = row.value();
+    return row.key().startsWith(key(KEYSPACE).finish())
+        && !value.isEmpty()
+        && (value.at(value.length() - 1) & CLOSED) != 0;
+  }
+
   private static int pathParts(KeyspaceDescriptor keyspace) {
     int parts = keyspace.partitioning().pathParts();
     if (!keyspace.settings().pinned()) {

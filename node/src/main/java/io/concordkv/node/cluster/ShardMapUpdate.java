@@ -16,4 +16,9 @@ public record ShardMapUpdate(long ifVersion, List<Row> rows) {
   public ShardMapUpdate {
     rows = List.copyOf(rows);
   }
+
+  /// Whether a row is that of a [closed][KeyspaceSettings#closed] keyspace.
+  public boolean hasClosedKeyspace() {
+    return rows.stream().anyMatch(ShardMapFormat::isOfClosedKeyspace);
+  }
 }

@@ -41,6 +41,10 @@ public final class EnvelopeCodec {
   private static final int RESOLVE = 19;
   private static final int FORGET = 20;
 
+  /// As [#UPDATE_SHARD_MAP], with a closed keyspace. An older release must stop at this command: it
+  /// would refuse the row, and go on with another map than that of the other members.
+  private static final int CLOSED_SHARD_MAP = 21;
+
   /// The first byte of a notice about a downgrade. For an alarm it is 0 or 1.
   private static final int DOWNGRADE = 2;
 
@@ -120,7 +124,7 @@ public final class EnvelopeCodec {
           case SET_FLUSH_POINT -> new Command.SetFlushPoint();
           case PURGE -> new Command.Purge(purgeStep(in));
           case NOTICE -> notice(in);
-          case UPDATE_SHARD_MAP ->
+          case UPDATE_SHARD_MAP, CLOSED_SHARD_MAP ->
               new Command.UpdateShardMap(
                   new ShardMapUpdate(
                       in.varint(),
@@ -196,7 +200,8 @@ public final class EnvelopeCodec {
 
   /// The change of the shard map in a command; null for other commands, which are not decoded.
   public static @Nullable ShardMapUpdate shardMapUpdate(Bytes encoded) {
-    return atKind(encoded).u8() == UPDATE_SHARD_MAP
+    int kind = atKind(encoded).u8();
+    return (kind == UPDATE_SHARD_MAP || kind == CLOSED_SHARD_MAP)
             && decode(encoded).command() instanceof Command.UpdateShardMap(var update)
         ? update
         : null;
@@ -222,7 +227,8 @@ public final class EnvelopeCodec {
       case Command.Auth _ -> AUTH;
       case Command.SetFlushPoint _ -> SET_FLUSH_POINT;
       case Command.Purge _ -> PURGE;
-      case Command.UpdateShardMap _ -> UPDATE_SHARD_MAP;
+      case Command.UpdateShardMap(var update) ->
+          update.hasClosedKeyspace() ? CLOSED_SHARD_MAP : UPDATE_SHARD_MAP;
       case Command.Prepare _ -> PREPARE;
       case Command.Decide _ -> DECIDE;
       case Command.Resolve _ -> RESOLVE;

@@ -164,4 +164,17 @@ class EnvelopeCodecTest {
         .hasMessageContaining("kind 99")
         .hasMessageContaining("newer release");
   }
+
+  @Test
+  void a_closed_keyspace_has_a_kind_at_which_older_releases_stop() {
+    for (boolean closed : List.of(false, true)) {
+      var update =
+          ShardMap.EMPTY.create("a", KeyspaceSettings.DEFAULT.withClosed(closed), List.of(1L));
+      var encoded =
+          EnvelopeCodec.encode(
+              CommandEnvelope.of(1, new RequestId(1, 1, 1), 0, new Command.UpdateShardMap(update)));
+      assertThat((int) encoded.at(17)).isEqualTo(closed ? 21 : 16);
+      assertThat(EnvelopeCodec.shardMapUpdate(encoded)).isEqualTo(update);
+    }
+  }
 }
