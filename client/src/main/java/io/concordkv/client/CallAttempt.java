@@ -45,7 +45,10 @@ final class CallAttempt<Q, A> {
       "concordkv: other transactions held the keys for the whole time, and nothing was written: try"
           + " again";
 
-  /// The answer of a member that had a replica according to an earlier shard map.
+  /// A member that cannot pass a call on gets it again only with this time left.
+  private static final long LAST_ATTEMPT_MILLIS = 500;
+
+  /// The answer of a member that has no replica, or cannot connect to a member with one.
   private static final String NO_REPLICA =
       "concordkv: this member has no replica of the keyspace: ask another one";
 
@@ -242,13 +245,17 @@ final class CallAttempt<Q, A> {
         new ClientException.Rejected(
             status.getCode(), FailureText.of(status), member.endpoint(), cause);
     boolean wrongMember = saysWrongMember(status);
+    boolean noReplica = String.valueOf(status.getDescription()).startsWith(NO_REPLICA);
     boolean notExecuted =
         !trace.sent()
             || wrongMember
-            || (trace.answered()
-                && (MemberConnection.saysNoLeader(status)
-                    || String.valueOf(status.getDescription()).startsWith(NO_REPLICA)));
-    if (deadline.isExpired() || status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+            || (trace.answered() && (MemberConnection.saysNoLeader(status) || noReplica));
+    // An attempt that the deadline interrupts would hide why the member cannot pass the call on.
+    boolean last =
+        noReplica
+            && hasFailed(member)
+            && deadline.timeRemaining(TimeUnit.MILLISECONDS) < LAST_ATTEMPT_MILLIS;
+    if (last || deadline.isExpired() || status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
       fail(notExecuted ? answer : late(member, status, cause));
     } else if (notExecuted || (kind.repeatable() && unavailable(status, trace))) {
       searchAfter(member, wrongMember, answer);
@@ -258,6 +265,10 @@ final class CallAttempt<Q, A> {
     } else {
       fail(outcomeUnknown(member, status, cause));
     }
+  }
+
+  private synchronized boolean hasFailed(MemberConnection member) {
+    return failed.contains(member);
   }
 
   /// Continues with the next member, after a pause if this one has failed the call before.

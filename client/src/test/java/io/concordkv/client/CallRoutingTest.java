@@ -107,6 +107,19 @@ final class CallRoutingTest {
   }
 
   @Test
+  void a_write_goes_on_from_a_member_that_cannot_pass_it_on() {
+    var unsent =
+        Status.UNAVAILABLE.withDescription(
+            "concordkv: this member has no replica of the keyspace: ask another one: the call was not sent");
+    try (var first = new TestMember().refusing(unsent);
+        var member = new TestMember();
+        var client = client(first.endpoint(), member.endpoint())) {
+      client.kv().put("k", "v");
+      assertThat(member.writes).hasValue(1);
+    }
+  }
+
+  @Test
   void the_error_lists_every_reason_when_no_member_is_reachable() {
     var refusing = refusing();
     try (var silent = RawServer.silent();
