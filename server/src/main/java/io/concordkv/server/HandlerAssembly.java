@@ -31,8 +31,10 @@ import io.concordkv.server.wire.NetworkLimits;
 import io.concordkv.tls.TlsSettings;
 import io.grpc.ManagedChannel;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerServiceDefinition;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -105,7 +107,7 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
   KeyspaceRoutes routes() {
     return new KeyspaceRoutes(
         new KeyspaceSelector(config.keyspaces().domain(), members::hosts),
-        config.keyspaces().exclusivePorts(),
+        config.keyspaces().exclusivePorts() ? this::refusePort : null,
         keyspaces,
         new KeyspaceHandlers(services.methods(), paths.front(), null, services),
         services.fallback(),
@@ -176,12 +178,24 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
         });
   }
 
+  /// The audit log has these refusals under the keyspace of the port.
+  private KeyspaceHandlers refusePort(String keyspace) {
+    return refuse(
+        ErrorCode.PORT_OF_OTHER_KEYSPACE,
+        service -> AuditedCalls.of(service, services.audit(), keyspace));
+  }
+
   private KeyspaceHandlers refuse(ErrorCode why) {
+    return refuse(why, UnaryOperator.identity());
+  }
+
+  private KeyspaceHandlers refuse(ErrorCode why, UnaryOperator<ServerServiceDefinition> audited) {
     var status = ErrorStatuses.of(why);
     var methods =
         new LocalMethods(
             services.definitions().stream()
                 .map(service -> RefusedCalls.all(service, status))
+                .map(audited)
                 .toList());
     int http =
         switch (why) {

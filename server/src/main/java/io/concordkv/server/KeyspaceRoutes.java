@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Leads each call to the handlers of the keyspace that it selects. Any thread may call it.
@@ -32,11 +33,19 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
   /// The header for requests to the JSON gateway that pass through a proxy for gRPC.
   private static final String METADATA_HEADER = "Grpc-Metadata-" + KeyspaceSelector.HEADER;
 
+  /// The other HTTP paths, such as `/metrics`, tell about all keyspaces of the member.
+  private static final Pattern PATHS_OF_KEYSPACE =
+      Pattern.compile("(https?://[^/]*)?/(v3|health|livez|readyz|version)");
+
   /// The streams of a keyspace learn of a new leader a moment after [HostedKeyspaces].
   private static final int TICKS_AFTER_CHANGE = 2;
 
   private final KeyspaceSelector selector;
-  private final boolean exclusivePorts;
+
+  /// Refuses calls at the listen address of a keyspace. Null: such addresses serve all keyspaces.
+  private final @Nullable Function<String, KeyspaceHandlers> refusePort;
+
+  private final Map<String, KeyspaceHandlers> portRefusals = new ConcurrentHashMap<>();
   private final RequestMessages messages;
   private final HostedKeyspaces keyspaces;
   private final KeyspaceHandlers defaults;
@@ -52,21 +61,22 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
 
   private record Route(KeyspaceLocation place, KeyspaceHandlers handlers) {}
 
-  /// @param exclusivePorts whether the listen address of a keyspace refuses all other keyspaces
+  /// @param refusePort makes the handlers with which the listen address of a keyspace refuses all
+  ///   others; null: it serves them
   /// @param defaults the handlers of the default keyspace
   /// @param unknownMethods answers calls of methods that no service has
   /// @param create makes the handlers of a keyspace
   /// @param refuse makes handlers that fail every call
   KeyspaceRoutes(
       KeyspaceSelector selector,
-      boolean exclusivePorts,
+      @Nullable Function<String, KeyspaceHandlers> refusePort,
       HostedKeyspaces keyspaces,
       KeyspaceHandlers defaults,
       HandlerRegistry unknownMethods,
       BiFunction<String, KeyspaceLocation, KeyspaceHandlers> create,
       Function<ErrorCode, KeyspaceHandlers> refuse) {
     this.selector = selector;
-    this.exclusivePorts = exclusivePorts;
+    this.refusePort = refusePort;
     messages = new RequestMessages(defaults.methods());
     this.keyspaces = keyspaces;
     this.defaults = defaults;
@@ -89,8 +99,10 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
       public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
           String method, @Nullable String authority) {
         var header = SelectedKeyspace.ofCurrentCall();
-        if (refuses(header, listen, authority)) {
-          return refusal(ErrorCode.PORT_OF_OTHER_KEYSPACE).methods().find(method);
+        var exclusive = portRefusal(listen);
+        var refused = exclusive == null ? null : exclusive.methods().find(method);
+        if (refused != null && selector.namesOther(header, listen, authority)) {
+          return refused;
         }
         var name =
             keyspaces.name(
@@ -103,18 +115,16 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
             name.equals(KeyspaceSelector.DEFAULT) || keyspaces.find(name) != null
                 ? found
                 : LateCalls.of(found, late -> search(name, method, late));
-        return isExclusive(listen) ? ExclusivePort.guard(served, listen, messages) : served;
+        return refused == null ? served : ExclusivePort.guard(served, refused, listen, messages);
       }
     };
   }
 
-  private boolean isExclusive(String listen) {
-    return exclusivePorts && !listen.isEmpty();
-  }
-
-  /// Whether a call names a keyspace that its listen address does not serve.
-  private boolean refuses(@Nullable String header, String listen, @Nullable String authority) {
-    return isExclusive(listen) && selector.namesOther(header, listen, authority);
+  /// The handlers with which a listen address refuses other keyspaces; null: it serves all.
+  private @Nullable KeyspaceHandlers portRefusal(String listen) {
+    return refusePort == null || listen.isEmpty()
+        ? null
+        : portRefusals.computeIfAbsent(listen, refusePort);
   }
 
   /// Finds the method of a keyspace that another node may just have created.
@@ -170,8 +180,11 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
     var headers = exchange.request().headers();
     var header = header(exchange.request());
     var host = headers.get(HttpHeaderNames.HOST);
-    if (refuses(header, listen, host)) {
-      refusal(ErrorCode.PORT_OF_OTHER_KEYSPACE).http().serve(exchange);
+    var exclusive = portRefusal(listen);
+    if (exclusive != null
+        && (selector.namesOther(header, listen, host)
+            || !PATHS_OF_KEYSPACE.matcher(exchange.request().uri()).lookingAt())) {
+      exclusive.http().serve(exchange);
       return;
     }
     var name = keyspaces.name(selector.select(header, listen, host), headers.get(ShardName.HEADER));

@@ -59,6 +59,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -401,5 +402,15 @@ final class TenantAccessIT {
     }
     assertThat(jsonPut(server.port("ported"), "other").statusCode()).isEqualTo(403);
     assertThat(jsonPut(server.port("ported"), "ported").statusCode()).isEqualTo(200);
+    try (var client = HttpClient.newHttpClient()) {
+      for (var path : Map.of("/health", 200, "/metrics", 403).entrySet()) {
+        var request =
+            HttpRequest.newBuilder(
+                URI.create("http://127.0.0.1:" + server.port("ported") + path.getKey()));
+        assertThat(
+                client.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode())
+            .isEqualTo(path.getValue());
+      }
+    }
   }
 }

@@ -1,18 +1,16 @@
 package io.concordkv.server.keyspace;
 
 import com.google.protobuf.Message;
-import io.concordkv.base.ErrorCode;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.RequestMessages;
-import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// Refuses calls of the service `Store` whose messages name another keyspace than that of the port.
 /// It checks them before a call is passed on, since the next member does not know the port.
@@ -24,13 +22,19 @@ public final class ExclusivePort {
 
   /// Returns `method` with this check.
   ///
+  /// @param refused the same method, which ends each call at its start
   /// @param keyspace the keyspace of the port
   public static <Q, A> ServerMethodDefinition<Q, A> guard(
-      ServerMethodDefinition<Q, A> method, String keyspace, RequestMessages messages) {
+      ServerMethodDefinition<Q, A> method,
+      ServerMethodDefinition<?, ?> refused,
+      String keyspace,
+      RequestMessages messages) {
     var descriptor = method.getMethodDescriptor();
     if (!StoreGrpc.SERVICE_NAME.equals(descriptor.getServiceName())) {
       return method;
     }
+    @SuppressWarnings("unchecked") // It neither reads nor sends a message.
+    var refuse = (ServerCallHandler<Q, A>) refused.getServerCallHandler();
     return method.withServerCallHandler((call, headers) -> {
       // Each method of the service takes one request. Its handler starts after the check.
       call.request(1);
@@ -49,12 +53,15 @@ public final class ExclusivePort {
             return;
           }
           decided = true;
-          var refusal = refusal(messages.of(descriptor, request), keyspace);
-          if (refusal == null) {
-            listener = method.getServerCallHandler().startCall(call, headers);
-            listener.onMessage(request);
-          } else {
-            call.close(refusal, new Metadata());
+          switch (messages.of(descriptor, request)) {
+            case ReceivedMessage.Refused<?>(var why) -> call.close(why, new Metadata());
+            case ReceivedMessage.Message<?> message when namesOther(message.value(), keyspace) -> {
+              var _ = refuse.startCall(call, headers);
+            }
+            case ReceivedMessage.Message<?> _ -> {
+              listener = method.getServerCallHandler().startCall(call, headers);
+              listener.onMessage(request);
+            }
           }
         }
 
@@ -67,14 +74,6 @@ public final class ExclusivePort {
         }
       };
     });
-  }
-
-  private static @Nullable Status refusal(ReceivedMessage<?> request, String keyspace) {
-    return switch (request) {
-      case ReceivedMessage.Refused<?>(var why) -> why;
-      case ReceivedMessage.Message<?>(var value, _, _) ->
-          namesOther(value, keyspace) ? ErrorStatuses.of(ErrorCode.PORT_OF_OTHER_KEYSPACE) : null;
-    };
   }
 
   /// Looks at each text field `keyspace`, so that it covers all present and future requests.
