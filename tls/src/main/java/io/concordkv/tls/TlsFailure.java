@@ -41,7 +41,7 @@ public final class TlsFailure {
       }
     }
     if (found instanceof ClosedChannelException) {
-      return "the connection was closed during the TLS handshake";
+      return "the connection was closed";
     }
     return explained(String.valueOf(found.getMessage()));
   }
