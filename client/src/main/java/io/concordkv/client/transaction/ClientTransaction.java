@@ -18,6 +18,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -41,9 +42,16 @@ import java.util.stream.Stream;
 ///
 /// A request for locks also reads the keys that the block will probably need ([ContendedKeys]).
 /// Such a pair counts as a read only when the block asks for it.
+///
+/// A block that only scans cannot lock by writes. Its next run gets all ranges of the earlier runs
+/// in one read, which the cluster takes under short locks. If the block needs no others, the run
+/// cannot fail.
 public final class ClientTransaction {
   /// Maximum number of keys that [#scan] returns.
   public static final int MAX_SCANNED_KEYS = 10_000;
+
+  /// Maximum number of keys and ranges that a repeated run reads at its start.
+  private static final int MAX_REPEATED_READS = 1000;
 
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
@@ -70,6 +78,12 @@ public final class ClientTransaction {
   private final Map<String, NavigableMap<ByteString, Write>> writes = new TreeMap<>();
   private boolean outdated;
 
+  /// The keys and ranges that this run has asked for, also in a read that failed.
+  private final Set<KeyRange> asked = new LinkedHashSet<>();
+
+  /// Whether all results come from one read under locks.
+  private boolean exact;
+
   /// A store with revisions of its own: an etcd keyspace, or a shard of a sharded one.
   ///
   /// @param shard 0: the only one
@@ -86,10 +100,35 @@ public final class ClientTransaction {
     this.contended = contended;
   }
 
-  /// Locks the keys of an earlier run before the block begins.
-  void repeat(Collection<KeyRange> written, Collection<KeyRange> read) {
+  /// Locks and reads the keys of earlier runs before the block begins.
+  ///
+  /// @param read the single keys
+  /// @param asked all keys and ranges
+  void repeat(Collection<KeyRange> written, Collection<KeyRange> read, Collection<KeyRange> asked) {
+    boolean scans = asked.stream().anyMatch(range -> !range.getRangeEnd().isEmpty());
+    if (written.isEmpty()
+        && scans
+        && isolation.checksReads()
+        && asked.size() <= MAX_REPEATED_READS) {
+      readLocked(asked);
+      return;
+    }
     var reads = isolation.checksReads() ? read : List.<KeyRange>of();
     expect(reads, locks.expect(written, reads));
+  }
+
+  private void readLocked(Collection<KeyRange> ranges) {
+    var request = ReadRequest.newBuilder().addAllRanges(ranges).setLimit(MAX_SCANNED_KEYS);
+    try {
+      var answer = calls.read(request.setLock(true).build());
+      expect(ranges, answer.getResultsList());
+      exact = answer.getLocked();
+    } catch (RuntimeException failure) {
+      // The block reads range by range, and meets the failure there if it lasts.
+      if (!calls.isLockFailure(failure)) {
+        throw failure;
+      }
+    }
   }
 
   /// Takes results that were all true at one point in time. Only before the first read.
@@ -198,8 +237,13 @@ public final class ClientTransaction {
   /// @throws IllegalArgumentException if there are more than [#MAX_SCANNED_KEYS] keys
   public NavigableMap<ByteString, ByteString> scan(
       String keyspace, ByteString key, ByteString end) {
-    var range = KeyRange.newBuilder().setKeyspace(keyspace).setKey(key).setRangeEnd(end).build();
-    var result = load(List.of(range)).getFirst();
+    var range = range(keyspace, key, end);
+    var result = early.remove(range);
+    if (result == null) {
+      result = load(List.of(range)).getFirst();
+    } else {
+      note(range, result);
+    }
     if (result.getCount() > MAX_SCANNED_KEYS) {
       throw new IllegalArgumentException(
           "a transaction scans at most "
@@ -230,6 +274,22 @@ public final class ClientTransaction {
   public NavigableMap<ByteString, ByteString> scanPrefix(String keyspace, String prefix) {
     var range = PrefixRange.of(prefix);
     return scan(keyspace, range.key(), range.end());
+  }
+
+  /// Reads the keys with several prefixes in one request. The next call of [#scanPrefix] for each
+  /// of them needs no request.
+  ///
+  /// @param prefixes by keyspace
+  public void fetchPrefixes(Map<String, ? extends Collection<String>> prefixes) {
+    var missing = new LinkedHashSet<KeyRange>();
+    prefixes.forEach((keyspace, some) ->
+        some.stream()
+            .map(PrefixRange::of)
+            .forEach(each -> missing.add(range(keyspace, each.key(), each.end()))));
+    if (!early.keySet().containsAll(missing)) {
+      var results = load(List.copyOf(missing)).iterator();
+      missing.forEach(range -> early.put(range, results.next()));
+    }
   }
 
   public void put(String keyspace, ByteString key, ByteString value) {
@@ -275,7 +335,13 @@ public final class ClientTransaction {
     return KeyRange.newBuilder().setKeyspace(keyspace).setKey(key).build();
   }
 
+  private static KeyRange range(String keyspace, ByteString key, ByteString end) {
+    return KeyRange.newBuilder().setKeyspace(keyspace).setKey(key).setRangeEnd(end).build();
+  }
+
   private List<RangeResult> load(List<KeyRange> ranges) {
+    asked.addAll(ranges);
+    exact = false;
     if (outdated) {
       throw new TransactionConflictException();
     }
@@ -367,6 +433,11 @@ public final class ClientTransaction {
     return versions.keySet().stream().filter(range -> range.getRangeEnd().isEmpty()).toList();
   }
 
+  /// The keys and ranges that this run has requested from the cluster.
+  Set<KeyRange> asked() {
+    return asked;
+  }
+
   /// Whether an earlier read is no longer true, so that this run cannot succeed.
   boolean outdated() {
     return outdated;
@@ -386,7 +457,7 @@ public final class ClientTransaction {
   /// Returns the request that commits this transaction, without a key and a rank. Empty: the reads
   /// need no commit.
   Optional<CommitRequest.Builder> commit() {
-    if (writes.isEmpty() && !mayHaveRecurred()) {
+    if (writes.isEmpty() && (exact || !mayHaveRecurred())) {
       return Optional.empty();
     }
     var request = CommitRequest.newBuilder();

@@ -48,11 +48,12 @@ public final class StoreTransactions {
       // and reads the others in the same request.
       var written = new LinkedHashSet<KeyRange>();
       var read = new LinkedHashSet<KeyRange>();
+      var asked = new LinkedHashSet<KeyRange>();
       var reason = "";
       for (int run = 1; run <= MAX_RUNS; run++) {
         var transaction = new ClientTransaction(calls, isolation, locks, contended);
         try {
-          transaction.repeat(written, read);
+          transaction.repeat(written, read, asked);
           var result = block.apply(transaction);
           if (!transaction.outdated()) {
             var commit = transaction.commit();
@@ -72,6 +73,7 @@ public final class StoreTransactions {
         }
         written.addAll(transaction.written());
         read.addAll(transaction.read());
+        asked.addAll(transaction.asked());
         contended.add(written, read, System.nanoTime());
         ConflictPause.after(run);
       }

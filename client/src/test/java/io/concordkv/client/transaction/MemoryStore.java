@@ -100,6 +100,7 @@ final class MemoryStore implements StoreCalls {
     reads.add(request);
     return ReadResponse.newBuilder()
         .addAllResults(request.getRangesList().stream().map(this::read).toList())
+        .setLocked(request.getLock())
         .setUnchanged(unchanged(request.getValidateList()))
         .build();
   }

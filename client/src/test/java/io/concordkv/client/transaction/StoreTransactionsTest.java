@@ -9,7 +9,10 @@ import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.Priority;
 import io.concordkv.proto.v1.TransactionRank;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -38,6 +41,42 @@ final class StoreTransactionsTest {
     assertThat(store.commits).hasSize(1);
     assertThat(store.get("orders", "stock")).isEqualTo("4");
     assertThat(store.get("jobs", "ship/1")).isEqualTo("new");
+  }
+
+  @Test
+  void scans_of_ranges_that_change_all_the_time_end_with_one_read_under_locks() {
+    var keyspaces = List.of("a", "b", "c", "d");
+    var runs = new AtomicInteger();
+    var seen =
+        transact(tx -> {
+          runs.incrementAndGet();
+          var values = new HashSet<Object>();
+          for (var keyspace : keyspaces) {
+            values.add(tx.scanPrefix(keyspace, "k"));
+            var next = Integer.toString(store.reads.size());
+            keyspaces.forEach(each -> store.put(each, "k", runs + "/" + keyspace + next));
+          }
+          return values;
+        });
+    assertThat(seen).as("all ranges at one point in time").hasSize(1);
+    assertThat(runs).hasValue(keyspaces.size());
+    assertThat(store.reads.getLast().getRangesList()).hasSameSizeAs(keyspaces);
+    assertThat(store.commits).isEmpty();
+  }
+
+  @Test
+  void several_prefixes_are_fetched_in_one_read() {
+    store.put("a", "x/1", "1");
+    store.put("b", "y/1", "2");
+    int pairs =
+        transact(tx -> {
+          tx.fetchPrefixes(Map.of("a", List.of("x/", "z/"), "b", List.of("y/")));
+          return tx.scanPrefix("a", "x/").size()
+              + tx.scanPrefix("a", "z/").size()
+              + tx.scanPrefix("b", "y/").size();
+        });
+    assertThat(pairs).isEqualTo(2);
+    assertThat(store.reads).hasSize(1);
   }
 
   @Test

@@ -127,7 +127,12 @@ public final class PointRead {
         return;
       }
     }
-    read();
+    if (request.getLock() && request.getRangesCount() > 0) {
+      first = false;
+      lock();
+    } else {
+      read();
+    }
   }
 
   /// The shards that can have keys of a range, at least one.
@@ -157,6 +162,13 @@ public final class PointRead {
             ? Objects.requireNonNull(routers.get(keyspace)).all().getFirst().id()
             : shard;
     return revisions.getOrDefault(id, 0L);
+  }
+
+  /// Whether all shards are read at the revisions of one moment.
+  private boolean isLocked() {
+    return ranges()
+        .allMatch(range ->
+            shards(range).stream().allMatch(shard -> revision(keyspace(range), shard) > 0));
   }
 
   private ShardQueries queries() {
@@ -246,6 +258,7 @@ public final class PointRead {
       done.accept(
           ReadResponse.newBuilder()
               .addAllResults(readings.stream().map(RangeReading::result).toList())
+              .setLocked(isLocked())
               .setUnchanged(allUnchanged(versions, now, 0, earlier))
               .build());
     } else if (round == OPTIMISTIC_ROUNDS) {
