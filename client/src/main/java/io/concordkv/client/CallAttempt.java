@@ -127,6 +127,9 @@ final class CallAttempt<Q, A> {
     List<MemberConnection> candidates;
     synchronized (this) {
       searching = true;
+      if (done.isDone()) {
+        return;
+      }
       // A member that already has the request may answer checks but never the request.
       var last = new HashSet<>(failed);
       last.addAll(underWay.keySet());
@@ -229,9 +232,15 @@ final class CallAttempt<Q, A> {
   /// Removes the finished copy of the request at `member`. If the call is complete, cancels the
   /// other copies.
   private void release(MemberConnection member) {
-    List<ClientCall<Q, A>> others = List.of();
     synchronized (this) {
       underWay.remove(member);
+    }
+    cancelOthers();
+  }
+
+  private void cancelOthers() {
+    List<ClientCall<Q, A>> others = List.of();
+    synchronized (this) {
       if (done.isDone() && !underWay.isEmpty()) {
         others = List.copyOf(underWay.values());
         underWay.clear();
@@ -241,9 +250,10 @@ final class CallAttempt<Q, A> {
   }
 
   private void failed(MemberConnection member, Status status, CallTrace trace, Throwable cause) {
+    boolean lost = !trace.ended() && unavailable(status, trace);
     var answer =
         new ClientException.Rejected(
-            status.getCode(), FailureText.of(status), member.endpoint(), cause);
+            status.getCode(), FailureText.of(status), member.endpoint(), cause, lost);
     boolean wrongMember = saysWrongMember(status);
     boolean noReplica = String.valueOf(status.getDescription()).startsWith(NO_REPLICA);
     boolean notExecuted =
@@ -294,6 +304,7 @@ final class CallAttempt<Q, A> {
 
   private void fail(ClientException why) {
     done.completeExceptionally(why);
+    cancelOthers();
   }
 
   private ClientException nobodyServes(Map<MemberConnection, Status> failures) {

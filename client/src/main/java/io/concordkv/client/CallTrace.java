@@ -9,6 +9,7 @@ import io.grpc.Metadata;
 final class CallTrace extends ClientStreamTracer {
   private volatile boolean sent;
   private volatile boolean answered;
+  private volatile boolean ended;
 
   /// Returns `options` for a call that this trace follows.
   CallOptions follow(CallOptions options) {
@@ -32,6 +33,11 @@ final class CallTrace extends ClientStreamTracer {
     return answered;
   }
 
+  /// Whether the remote end has completed the call. A connection can also fail within an answer.
+  boolean ended() {
+    return ended;
+  }
+
   @Override
   public void outboundMessage(int sequence) {
     sent = true;
@@ -44,6 +50,7 @@ final class CallTrace extends ClientStreamTracer {
 
   @Override
   public void inboundTrailers(Metadata trailers) {
+    ended = true;
     answered = true;
   }
 }

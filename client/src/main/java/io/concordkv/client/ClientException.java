@@ -1,12 +1,14 @@
 package io.concordkv.client;
 
 import io.concordkv.client.failure.FailureText;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.StringJoiner;
 
 /// The failure of a call. The types differ in the state of a write: after [Rejected] and
@@ -16,15 +18,49 @@ public abstract sealed class ClientException extends RuntimeException {
     super(message, cause);
   }
 
-  /// A server refused the call.
+  /// A server refused the call, or a read lost its connection to each member that got it
+  /// ([#isConnectionLost()]).
   public static final class Rejected extends ClientException {
+    private static final Metadata.Key<String> LIMIT =
+        Metadata.Key.of("concord-limit", Metadata.ASCII_STRING_MARSHALLER);
+
     private final Status.Code code;
     private final Endpoint endpoint;
+    private final boolean connectionLost;
 
     Rejected(Status.Code code, String message, Endpoint endpoint, Throwable cause) {
+      this(code, message, endpoint, cause, false);
+    }
+
+    Rejected(
+        Status.Code code,
+        String message,
+        Endpoint endpoint,
+        Throwable cause,
+        boolean connectionLost) {
       super(message, cause);
       this.code = code;
       this.endpoint = endpoint;
+      this.connectionLost = connectionLost;
+    }
+
+    /// Whether no member answered: the connection failed, and the message is that of the network.
+    /// The call has changed nothing.
+    public boolean isConnectionLost() {
+      return connectionLost;
+    }
+
+    /// The limit of the member behind `etcdserver: too many requests`, with its figures.
+    public Optional<String> limit() {
+      return Optional.ofNullable(getCause())
+          .map(Status::trailersFromThrowable)
+          .map(trailers -> trailers.get(LIMIT));
+    }
+
+    /// The message with the limit. [#getMessage()] is the text of etcd, which programs compare.
+    @Override
+    public String getLocalizedMessage() {
+      return getMessage() + limit().map(limit -> " (" + limit + ")").orElse("");
     }
 
     public Status.Code code() {
@@ -47,10 +83,12 @@ public abstract sealed class ClientException extends RuntimeException {
     }
 
     /// Whether the same call may succeed later, because the cluster is overloaded or has no leader,
-    /// or because a transaction met conflicts.
+    /// because a connection was lost, or because a transaction met conflicts.
     public boolean isTemporary() {
       return code == Status.Code.UNAVAILABLE
           || code == Status.Code.ABORTED
+          || connectionLost
+          || limit().isPresent()
           || "etcdserver: too many requests".equals(getMessage());
     }
 

@@ -2,6 +2,7 @@ package io.concordkv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -61,6 +62,36 @@ final class CallRoutingTest {
         var client = client(other.endpoint(), member.endpoint())) {
       client.kv().put("k", "v");
       assertThat(member.writes).hasValue(1);
+    }
+  }
+
+  @Test
+  void a_read_beyond_a_limit_names_it_and_goes_to_no_other_member() {
+    var overload = Status.RESOURCE_EXHAUSTED.withDescription("etcdserver: too many requests");
+    try (var full = new TestMember().refusing(overload);
+        var other = new TestMember().refusing(overload);
+        var client = client(full.endpoint(), other.endpoint())) {
+      assertThatThrownBy(() -> client.kv().range(ANY))
+          .isInstanceOfSatisfying(
+              ClientException.Rejected.class,
+              refused -> {
+                var text = "etcdserver: too many requests";
+                assertThat(refused).hasMessage(text);
+                assertThat(refused.toString()).endsWith(text + " (answers)");
+                assertThat(refused.isTemporary()).isTrue();
+                assertThat(refused.isConnectionLost()).isFalse();
+              });
+      assertThat(full.refusals.get() + other.refusals.get()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void a_read_whose_only_member_ends_reports_a_lost_connection() {
+    try (var member = new TestMember().endingAtRead();
+        var client = client(member.endpoint())) {
+      assertThatThrownBy(() -> client.kv().range(ANY))
+          .isInstanceOfSatisfying(
+              ClientException.Rejected.class, lost -> assertThat(lost.isConnectionLost()).isTrue());
     }
   }
 

@@ -34,9 +34,11 @@ final class TestMember extends KVGrpc.KVImplBase implements ServerInterceptor, A
 
   final AtomicInteger writes = new AtomicInteger();
   final AtomicInteger reads = new AtomicInteger();
+  final AtomicInteger refusals = new AtomicInteger();
   private final Server server;
   private final int port;
   private volatile boolean leader = true;
+  private volatile boolean ending;
 
   /// Status of all calls except checks; null: success.
   private volatile @Nullable Status refusal;
@@ -80,6 +82,12 @@ final class TestMember extends KVGrpc.KVImplBase implements ServerInterceptor, A
     return this;
   }
 
+  /// Closes its connections and its port when a call arrives, except for a check.
+  TestMember endingAtRead() {
+    ending = true;
+    return this;
+  }
+
   void findLeader() {
     leader = true;
   }
@@ -99,6 +107,10 @@ final class TestMember extends KVGrpc.KVImplBase implements ServerInterceptor, A
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     boolean check = call.getMethodDescriptor().getFullMethodName().contains("Health");
+    if (ending && !check) {
+      server.shutdownNow();
+      return new ServerCall.Listener<>() {};
+    }
     Status status = null;
     if (!leader && headers.containsKey(NEEDS_LEADER)) {
       status = Status.UNAVAILABLE.withDescription("etcdserver: no leader");
@@ -108,7 +120,12 @@ final class TestMember extends KVGrpc.KVImplBase implements ServerInterceptor, A
     if (status == null) {
       return next.startCall(call, headers);
     }
-    call.close(status, new Metadata());
+    refusals.incrementAndGet();
+    var trailers = new Metadata();
+    if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED) {
+      trailers.put(Metadata.Key.of("concord-limit", Metadata.ASCII_STRING_MARSHALLER), "answers");
+    }
+    call.close(status, trailers);
     return new ServerCall.Listener<>() {};
   }
 

@@ -103,6 +103,13 @@ public final class CommandRunner {
       case ClientException.OutcomeUnknown _ -> message + ": " + checkOf(message);
       case ClientException.Overdue _ ->
           message + ". Is there a leader? try: concord status --cluster";
+      case ClientException.Rejected lost when lost.isConnectionLost() ->
+          lost.endpoint()
+              + " did not answer: "
+              + message
+              + ". Is the server running? try: concord status --cluster";
+      case ClientException.Rejected refused when refused.limit().isPresent() ->
+          refused.getLocalizedMessage();
       case ClientException.Rejected _ when message.equals("etcdserver: no leader") ->
           message + ". Has the cluster lost its quorum? try: concord status --cluster";
       case ClientException.Rejected _ when message.equals("etcdserver: user name is empty") ->
