@@ -39,6 +39,7 @@ public final class ProcessCluster implements AutoCloseable {
   /// The cluster settings of each server.
   private final List<List<String>> settings = new ArrayList<>();
 
+  private int heapMegabytes = ServerUnderTest.HEAP_MEGABYTES;
   private Path launcher = ServerUnderTest.LAUNCHER;
 
   private ProcessCluster(String name, int size, List<String> flags) {
@@ -57,6 +58,14 @@ public final class ProcessCluster implements AutoCloseable {
   /// Starts the first `founders` of `size` servers; the others can join later.
   public static ProcessCluster start(String name, int founders, int size, String... flags) {
     return new ProcessCluster(name, size, List.of(flags)).found(founders);
+  }
+
+  /// As [#start(String, int, String...)], with another heap for each server.
+  public static ProcessCluster startWithHeap(
+      String name, int size, int megabytes, String... flags) {
+    var cluster = new ProcessCluster(name, size, List.of(flags));
+    cluster.heapMegabytes = megabytes;
+    return cluster.found(size);
   }
 
   /// Starts servers with the launcher of another release. Restarted ones have this release.
@@ -189,7 +198,8 @@ public final class ProcessCluster implements AutoCloseable {
     arguments.add("--listen-peer-urls=http://127.0.0.1:" + peerPorts.get(index));
     arguments.addAll(settings.get(index));
     arguments.addAll(flags);
-    return ServerUnderTest.start(launcher, directory.resolve(name(index) + ".log"), arguments);
+    return ServerUnderTest.start(
+        launcher, heapMegabytes, directory.resolve(name(index) + ".log"), arguments);
   }
 
   public static String name(int index) {

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeoutException;
 
 /// A process of the program, started by its launcher from the packaged build.
 public final class ServerUnderTest {
+  static final int HEAP_MEGABYTES = 512;
   private static final String READY = "ready to serve client requests";
   static final Path LAUNCHER =
       Path.of(System.getProperty("concord.root", "..")).toAbsolutePath().resolve("bin/concord");
@@ -40,7 +41,7 @@ public final class ServerUnderTest {
 
   /// As [#start(Path, List)], for a process that resolves host names with the file `hosts` only.
   public static ServerUnderTest startWithHosts(Path hosts, Path log, List<String> arguments) {
-    var command = command(LAUNCHER, arguments);
+    var command = command(LAUNCHER, HEAP_MEGABYTES, arguments);
     command.replaceAll(word ->
         word.startsWith("CONCORD_JAVA_OPTS=") ? word + " -Djdk.net.hosts.file=" + hosts : word);
     return start(command, log);
@@ -48,7 +49,12 @@ public final class ServerUnderTest {
 
   /// As [#start(Path, List)], with the launcher of another release.
   static ServerUnderTest start(Path launcher, Path log, List<String> arguments) {
-    return start(command(launcher, arguments), log);
+    return start(launcher, HEAP_MEGABYTES, log, arguments);
+  }
+
+  /// As [#start(Path, Path, List)], with another heap.
+  static ServerUnderTest start(Path launcher, int heapMegabytes, Path log, List<String> arguments) {
+    return start(command(launcher, heapMegabytes, arguments), log);
   }
 
   /// As [#start(Path, List)], with further variables of the form `NAME=value`.
@@ -70,14 +76,14 @@ public final class ServerUnderTest {
   /// Returns the command line of the program, with JVM options for a small heap and a short
   /// warm-up.
   public static List<String> command(List<String> arguments) {
-    return command(LAUNCHER, arguments);
+    return command(LAUNCHER, HEAP_MEGABYTES, arguments);
   }
 
-  private static List<String> command(Path launcher, List<String> arguments) {
+  private static List<String> command(Path launcher, int heapMegabytes, List<String> arguments) {
     var command = new ArrayList<String>();
     command.add("env");
     command.add("CONCORD_JAVA_HOME=" + System.getProperty("java.home"));
-    command.add("CONCORD_JAVA_OPTS=-Xmx512m -XX:TieredStopAtLevel=1");
+    command.add("CONCORD_JAVA_OPTS=-Xmx" + heapMegabytes + "m -XX:TieredStopAtLevel=1");
     command.add(launcher.toString());
     command.addAll(arguments);
     return command;

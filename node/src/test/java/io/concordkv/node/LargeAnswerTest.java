@@ -10,6 +10,9 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
+import io.concordkv.mvcc.watch.WatchAnswer;
+import io.concordkv.mvcc.watch.WatchRequest;
+import io.concordkv.mvcc.watch.WatchSink;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
@@ -17,6 +20,7 @@ import io.concordkv.node.cluster.KeyspaceDescriptor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -151,6 +155,43 @@ final class LargeAnswerTest {
         .isGreaterThan(KEYS * VALUE_BYTES * 7 / 8);
     sent.forEach(Runnable::run);
     nodes.until("it is released", () -> asked.env.memory().usedBytes(MemoryUse.ANSWERS) == 0);
+  }
+
+  @Test
+  void a_watch_is_cancelled_if_the_previous_pairs_of_a_revision_exceed_its_memory() {
+    var small = TestNodes.found(1, NodeConfig.DEFAULT, 96 << 20);
+    var node = small.one("n0").node();
+    for (int i = 0; i < 16; i++) {
+      var put = put("key" + i, 1_000_000);
+      small.<Result>ask(reply -> node.write(put, reply));
+    }
+    var answers = new ArrayList<WatchAnswer>();
+    var stream =
+        node.watch(
+            new WatchSink() {
+              @Override
+              public boolean ready() {
+                return true;
+              }
+
+              @Override
+              public void send(WatchAnswer answer) {
+                answers.add(answer);
+              }
+            });
+    var one = Span.of(Bytes.of("key1"));
+    stream.create(new WatchRequest(ALL.span(), 0, 1, true, false, false, false, false));
+    stream.create(new WatchRequest(one, 0, 2, true, false, false, false, false));
+    stream.create(new WatchRequest(ALL.span(), 0, 3, false, false, false, false, false));
+    small.<Result>ask(reply -> node.write(new Operation.DeleteRange(ALL.span(), false), reply));
+    small.until("each watch has an answer", () -> answers.size() == 6);
+
+    var last =
+        answers.subList(3, 6).stream()
+            .sorted(Comparator.comparingLong(WatchAnswer::watchId))
+            .toList();
+    assertThat(last.get(0).cancelReason()).contains("the limit for watches");
+    assertThat(last.stream().map(answer -> answer.events().size())).containsExactly(0, 1, 16);
   }
 
   /// A client that reads its answer when it is told to.

@@ -28,6 +28,7 @@ import io.concordkv.proto.v1.ReadResponse;
 import io.concordkv.proto.v1.ReadVersion;
 import io.concordkv.proto.v1.ReleaseRequest;
 import io.concordkv.proto.v1.StoreGrpc;
+import io.concordkv.proto.v1.WatchRangeRequest;
 import io.concordkv.proto.v1.Write;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -345,6 +346,9 @@ final class StoreServiceIT {
     assertThat(read(with("token", token, in("e")), both).getResultsCount()).isEqualTo(2);
     assertThatThrownBy(() -> commit(channel, "e", "f"))
         .hasMessageContaining("keyspace e: etcdserver: user name is empty");
+    var watch = WatchRangeRequest.newBuilder().setRange(range("e", "k", "")).build();
+    assertThatThrownBy(() -> StoreGrpc.newBlockingStub(channel).watch(watch).next())
+        .hasMessage("INVALID_ARGUMENT: etcdserver: user name is empty");
   }
 
   @Test

@@ -29,7 +29,14 @@ public record HistoryPage(List<Revision> revisions, long through) {
   /// @param maxBytes limit of keys and values; the revision that reaches it is the last one
   /// @param wanted selects the keys
   /// @param previous whether events include the pair before the change
-  record Request(long from, int limit, long maxBytes, Predicate<Bytes> wanted, boolean previous) {}
+  /// @param maxRevisionBytes the page ends before a revision whose previous pairs exceed it
+  record Request(
+      long from,
+      int limit,
+      long maxBytes,
+      Predicate<Bytes> wanted,
+      boolean previous,
+      long maxRevisionBytes) {}
 
   static HistoryPage read(
       View view, KeyspaceFormat format, Request request, long revision, long compactRevision) {
@@ -61,6 +68,9 @@ public record HistoryPage(List<Revision> revisions, long through) {
           boolean previous = request.previous && at.main() - 1 >= compactRevision;
           var event = event(view, format, key, at, previous ? versions : null);
           bytes += bytes(event.pair()) + (event.previous() == null ? 0 : bytes(event.previous()));
+          if (previous && bytes > request.maxBytes + request.maxRevisionBytes) {
+            return new HistoryPage(revisions, current - 1);
+          }
           events.add(event);
         }
       }

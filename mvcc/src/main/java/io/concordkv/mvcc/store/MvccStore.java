@@ -363,7 +363,16 @@ public final class MvccStore {
   /// @param previous whether events include the pair before the change, unless that is compacted
   public Supplier<HistoryPage> history(
       long from, int limit, Predicate<Bytes> wanted, boolean previous) {
-    var request = new HistoryPage.Request(from, limit, options.historyBytes(), wanted, previous);
+    return history(from, limit, wanted, previous, MvccOptions.MAX_ANSWER_BYTES);
+  }
+
+  /// As [#history(long, int, Predicate, boolean)]. The page ends before a revision whose previous
+  /// pairs take more than `revisionBytes`, even if it is the first one.
+  public Supplier<HistoryPage> history(
+      long from, int limit, Predicate<Bytes> wanted, boolean previous, long revisionBytes) {
+    var request =
+        new HistoryPage.Request(
+            from, limit, options.historyBytes(), wanted, previous, revisionBytes);
     var view = engine.view();
     long revision = revision();
     long compactRevision = compactRevision();

@@ -34,6 +34,9 @@ final class RegisteredWatch {
   /// The position in the queue of lagging watches.
   long turn;
 
+  /// Whether its next read of the history is for this watch only.
+  boolean alone;
+
   /// Whether events were sent since the last progress interval.
   boolean fed;
 

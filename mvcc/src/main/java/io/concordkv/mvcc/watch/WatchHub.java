@@ -1,6 +1,8 @@
 package io.concordkv.mvcc.watch;
 
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Timer;
 import io.concordkv.base.env.Workers;
@@ -31,6 +33,7 @@ import java.util.random.RandomGenerator;
 ///    revisions published since then ([RecentRevisions]).
 /// 5. [#restored] cancels watches that need compacted revisions. The others continue at their next
 ///    revision.
+/// 6. A watch is cancelled if the previous pairs of one revision exceed its limit of memory.
 ///
 /// Invariants:
 /// - A watch receives every matching event exactly once, in the order of revisions.
@@ -195,7 +198,11 @@ public final class WatchHub {
     long era = store.era();
     var history =
         store.history(
-            group.getFirst().next, options.catchUpRevisions(), new WatchedKeys(group), previous);
+            group.getFirst().next,
+            options.catchUpRevisions(),
+            new WatchedKeys(group),
+            previous,
+            revisionBytes());
     var events = new CatchUpEvents(group);
     env.workers()
         .run(
@@ -203,6 +210,26 @@ public final class WatchHub {
             () -> events.read(history),
             env.loop(),
             read -> feed(group, 0, read, frozen, era));
+  }
+
+  /// Limit of the previous pairs in one revision. A deletion of a range can have any size.
+  private long revisionBytes() {
+    return env.memory().limitBytes(MemoryUse.WATCHES) / 2;
+  }
+
+  /// The first revision of a group exceeds [#revisionBytes()]. Its watches try it one by one, and
+  /// those that fail alone are cancelled.
+  private void oversized(List<RegisteredWatch> group) {
+    var first = group.getFirst();
+    if (group.size() > 1) {
+      group.forEach(watch -> watch.alone = watch.previous);
+    } else if (first.state == RegisteredWatch.State.LAGGING) {
+      first.stream.cancel(
+          first.id,
+          ("%s: the previous pairs of revision %d exceed %d bytes, half of the limit for watches."
+                  + " Read the range, and begin a new watch")
+              .formatted(ErrorCode.MEMORY_LIMIT.message(), first.next, revisionBytes()));
+    }
   }
 
   /// Sends the events of a read to its group, in steps between other tasks of the loop.
@@ -217,7 +244,11 @@ public final class WatchHub {
     }
     int to = Math.min(group.size(), from + FED_AT_ONCE);
     // If the content was replaced during the read, the result may have gaps.
-    if (era == store.era()) {
+    if (era == store.era()
+        && from == 0
+        && read.through() < Math.min(frozen, group.getFirst().next)) {
+      oversized(group);
+    } else if (era == store.era()) {
       group.subList(from, to).forEach(watch -> feed(watch, read, frozen));
       if (to < group.size()) {
         env.loop().post(() -> feed(group, to, read, frozen, era));
@@ -322,6 +353,14 @@ public final class WatchHub {
         }
         if (watch.next < store.compactRevision()) {
           tooLate.add(watch);
+          continue;
+        }
+        if (watch.alone && group.isEmpty()) {
+          watch.alone = false;
+          group.add(watch);
+          room = 0;
+          break;
+        } else if (watch.alone) {
           continue;
         }
         long from = group.isEmpty() ? watch.next : group.getFirst().next;

@@ -89,11 +89,15 @@ public final class WatchStream implements AutoCloseable {
   }
 
   public void cancel(long watchId) {
+    cancel(watchId, "");
+  }
+
+  void cancel(long watchId, String reason) {
     var watch = closed ? null : watches.remove(watchId);
     if (watch != null) {
       hub.stop(watch);
       sink.release(bytes(watch.span));
-      send(watchId, false, true, "");
+      send(watchId, false, true, reason);
     }
   }
 

@@ -47,16 +47,12 @@ final class ArrivingCall extends ServerStreamTracer {
   }
 
   /// Ends the call with an exception if the limit does not permit more bytes. grpc-java then frees
-  /// the message and sends the status.
+  /// the message and sends the status, without trailers: only the log names the limit.
   @Override
   public void inboundWireSize(long bytes) {
     if (arrival != null && !arrival.add(Math.max(bytes, LEAST_PART_BYTES))) {
-      throw refusal().asRuntimeException();
+      throw ErrorStatuses.of(ErrorCode.TOO_MANY_REQUESTS).asRuntimeException();
     }
-  }
-
-  static Status refusal() {
-    return ErrorStatuses.of(ErrorCode.TOO_MANY_REQUESTS);
   }
 
   @Override
