@@ -8,12 +8,20 @@ final class FlushWaiters {
 
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
 
+  private Runnable observer = () -> {};
+
+  /// Runs `next` with each [#tell].
+  void observe(Runnable next) {
+    observer = next;
+  }
+
   void add(long sequence, Runnable then) {
     waiting.add(new Waiting(sequence, then));
   }
 
   /// Runs the callbacks for writes up to `sequence`, which are in tables.
   void tell(long sequence) {
+    observer.run();
     while (!waiting.isEmpty() && waiting.element().sequence <= sequence) {
       waiting.remove().then.run();
     }

@@ -1,9 +1,11 @@
 package io.concordkv.storage.engine.lsm;
 
+import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.engine.lsm.level.ObsoleteFiles;
 import io.concordkv.storage.engine.lsm.level.TableCaches;
+import io.concordkv.storage.engine.lsm.manifest.Manifest;
 import io.concordkv.storage.engine.lsm.options.LsmOptions;
 import java.util.function.Supplier;
 
@@ -20,6 +22,19 @@ public final class LsmDirectory {
       Env env, String directory, LsmOptions options, TableCaches caches) {
     var found = LsmRecovery.deferred(env, directory, options, caches, true);
     return () -> new LsmEngine(env, options, found);
+  }
+
+  /// The durable mark of the engine in `directory`, without opening it; 0 if there is none or its
+  /// manifest is damaged. Blocks.
+  public static long durableMark(FileSystem files, String directory) {
+    try {
+      return files.exists(directory)
+          ? Manifest.look(files, directory, Manifest.MAIN_TREE).mark()
+          : 0;
+    } catch (CorruptionError _) {
+      // The opening of the engine reports the damage.
+      return 0;
+    }
   }
 
   /// Removes all files of an engine in `directory`, damaged or not. After an interruption the rest

@@ -76,11 +76,11 @@ public final class LsmEngine implements Engine {
   private final WriteThrottle throttle;
   final CompactionScheduler compactions;
 
-  private final MemtableList memtables;
+  final MemtableList memtables;
   private long stalledWrites;
   private WriteAhead log = WriteAhead.NONE;
   private @Nullable MemtableFlush flush;
-  private final FlushWaiters whenDurable = new FlushWaiters();
+  final FlushWaiters whenDurable = new FlushWaiters();
 
   private boolean flushWanted;
   private boolean replacing;
@@ -442,7 +442,7 @@ public final class LsmEngine implements Engine {
     if (flush == null && memtables.waiting() > 0) {
       var job = new MemtableFlush(store, memtables.oldest());
       flush = job;
-      log.await(() -> live.runSteps(job::next, this::wrote));
+      log.await(() -> live.runFlush(job::next, this::wrote));
     } else if (flush != null && flush.written && !flush.settled && compactions.areDone()) {
       commit(flush);
     }

@@ -118,7 +118,19 @@ final class MemtableList {
   }
 
   long bytes() {
-    return Arrays.stream(all).mapToLong(Memtable::bytes).sum();
+    return activeBytes() + frozenBytes();
+  }
+
+  long activeBytes() {
+    return all[0].bytes();
+  }
+
+  long frozenBytes() {
+    long bytes = 0;
+    for (int i = 1; i < all.length; i++) {
+      bytes += all[i].bytes();
+    }
+    return bytes;
   }
 
   /// The backlog of memtables from 0 to 1, where writers should stop. Half of the allowed memtables

@@ -15,6 +15,7 @@ import io.concordkv.testkit.Simulation;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /// Tests which table files an engine opens and reads, and when.
@@ -119,6 +120,32 @@ final class LsmOpeningTest {
       assertThat(disk.openFiles(".sst")).isEqualTo(5);
     }
     assertThat(disk.openFiles("")).isZero();
+  }
+
+  @Test
+  void many_engines_share_one_limit_of_open_files() {
+    var options = TinyOptions.of(SETTINGS + " separate-values-from=16");
+    var env = simulation.env("n1");
+    var caches = TableCaches.of(options.cache());
+    var engines =
+        IntStream.range(0, 40)
+            .mapToObj(i -> LsmDirectory.prepare(env, "state" + i, options, caches.share()).get())
+            .toList();
+    var value = Bytes.of("a value that has a file of its own");
+
+    for (int round = 0; round < 6; round++) {
+      for (var engine : engines) {
+        engine.write(new WriteBatch().put(key(round), value).mark(round + 1));
+        engine.rotateMemtable();
+      }
+      simulation.runFor(Duration.ofSeconds(10));
+    }
+
+    for (var engine : engines) {
+      assertThat(engine.durableMark()).isEqualTo(6);
+      IntStream.range(0, 6).forEach(i -> assertThat(engine.get(key(i))).isEqualTo(value));
+    }
+    assertThat(disk.openFiles("")).isEqualTo(5);
   }
 
   @Test

@@ -19,7 +19,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A block may have one entry in [BlockLinks], which is removed with it.
 public final class BlockCache {
-  private static final int SHARDS = 8;
+  private static final int MAX_SHARDS = 8;
+
+  /// A block must fit into a shard, and the filter of a large table has more than 1 MiB.
+  private static final long MIN_SHARD_BYTES = 4 << 20;
+
   private static final int BYTES_PER_BUCKET = 4096;
 
   /// The bits of a key for the offset in the table. The higher ones have the number of the view.
@@ -33,11 +37,11 @@ public final class BlockCache {
   private final LongAdder misses = new LongAdder();
 
   public BlockCache(long bytes) {
-    shards = new Shard[SHARDS];
+    shards = new Shard[Integer.highestOneBit(Math.clamp(bytes / MIN_SHARD_BYTES, 1, MAX_SHARDS))];
     views = new AtomicLong();
     view = 0;
-    for (int i = 0; i < SHARDS; i++) {
-      shards[i] = new Shard(bytes / SHARDS);
+    for (int i = 0; i < shards.length; i++) {
+      shards[i] = new Shard(bytes / shards.length);
     }
   }
 
@@ -55,7 +59,7 @@ public final class BlockCache {
   public @Nullable Block get(long table, long at) {
     long offset = at ^ view;
     long hash = hash(table, offset);
-    var block = shards[(int) (hash >>> 61)].get((int) hash, table, offset);
+    var block = shard(hash).get((int) hash, table, offset);
     (block == null ? misses : hits).increment();
     return block;
   }
@@ -63,7 +67,7 @@ public final class BlockCache {
   public void put(long table, long at, Block block) {
     long offset = at ^ view;
     long hash = hash(table, offset);
-    shards[(int) (hash >>> 61)].put((int) hash, table, offset, block);
+    shard(hash).put((int) hash, table, offset, block);
   }
 
   /// Lets entry `at` of `links` refer to a cached block until its eviction. An earlier link to the
@@ -71,7 +75,7 @@ public final class BlockCache {
   public void lead(BlockLinks links, int at, long table, long start) {
     long offset = start ^ view;
     long hash = hash(table, offset);
-    shards[(int) (hash >>> 61)].lead(links, at, (int) hash, table, offset);
+    shard(hash).lead(links, at, (int) hash, table, offset);
   }
 
   /// Counts a hit through a link.
@@ -96,6 +100,10 @@ public final class BlockCache {
   /// The number of misses.
   public long misses() {
     return misses.sum();
+  }
+
+  private Shard shard(long hash) {
+    return shards[(int) (hash >>> 61) & (shards.length - 1)];
   }
 
   private static long hash(long table, long offset) {

@@ -69,6 +69,15 @@ public final class CompactionScheduler {
 
   private int steps;
 
+  /// The turn among the engines of a node. It lasts until no compaction has a step left.
+  private enum Turn {
+    NONE,
+    REQUESTED,
+    GRANTED
+  }
+
+  private Turn turn = Turn.NONE;
+
   /// The number of aborted compactions whose files still exist.
   private int deleting;
 
@@ -326,9 +335,28 @@ public final class CompactionScheduler {
     Stream.concat(ready.stream(), done.stream()).forEach(job -> live.release(job.levels));
     ready.clear();
     done.clear();
+    resume();
   }
 
   private void resume() {
+    if (turn == Turn.GRANTED && ready.isEmpty() && steps == 0) {
+      turn = Turn.NONE;
+      store.caches().compactions().release();
+    } else if (turn == Turn.GRANTED) {
+      runSteps();
+    } else if (turn == Turn.NONE && !ready.isEmpty()) {
+      turn = Turn.REQUESTED;
+      store
+          .caches()
+          .compactions()
+          .acquire(() -> {
+            turn = Turn.GRANTED;
+            resume();
+          });
+    }
+  }
+
+  private void runSteps() {
     ready.sort(BY_URGENCY);
     int most = Math.max(1, options.compaction().maxConcurrent() - (flushing ? 1 : 0));
     while (steps < most && !ready.isEmpty()) {
@@ -357,12 +385,13 @@ public final class CompactionScheduler {
             finished(job);
             whenOneEnded.run();
           } else {
-            ready.add(job);
+            // An interval may have many compactions. Those with open files end first.
+            ready.add(store.ids().areDeterministic() ? 0 : ready.size(), job);
           }
           if (!store.isClosed()) {
             notifyIdle();
-            resume();
           }
+          resume();
         });
   }
 

@@ -89,6 +89,18 @@ public final class LiveTables {
     env.workers().run(Workers.Lane.BACKGROUND, work, env.loop(), then);
   }
 
+  /// As [#runSteps], when it is the turn of this engine to flush.
+  public <T> void runFlush(Supplier<Optional<T>> step, Consumer<T> then) {
+    var turns = store.caches().flushes();
+    turns.acquire(() ->
+        runSteps(
+            step,
+            result -> {
+              turns.release();
+              then.accept(result);
+            }));
+  }
+
   public <T> void runSteps(Supplier<Optional<T>> step, Consumer<T> then) {
     env.workers().runSteps(Workers.Lane.BACKGROUND, step, env.loop(), then);
   }

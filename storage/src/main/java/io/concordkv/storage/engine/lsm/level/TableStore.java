@@ -50,7 +50,7 @@ public final class TableStore {
     this.directory = directory;
     this.options = options.tables();
     this.values = options.values();
-    this.valueFiles = new ValueFiles(files, directory);
+    this.valueFiles = new ValueFiles(files, directory, caches.files());
     this.caches = caches;
     this.ids = ids;
     this.beforeFile = beforeFile;

@@ -36,8 +36,13 @@ public final class Manifest implements AutoCloseable {
   private long number;
   private long nextFile;
 
-  /// Null until a deferred manifest is written.
-  private volatile @Nullable StoredFile file;
+  /// Whether this process has written the file. A deferred manifest begins without that.
+  private volatile boolean begun;
+
+  /// Whether the file stays open between edits.
+  private boolean keptOpen = true;
+
+  private @Nullable StoredFile file;
 
   private long size;
   private long rewriteAt;
@@ -68,8 +73,16 @@ public final class Manifest implements AutoCloseable {
 
   /// As [#open], for a process with thousands of engines, most of which get no table for a long
   /// time. Writes nothing if the content is certainly durable, or if there is none; then not even
-  /// the directory has to exist. Call [#begin()] before any file is created in the directory.
+  /// the directory has to exist. Call [#begin()] before any file is created in the directory. The
+  /// file is open only during an edit.
   public static Manifest openDeferred(FileSystem files, String directory) {
+    var manifest = readDeferred(files, directory);
+    manifest.keptOpen = false;
+    manifest.release();
+    return manifest;
+  }
+
+  private static Manifest readDeferred(FileSystem files, String directory) {
     if (!files.exists(directory)) {
       return new Manifest(files, directory, 0, Collections.emptySortedMap(), 1);
     }
@@ -162,11 +175,12 @@ public final class Manifest implements AutoCloseable {
 
   /// Writes a deferred manifest. Any thread may call it.
   public void begin() {
-    if (file == null) {
+    if (!begun) {
       lock.lock();
       try {
-        if (file == null && !closed) {
+        if (!begun && !closed) {
           replace();
+          release();
         }
       } finally {
         lock.unlock();
@@ -191,23 +205,39 @@ public final class Manifest implements AutoCloseable {
         nextFile = next(nextFile, edit);
         unwritten = edit;
       }
-      var current = file;
-      if (current == null || size >= rewriteAt) {
+      if (!begun || size >= rewriteAt) {
         replace();
       } else {
+        var current =
+            file == null
+                ? files.open(ManifestFile.path(directory, number), FileSystem.Mode.WRITE)
+                : file;
+        file = current;
         long end = size + write(current, size, ManifestFile.edit(edit, number, size));
         current.sync();
         size = end + write(current, end, ManifestFile.confirmation(number, end));
+        if (!keptOpen) {
+          // The next edit opens the file again, and an encrypted file takes its content as synced.
+          current.sync();
+        }
       }
+      release();
       unwritten = null;
     } finally {
       lock.unlock();
     }
   }
 
+  private void release() {
+    if (!keptOpen && file != null) {
+      file.close();
+      file = null;
+    }
+  }
+
   private void replace() {
     var old = file;
-    if (old == null) {
+    if (!begun) {
       files.createDirectories(directory);
     }
     number++;
@@ -217,6 +247,7 @@ public final class Manifest implements AutoCloseable {
       number--;
       throw failed;
     }
+    begun = true;
     if (old != null) {
       old.close();
     }

@@ -7,8 +7,8 @@ import io.concordkv.base.env.StoredFile;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// The file of a table. It is open during reads and, depending on the [TableFileCache], for some
-/// time afterwards.
+/// The file of a table or of values. It is open during reads and, depending on the
+/// [TableFileCache], for some time afterwards.
 final class TableFile {
   private final TableFileCache all;
   private final FileSystem files;
@@ -45,7 +45,9 @@ final class TableFile {
       return files.open(path, FileSystem.Mode.READ);
     } catch (FileException e) {
       if (e.kind() == FileException.Kind.NOT_FOUND) {
-        throw TableFormat.missing(path);
+        throw path.endsWith(ValueFileFormat.SUFFIX)
+            ? TableFormat.damaged(path, 0, "tables refer to this value file, but it is missing")
+            : TableFormat.missing(path);
       }
       throw e;
     }

@@ -6,8 +6,8 @@ import java.util.LinkedHashSet;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// Keeps the most recently read table files open. A file is opened for a read. If there are too
-/// many, the least recently used one without a reader is closed. Thread-safe.
+/// Keeps the most recently read table and value files open. A file is opened for a read. If there
+/// are too many, the least recently used one without a reader is closed. Thread-safe.
 ///
 /// Concurrent reads may exceed the limit by the number of reading threads.
 public final class TableFileCache {

@@ -2,9 +2,7 @@ package io.concordkv.storage.engine.lsm.table;
 
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
-import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.StoredFile;
 import io.concordkv.storage.engine.lsm.block.BlockCodec;
 import io.concordkv.storage.engine.lsm.block.BlockHandle;
 import io.concordkv.storage.engine.lsm.block.Compression;
@@ -12,29 +10,30 @@ import io.concordkv.storage.engine.run.ValueReference;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/// A readable value file. Thread-safe. It is opened with the first read. All data is checked;
-/// damage is a `CorruptionError` and is never returned as data.
+/// A readable value file. Thread-safe. It is open during reads, and then as long as the
+/// [TableFileCache] permits. All data is checked; damage is a `CorruptionError` and is never
+/// returned as data.
 ///
 /// Values bypass the block cache. The operating system usually has them in memory, and a few large
 /// values would evict the indexes and filters of entire tables.
 public final class ValueFile {
-  private final FileSystem files;
+  private final TableFile file;
   private final String path;
   private final long id;
   private final long bytes;
-  private final ReentrantLock opening = new ReentrantLock();
-  private volatile @Nullable Opened opened;
+  private volatile ValueFileFormat.@Nullable Footer footer;
 
   /// The number of open tables that use the file, counted by [ValueFiles].
   int holders;
 
-  private record Opened(StoredFile file, ValueFileFormat.Footer footer) {}
-
   ValueFile(FileSystem files, String path, long id, long bytes) {
-    this.files = files;
+    this(new TableFileCache(1), files, path, id, bytes);
+  }
+
+  ValueFile(TableFileCache cache, FileSystem files, String path, long id, long bytes) {
+    this.file = new TableFile(cache, files, path);
     this.path = path;
     this.id = id;
     this.bytes = bytes;
@@ -63,14 +62,13 @@ public final class ValueFile {
 
   /// Reads a value.
   Bytes read(ValueReference reference) {
-    return Bytes.wrap(load(open().file, new BlockHandle(reference.offset(), reference.length())));
+    return Bytes.wrap(load(new BlockHandle(reference.offset(), reference.length())));
   }
 
   /// The locations of all values, in the order of their writes. Reads no values.
   public List<ValueReference> references() {
-    var open = open();
-    var lengths = open.footer.lengths();
-    var in = new ByteReader(Bytes.wrap(load(open.file, lengths)));
+    var lengths = footer().lengths();
+    var in = new ByteReader(Bytes.wrap(load(lengths)));
     var found = new ArrayList<ValueReference>();
     long at = 0;
     for (long left = in.varint(); left > 0; left--) {
@@ -109,7 +107,7 @@ public final class ValueFile {
       if (known == null) {
         known = file.references();
         references = known;
-        return file.open().footer.lengths().length();
+        return file.footer().lengths().length();
       }
       if (checked == known.size()) {
         return 0;
@@ -125,7 +123,7 @@ public final class ValueFile {
     var value = read(reference);
     var type = ByteBuffer.allocate(1);
     long end = reference.offset() + reference.length();
-    open().file.read(end - BlockCodec.TRAILER_BYTES, type);
+    file.read(open -> open.read(end - BlockCodec.TRAILER_BYTES, type));
     var compression = Compression.of(type.get(0));
     return new TableLayout.Part(
         reference.offset(),
@@ -136,55 +134,21 @@ public final class ValueFile {
 
   /// Closes the file after the last read.
   public void close() {
-    opening.lock();
-    try {
-      var open = opened;
-      opened = null;
-      if (open != null) {
-        open.file.close();
-      }
-    } finally {
-      opening.unlock();
-    }
+    file.close();
   }
 
-  private Opened open() {
-    var open = opened;
-    if (open != null) {
-      return open;
+  /// The first read checks the footer. Concurrent loads have equal results.
+  private ValueFileFormat.Footer footer() {
+    var known = footer;
+    if (known == null) {
+      known = file.read(open -> ValueFileFormat.Footer.read(open, id, bytes));
+      footer = known;
     }
-    opening.lock();
-    try {
-      open = opened;
-      if (open == null) {
-        open = openFile();
-        opened = open;
-      }
-      return open;
-    } finally {
-      opening.unlock();
-    }
+    return known;
   }
 
-  private Opened openFile() {
-    StoredFile file;
-    try {
-      file = files.open(path, FileSystem.Mode.READ);
-    } catch (FileException e) {
-      if (e.kind() == FileException.Kind.NOT_FOUND) {
-        throw TableFormat.damaged(path, 0, "tables refer to this value file, but it is missing");
-      }
-      throw e;
-    }
-    try {
-      return new Opened(file, ValueFileFormat.Footer.read(file, id, bytes));
-    } catch (Throwable damaged) {
-      file.close();
-      throw damaged;
-    }
-  }
-
-  private byte[] load(StoredFile file, BlockHandle handle) {
-    return TableBlocks.load(file, id, bytes, handle);
+  private byte[] load(BlockHandle handle) {
+    var _ = footer();
+    return file.read(open -> TableBlocks.load(open, id, bytes, handle));
   }
 }

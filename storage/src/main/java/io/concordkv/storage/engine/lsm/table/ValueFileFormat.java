@@ -19,7 +19,7 @@ public final class ValueFileFormat {
   /// The number of footer bytes before the checksum.
   private static final int COVERED_BYTES = 28;
 
-  private static final String SUFFIX = ".values";
+  static final String SUFFIX = ".values";
 
   private ValueFileFormat() {}
 

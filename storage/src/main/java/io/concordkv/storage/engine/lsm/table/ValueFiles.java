@@ -11,12 +11,20 @@ import java.util.concurrent.locks.ReentrantLock;
 public final class ValueFiles {
   private final FileSystem files;
   private final String directory;
+  private final TableFileCache cache;
   private final ReentrantLock lock = new ReentrantLock();
 
   /// By path.
   private final TreeMap<String, ValueFile> open = new TreeMap<>();
 
+  /// Keeps each file open as long as a table uses it.
   public ValueFiles(FileSystem files, String directory) {
+    this(files, directory, new TableFileCache(Integer.MAX_VALUE));
+  }
+
+  /// @param cache limits the open files
+  public ValueFiles(FileSystem files, String directory, TableFileCache cache) {
+    this.cache = cache;
     this.files = files;
     this.directory = directory;
   }
@@ -31,7 +39,7 @@ public final class ValueFiles {
         var file =
             open.computeIfAbsent(
                 ValueFileFormat.path(directory, id, copies),
-                path -> new ValueFile(files, path, id, use.fileBytes()));
+                path -> new ValueFile(cache, files, path, id, use.fileBytes()));
         file.holders++;
         held.add(file);
       }
