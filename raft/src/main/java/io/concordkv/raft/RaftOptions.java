@@ -19,6 +19,18 @@ public record RaftOptions(
     Check.that(maxInflightMessages > 0, "maxInflightMessages is positive");
   }
 
+  public RaftOptions withMaxInflightBytes(long bytes) {
+    return new RaftOptions(
+        heartbeatTicks,
+        maxAppendBytes,
+        maxInflightMessages,
+        bytes,
+        maxUncommittedBytes,
+        maxCommittedBytes,
+        maxWaitingBytes,
+        probeEntries);
+  }
+
   public RaftOptions withMaxUncommittedBytes(long bytes) {
     return new RaftOptions(
         heartbeatTicks,

@@ -29,7 +29,20 @@ final class CatchUpWindow {
       entries += applied.size();
       bytes += appliedBytes;
     }
-    while (entries > maxEntries || bytes > maxBytes) {
+    return shrink(maxBytes);
+  }
+
+  /// Drops at least `droppedBytes` of the oldest entries, or all. Returns as [#add].
+  long drop(long droppedBytes) {
+    return shrink(Math.max(0, bytes - droppedBytes));
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  private long shrink(long keptBytes) {
+    while (entries > maxEntries || bytes > keptBytes) {
       var oldest = batches.remove();
       entries -= oldest.entries;
       bytes -= oldest.bytes;

@@ -1,5 +1,6 @@
 package io.concordkv.replica;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.InvariantError;
 import io.concordkv.raft.Entry;
@@ -9,6 +10,7 @@ import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.GroupWriter.Written;
 import io.concordkv.replica.wire.LogRecord;
 import io.concordkv.storage.wal.WalDamage;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,9 @@ final class GroupLog {
   private boolean suspect;
   private @Nullable WalDamage damage;
   private boolean voteKnown = true;
+
+  /// Entries up to this index may lack their commands.
+  private long skippedTo;
 
   GroupLog(long group) {
     this.group = group;
@@ -52,6 +57,41 @@ final class GroupLog {
       case LogRecord.Suspect(var now) -> suspect = now;
       case LogRecord.Removed _ -> throw new InvariantError("a removed replica has no log");
     }
+  }
+
+  /// A copy of `record` that retains no buffer of the log, and no commands up to the index `upTo`.
+  /// The durable state must contain that index, and [#trimSkipped] must follow the last record.
+  LogRecord withoutCommands(LogRecord record, long upTo) {
+    if (!(record instanceof LogRecord.Append(var state, var previous, var appended))) {
+      return record;
+    }
+    var kept = new ArrayList<Entry>(appended.size());
+    for (var entry : appended) {
+      boolean skipped = entry.index() <= upTo && entry.kind() == Entry.Kind.COMMAND;
+      skippedTo = skipped ? Math.max(skippedTo, entry.index()) : skippedTo;
+      var payload = skipped ? Bytes.EMPTY : entry.payload().detached();
+      kept.add(new Entry(entry.index(), entry.term(), entry.kind(), payload));
+    }
+    return new LogRecord.Append(state, previous, kept);
+  }
+
+  /// Lets the log start behind the entries without commands, so that nobody applies or sends them.
+  ///
+  /// @param applied the index of the state. It is lower if the state was damaged and is discarded
+  void trimSkipped(long applied) {
+    if (start == null || log == null) {
+      return;
+    }
+    long upTo = Math.min(skippedTo, log.last().index());
+    if (upTo <= log.before().index()) {
+      return;
+    } else if (upTo > Math.max(applied, hardState().committed())) {
+      throw new CorruptionError(
+          "the damaged state of group %x is discarded: start the member again".formatted(group));
+    }
+    var positions = new AppliedPositions(start);
+    positions.add(log.entries());
+    trim(positions.at(upTo));
   }
 
   /// Records of this or other groups may be missing here.

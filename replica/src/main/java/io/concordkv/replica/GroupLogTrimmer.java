@@ -21,6 +21,7 @@ final class GroupLogTrimmer {
   private final GroupWriter writer;
   private final AppliedPositions history;
   private final CatchUpWindow catchUp;
+  private final LogMemory.Group memory;
   private final RaftNode raft;
   private final Runnable freed;
   private boolean trimming;
@@ -37,6 +38,7 @@ final class GroupLogTrimmer {
       GroupWriter writer,
       RaftNode raft,
       ReplicaRecovery recovery,
+      LogMemory logMemory,
       Runnable freed) {
     this.env = env;
     this.wal = wal;
@@ -50,6 +52,7 @@ final class GroupLogTrimmer {
     long start = recovery.start().last().index();
     history = new AppliedPositions(recovery.start());
     catchUp = new CatchUpWindow(config.catchUpEntries(), config.catchUpBytes(), start);
+    memory = logMemory.add(raft, catchUp);
     flushedAt = applying.now().last().index();
     var applied = recovery.entries().subList(0, (int) (applying.reported() - start));
     long bytes = 0;
@@ -59,11 +62,17 @@ final class GroupLogTrimmer {
     keep(applied, bytes);
   }
 
+  /// The entries of this group in memory.
+  LogMemory.Group memory() {
+    return memory;
+  }
+
   /// The log restarts behind `mark`, with a durable state from another member.
   void restart(SnapshotMark mark) {
     writer.restart(mark);
     history.restart(mark);
     catchUp.restart(mark.last().index());
+    memory.countApplied();
     replaced(mark.last().index());
   }
 
@@ -78,6 +87,7 @@ final class GroupLogTrimmer {
     if (env.fault("replica/short-memory")) {
       catchUp.restart(index);
       raft.trim(index);
+      memory.countApplied();
     }
     long begun = Math.max(flushedAt, machine.durableIndex());
     if (index - begun >= flushEntries || env.fault("replica/early-flush")) {
@@ -89,6 +99,7 @@ final class GroupLogTrimmer {
   private void keep(List<Entry> applied, long bytes) {
     history.add(applied);
     raft.trim(catchUp.add(applied, bytes));
+    memory.countApplied();
   }
 
   /// Releases everything before `position` of the log.

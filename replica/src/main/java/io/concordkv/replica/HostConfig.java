@@ -2,6 +2,7 @@ package io.concordkv.replica;
 
 import io.concordkv.storage.wal.WalOptions;
 import java.time.Duration;
+import java.util.function.LongUnaryOperator;
 
 /// The settings that the groups of a loop share.
 ///
@@ -10,10 +11,29 @@ import java.time.Duration;
 /// @param tick duration of a Raft tick
 /// @param silentTicks ticks without a frame after which quiesced groups consider a node dead
 /// @param snapshotBytesPerSecond limit for all outgoing snapshots together; 0: no limit
+/// @param durableIndex returns the index up to which the state of a group is durable, before the
+///   group starts; 0: unknown. It may block
 public record HostConfig(
     long node,
     String directory,
     Duration tick,
     int silentTicks,
     WalOptions wal,
-    long snapshotBytesPerSecond) {}
+    long snapshotBytesPerSecond,
+    LongUnaryOperator durableIndex) {
+  /// For states that are not known before their groups start: the whole log must fit into memory.
+  public HostConfig(
+      long node,
+      String directory,
+      Duration tick,
+      int silentTicks,
+      WalOptions wal,
+      long snapshotBytesPerSecond) {
+    this(node, directory, tick, silentTicks, wal, snapshotBytesPerSecond, _ -> 0);
+  }
+
+  public HostConfig withDurableIndex(LongUnaryOperator durableIndex) {
+    return new HostConfig(
+        node, directory, tick, silentTicks, wal, snapshotBytesPerSecond, durableIndex);
+  }
+}

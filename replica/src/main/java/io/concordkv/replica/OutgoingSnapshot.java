@@ -57,6 +57,7 @@ final class OutgoingSnapshot {
 
   private final Env env;
   private final StreamId id;
+  private final long member;
   private final SnapshotSource source;
   private final SendBudget budget;
   private final long patienceTicks;
@@ -64,6 +65,10 @@ final class OutgoingSnapshot {
   private final Consumer<Boolean> ended;
   private final ArrayDeque<Item> underWay = new ArrayDeque<>();
   private long firstUnderWay;
+
+  /// Whether the [SendBudget] has let this stream begin.
+  private boolean begun;
+
   private boolean reading;
   private boolean readAll;
   private boolean over;
@@ -85,6 +90,7 @@ final class OutgoingSnapshot {
   OutgoingSnapshot(
       Env env,
       StreamId id,
+      long member,
       SnapshotSource source,
       SendBudget budget,
       long patienceTicks,
@@ -92,6 +98,7 @@ final class OutgoingSnapshot {
       Consumer<Boolean> ended) {
     this.env = env;
     this.id = id;
+    this.member = member;
     this.source = source;
     this.budget = budget;
     this.patienceTicks = patienceTicks;
@@ -213,7 +220,8 @@ final class OutgoingSnapshot {
     if (over || reading || readAll || underWay.size() >= WINDOW || !budget.open()) {
       return;
     }
-    if (!source.isReady()) {
+    begun = begun || budget.beginStream(member);
+    if (!begun || !source.isReady()) {
       return;
     }
     reading = true;
@@ -286,6 +294,9 @@ final class OutgoingSnapshot {
   }
 
   private void closeWhenIdle() {
+    if (begun) {
+      budget.endStream(member);
+    }
     if (!reading) {
       source.close();
     }

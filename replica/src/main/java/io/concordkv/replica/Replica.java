@@ -20,7 +20,6 @@ import io.concordkv.storage.wal.Wal;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.function.Consumer;
@@ -58,9 +57,7 @@ public final class Replica {
   private final SnapshotInstaller installing;
   private final Quiescence quiescence;
   private final LeaderContact contact;
-
-  /// Outputs of Raft that are not yet durable, oldest first.
-  private final ArrayDeque<Ready> unsynced = new ArrayDeque<>(1);
+  private final UnsyncedOutputs unsynced;
 
   private boolean scheduled;
   private boolean started;
@@ -81,6 +78,7 @@ public final class Replica {
       StateMachine machine,
       ReplicaRecovery recovery,
       SendBudget budget,
+      LogMemory memory,
       LongPredicate lives,
       Consumer<Replica> wake,
       Runnable logFreed) {
@@ -103,6 +101,7 @@ public final class Replica {
             recovery.hardState(),
             Math.max(applied.last().index(), start));
     writer = new GroupWriter(env, wal, config.group(), recovery);
+    unsynced = new UnsyncedOutputs(wal, this::complete, this::wake);
     applying = new EntryApplier(machine, Math.max(applied.last().index(), start), this::applied);
     reads =
         new ReadIndexRequests(
@@ -129,6 +128,7 @@ public final class Replica {
             writer,
             raft,
             recovery,
+            memory,
             logFreed);
     installing =
         new SnapshotInstaller(
@@ -145,12 +145,16 @@ public final class Replica {
     if (!started || closed) {
       return new ProposeResult.NotLeader(0);
     }
-    if (wal.overloaded() || env.fault("replica/overloaded")) {
+    if (wal.overloaded()
+        || env.fault("replica/overloaded")
+        || (leads() && !trimming.memory().admits(Entry.bytes(command)))) {
       return new ProposeResult.Overloaded();
     }
     var result = raft.propose(List.of(command));
     if (result instanceof ProposeResult.Accepted) {
       wake.accept(this);
+    } else {
+      trimming.memory().countUnapplied();
     }
     return result;
   }
@@ -279,7 +283,10 @@ public final class Replica {
     }
     contact.heard(from == leader);
     if (frame.kind() <= MessageCodec.LAST_KIND) {
-      raft.step(MessageCodec.decode(from, config.raft().id(), frame));
+      var message = MessageCodec.decode(from, config.raft().id(), frame);
+      if (trimming.memory().admits(message)) {
+        raft.step(message);
+      }
       wake.accept(this);
     } else {
       installing.receive(from, frame);
@@ -331,6 +338,10 @@ public final class Replica {
     return role == Role.LEADER;
   }
 
+  boolean leadsMember(long node) {
+    return leads() && members().contains(node);
+  }
+
   /// On the leader: whether no work is in progress and every live member has all entries.
   boolean mayQuiesce() {
     return leads() && quiet() && quiescence.possible();
@@ -378,6 +389,7 @@ public final class Replica {
       handle(raft.ready());
     }
     codec.forget();
+    trimming.memory().countUnapplied();
     installing.renew();
     if (suspect && !raft.status().suspect()) {
       suspect = false;
@@ -393,6 +405,8 @@ public final class Replica {
 
   void close() {
     closed = true;
+    unsynced.close();
+    trimming.memory().close();
     installing.streams().close();
     reads.close();
   }
@@ -451,27 +465,7 @@ public final class Replica {
   void persist(Ready ready) {
     writer.write(ready, raft);
     times.appended(ready.entries(), env.clock().nanos());
-    if (ready.mustSync()) {
-      unsynced.add(ready);
-      wal.sync(wal.end(), () -> durable(ready.number()));
-    } else if (unsynced.isEmpty()) {
-      complete(ready);
-    } else {
-      unsynced.add(ready); // its messages must not overtake earlier ones
-    }
-  }
-
-  private void durable(long number) {
-    if (closed) {
-      return;
-    }
-    for (var next = unsynced.peek();
-        next != null && (next.number() <= number || !next.mustSync());
-        next = unsynced.peek()) {
-      unsynced.remove();
-      complete(next);
-    }
-    wake.accept(this);
+    unsynced.add(ready);
   }
 
   private void complete(Ready ready) {

@@ -53,6 +53,8 @@ public final class ReplicaHost implements AutoCloseable {
   private final StoreLiveness liveness;
   private final QuiesceFrame.Beat beat;
   private final SendBudget budget;
+  private final LogMemory memory;
+  private final ReplayLimit replayLimit;
   private final TickTimer ticks;
   private final EarlyVotes earlyVotes = new EarlyVotes();
   private final List<WalDamage> damages = new ArrayList<>();
@@ -79,8 +81,9 @@ public final class ReplicaHost implements AutoCloseable {
     this.others = others;
     liveness = new StoreLiveness(config.silentTicks());
     beat = new QuiesceFrame.Beat(env.random("replica/life").nextLong() | 1);
-    long millis = Math.max(1, config.tick().toMillis());
-    budget = new SendBudget(Math.ceilDiv(config.snapshotBytesPerSecond() * millis, 1000));
+    budget = SendBudget.of(config, env.memory());
+    memory = new LogMemory(env.memory());
+    replayLimit = new ReplayLimit(env, config.durableIndex());
     wal = Wal.openAt(env, config.directory(), config.wal(), this::replay, this::damaged);
     known = new TreeSet<>(logs.keySet());
     ticks =
@@ -136,6 +139,11 @@ public final class ReplicaHost implements AutoCloseable {
   /// Reports each quiesced group that wakes to `observer`. On the loop.
   public void onWake(LongConsumer observer) {
     woken = observer;
+  }
+
+  /// The size of the entries of all groups that are not yet applied.
+  public long unappliedBytes() {
+    return memory.unappliedBytes();
   }
 
   /// Whether the log has records of `group`.
@@ -230,6 +238,7 @@ public final class ReplicaHost implements AutoCloseable {
             machine,
             recovery,
             budget,
+            memory,
             liveness::lives,
             this::wake,
             () -> freed = true);
@@ -298,7 +307,8 @@ public final class ReplicaHost implements AutoCloseable {
         tombstones.add(record.group(), term, replayed, damages.size());
       }
     } else {
-      logs.computeIfAbsent(record.group(), this::newLog).add(decoded, replayed);
+      var log = logs.computeIfAbsent(record.group(), this::newLog);
+      log.add(log.withoutCommands(decoded, replayLimit.skippedUpTo(record)), replayed);
     }
     replayed = end;
   }
@@ -320,7 +330,7 @@ public final class ReplicaHost implements AutoCloseable {
     }
     if (liveness.heard(from)) {
       // Leaders may have quiesced while the node was dead. If it restarts, its member is active.
-      wakeAll(replica -> leadsMember(replica, from));
+      wakeAll(replica -> replica.leadsMember(from));
     }
     if (frame.kind() >= FIRST_NODE_KIND) {
       others.receive(from, frame);
@@ -333,15 +343,11 @@ public final class ReplicaHost implements AutoCloseable {
         var told = (QuiesceFrame.Beat) QuiesceFrame.decode(frame);
         if (liveness.beat(from, told.life())) {
           // A member there may have lost entries, and only a message of its leader shows that.
-          wakeAll(replica -> replica.leader() == from || leadsMember(replica, from));
+          wakeAll(replica -> replica.leader() == from || replica.leadsMember(from));
         }
       }
       default -> toReplica(from, frame);
     }
-  }
-
-  private static boolean leadsMember(Replica replica, long node) {
-    return replica.leads() && replica.members().contains(node);
   }
 
   private void toReplica(long from, Frame frame) {
@@ -479,17 +485,10 @@ public final class ReplicaHost implements AutoCloseable {
 
   /// Deletes the segments that no group needs. A group that is not started needs all of them.
   private void trimWal() {
-    if (closed || !logs.isEmpty()) {
+    if (closed || !logs.isEmpty() || replicas.isEmpty()) {
       return;
     }
-    long free = Long.MAX_VALUE;
-    for (var replica : replicas.values()) {
-      free = Math.min(free, replica.released());
-    }
-    if (free == Long.MAX_VALUE) {
-      return;
-    }
-    long to = free;
+    long to = replicas.values().stream().mapToLong(Replica::released).min().orElseThrow();
     if (tombstones.moveBehind(wal.segmentStart(to), wal)) {
       wal.sync(wal.end(), () -> wal.trim(to));
     } else {

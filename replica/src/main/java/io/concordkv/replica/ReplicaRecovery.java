@@ -88,6 +88,7 @@ record ReplicaRecovery(
     }
     log.complete();
     boolean bridged = log.bridge(applied);
+    log.trimSkipped(appliedIndex);
     boolean suspect = lost || log.suspect() || (log.damage() != null && !log.exact());
     var start = log.start();
     boolean lacksState = start != null && appliedIndex < start.last().index();

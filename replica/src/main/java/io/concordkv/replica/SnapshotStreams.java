@@ -94,6 +94,7 @@ final class SnapshotStreams {
         new OutgoingSnapshot(
             env,
             id,
+            member,
             machine.snapshot(from, isWitness(member)),
             budget,
             patienceTicks,

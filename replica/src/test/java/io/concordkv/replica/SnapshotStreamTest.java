@@ -126,7 +126,7 @@ final class SnapshotStreamTest {
         new SnapshotStreams(
             env,
             machine,
-            new SendBudget(0),
+            new SendBudget(0, 2),
             new SplittableRandom(1),
             10,
             new SnapshotStreams.Owner() {

@@ -88,6 +88,22 @@ public final class MemoryBudget {
     return Math.max(0, Math.min(available, limitBytes(use) - held));
   }
 
+  /// The most that `use` may hold while the other uses keep their memory.
+  public synchronized long allowedBytes(MemoryUse use) {
+    long guaranteed = guaranteedBytes(use);
+    long others = borrowed - Math.max(0, account(use).usedBytes - guaranteed);
+    return Math.min(limitBytes(use), guaranteed + Math.max(0, poolBytes - others));
+  }
+
+  /// The memory that no use holds now, including unused guarantees. It may be negative.
+  public synchronized long unusedBytes() {
+    long unused = totalBytes;
+    for (var account : accounts.values()) {
+      unused -= account.usedBytes;
+    }
+    return unused;
+  }
+
   /// Reserves `bytes` if they are free, and else nothing.
   public synchronized boolean tryReserve(MemoryUse use, long bytes) {
     if (bytes > freeBytes(use)) {

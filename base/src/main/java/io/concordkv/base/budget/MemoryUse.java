@@ -7,8 +7,10 @@ package io.concordkv.base.budget;
 public enum MemoryUse {
   /// Writes of all shards that are not yet in tables.
   MEMTABLES("memtables", 10, 20),
-  /// Blocks of tables, recent pairs and log entries.
-  CACHES("caches", 8, 12),
+  /// Blocks of tables and recent pairs. They never borrow, since nothing makes them give way.
+  CACHES("caches", 10, 10),
+  /// Raft entries that are not yet applied, or that slow followers may need.
+  LOG("log entries", 5, 20),
   /// Replicas, users, roles, leases and the index of live keys.
   STATE("keys, leases, users and replicas", 12, 55),
   /// Requests from their first byte until their answer.

@@ -1,6 +1,7 @@
 package io.concordkv.cli.process;
 
 import io.concordkv.base.NetworkUrl;
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.cli.config.ServerOptions;
 import io.concordkv.node.MemberDialer;
@@ -54,15 +55,16 @@ final class PeerDialer implements MemberDialer {
         PeerTransport.open(
             env.loop(),
             PeerConfig.of(
-                self,
-                cluster,
-                directoryId,
-                advertised == null
-                    ? ""
-                    : "%s:%d".formatted(advertised.getHostString(), advertised.getPort()),
-                ListenAddresses.of(options.listenPeer()),
-                env.random("dial"),
-                problem -> LOG.warn("peers problem=\"{}\"", problem)),
+                    self,
+                    cluster,
+                    directoryId,
+                    advertised == null
+                        ? ""
+                        : "%s:%d".formatted(advertised.getHostString(), advertised.getPort()),
+                    ListenAddresses.of(options.listenPeer()),
+                    env.random("dial"),
+                    problem -> LOG.warn("peers problem=\"{}\"", problem))
+                .withQueuesUpTo(env.memory().limitBytes(MemoryUse.LOG)),
             wire(),
             env.fileBudget());
     opened.onExpelled(expelled);

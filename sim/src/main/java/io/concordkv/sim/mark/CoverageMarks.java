@@ -11,6 +11,7 @@ public final class CoverageMarks {
           "fault/replica/overloaded",
           "fault/replica/read-refused",
           "fault/replica/short-memory",
+          "fault/replica/skip-commands",
           "fault/replica/unreachable",
           "fault/snapshot/early-repeat",
           "fault/snapshot/given-up",

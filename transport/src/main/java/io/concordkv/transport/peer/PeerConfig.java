@@ -85,6 +85,25 @@ public record PeerConfig(
         problems);
   }
 
+  /// These settings with queues of at most `bytes`.
+  public PeerConfig withQueuesUpTo(long bytes) {
+    return new PeerConfig(
+        self,
+        cluster,
+        directoryId,
+        advertised,
+        listen,
+        peers,
+        maxFrameBytes,
+        queueFrames,
+        Math.min(queueBytes, bytes),
+        firstBackoff,
+        maxBackoff,
+        timeout,
+        random,
+        problems);
+  }
+
   /// Limit of the queued bytes on a lane to one peer, and of the received bytes of one connection
   /// that wait to be handled. A larger frame is accepted when no other frame waits.
   long queueBytes(Lane lane) {
