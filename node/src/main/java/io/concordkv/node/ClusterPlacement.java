@@ -238,7 +238,9 @@ public final class ClusterPlacement {
 
   private List<PlacementNode> nodes(ShardMap map) {
     return survey.voters().stream()
-        .map(node -> PlacementNode.of(map, node, false, survey.isAlive(node)))
+        .map(node ->
+            PlacementNode.of(
+                map, node, false, survey.isAlive(node) && survey.capacity().hasRoom(map, node)))
         .toList();
   }
 

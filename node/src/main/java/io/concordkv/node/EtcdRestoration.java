@@ -6,6 +6,7 @@ import io.concordkv.mvcc.store.KeyspaceImport;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
+import io.concordkv.node.limits.NodeSizes;
 import io.concordkv.node.shard.MembershipReset;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.lsm.LsmEngine;
@@ -49,7 +50,8 @@ public final class EtcdRestoration {
     this.snapshot = snapshot;
     this.revisionBump = revisionBump;
     this.then = then;
-    engine = LsmEngine.openDeterministic(env, "state", config.lsm());
+    engine =
+        LsmEngine.openDeterministic(env, "state", NodeSizes.forImport(config.lsm(), env.memory()));
     keyspace = new KeyspaceImport(config.mvcc(), snapshot.finishedCompaction());
     versions = snapshot.versions();
   }

@@ -62,12 +62,10 @@ import io.concordkv.raft.LogPosition;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.Replica;
 import io.concordkv.replica.ReplicaHost;
-import io.concordkv.storage.engine.lsm.LsmEngine;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 
 /// One shard on this node, and everything that serves it: its replica in the Raft group, the state
 /// machine, the requests that wait, watches, leases, members and maintenance.
@@ -113,12 +111,12 @@ public final class HostedShard implements EtcdStore {
   private final MembershipMaintenance members;
   private final LeadershipTransfer leadershipTransfer;
   private final ReadinessListeners readiness;
-  private final ReplicatedMaintenance maintenance;
+  final ReplicatedMaintenance maintenance;
   private final CorruptionRepair corruptionRepair;
   private final NodeDiagnostics diagnostics;
   private final NodeSnapshots snapshots;
   private final EtcdSnapshots etcdSnapshots;
-  private final StorageQuota quota;
+  final StorageQuota quota;
   private final MemberComparison comparison;
   private final ClusterAlarms alarms;
   private KnownLeader leadership = KnownLeader.UNKNOWN;
@@ -134,7 +132,7 @@ public final class HostedShard implements EtcdStore {
       NodeConfig config,
       Bootstrap bootstrap,
       ShardSite site,
-      Supplier<LsmEngine> engine,
+      ShardEngines engine,
       MemberIdentity identity,
       ReplicaHost host,
       Transport transport,
@@ -171,7 +169,6 @@ public final class HostedShard implements EtcdStore {
     reads = new LinearizableReads(config, clock, replica);
     access = new AccessControl(requests, stateMachine, reads);
     guard = new CallerGuard(access, stateMachine);
-    accounts = new UserAccounts(requests, access, stateMachine, reads, writes, headers::latest);
     var admission = new ReadAdmission(replica, reads, this::isWitness);
     corruptionRepair =
         new CorruptionRepair(
@@ -180,6 +177,8 @@ public final class HostedShard implements EtcdStore {
     keyspaceReads =
         new KeyspaceReads(env, config, site.keyspace(), stateMachine, damage()::stateDamaged);
     quota = new StorageQuota(scans, identity.member(), limits.quotaBytes(), stateMachine, writes);
+    accounts =
+        new UserAccounts(requests, access, stateMachine, reads, writes, quota, headers::latest);
     var keyspaceWrites =
         new KeyspaceWrites(config.mvcc(), store, keyspaceReads, writes, quota, this::isWitness);
     compactionWaiters = new CompactionWaiters(config, clock, stateMachine);
@@ -337,11 +336,6 @@ public final class HostedShard implements EtcdStore {
   @Override
   public long quotaBytes() {
     return quota.quotaBytes();
-  }
-
-  /// Sets the storage quota; 0: none. On the loop.
-  void limit(long quotaBytes) {
-    quota.limit(quotaBytes);
   }
 
   @Override

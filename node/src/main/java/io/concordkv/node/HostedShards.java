@@ -1,6 +1,5 @@
 package io.concordkv.node;
 
-import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.node.api.Bootstrap;
@@ -10,6 +9,7 @@ import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.intent.ReadBarriers;
+import io.concordkv.node.limits.NodeLimits;
 import io.concordkv.node.maintenance.SweepRounds;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.members.JoiningReplicas;
@@ -19,8 +19,6 @@ import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.node.transaction.LocalShard;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.storage.engine.lsm.LsmDirectory;
-import io.concordkv.storage.engine.lsm.LsmEngine;
-import io.concordkv.storage.engine.lsm.level.TableCaches;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import java.util.ArrayList;
@@ -32,7 +30,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
-import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -71,6 +68,7 @@ final class HostedShards {
   private final Transport transport;
   private final HostedShard defaultShard;
   private final FeatureLevels levels;
+  private final ShardLimits limits;
   private final TreeMap<Long, HostedShard> shards = new TreeMap<>();
   private final SweepRounds<HostedShard> rounds = new SweepRounds<>(DefaultShardPace::isIdle);
   private final DefaultShardPace pace = new DefaultShardPace();
@@ -122,13 +120,15 @@ final class HostedShards {
             config,
             bootstrap,
             site,
-            () -> LsmEngine.openDeterministic(env, site.state(), config.lsm()),
+            ShardEngines.ofDefault(env, site, config.lsm()),
             identity,
             host,
             transport,
             new FollowingDialer(dialer, this::followSoon));
     levels =
         new FeatureLevels(env.clock(), identity.member(), defaultShard.stateMachine(), transport);
+    limits = new ShardLimits(new NodeLimits(env, config, host), config.background().quotaBytes());
+    limits.add(defaultShard, map);
     shards.put(defaultShard.id(), defaultShard);
     rounds.add(defaultShard.id(), defaultShard);
     // This map is durable, so no restart can bring the dropped shards back.
@@ -157,6 +157,10 @@ final class HostedShards {
 
   HostedShard defaultShard() {
     return defaultShard;
+  }
+
+  NodeLimits limits() {
+    return limits.node();
   }
 
   FeatureLevels levels() {
@@ -223,6 +227,7 @@ final class HostedShards {
     follow();
     openNext();
     levels.sweep();
+    limits().sweep();
     return due;
   }
 
@@ -243,6 +248,7 @@ final class HostedShards {
     closed = true;
     observers.close();
     levels.close();
+    limits().close();
     shards.values().forEach(HostedShard::stop);
   }
 
@@ -289,8 +295,8 @@ final class HostedShards {
       if (isMissing(shard)) {
         unopened.add(shard.id());
       }
-      limit(shard);
     }
+    shards.values().forEach(shard -> limits.follow(shard, map));
     openNext();
     if (changed || observers.isDue()) {
       observers.tell(map);
@@ -337,17 +343,6 @@ final class HostedShards {
     return (keyspace == null ? KeyspaceDescriptor.DEFAULT : keyspace).settings();
   }
 
-  /// The quota of a keyspace can change while its replicas run. Each shard gets an equal part,
-  /// which needs no messages between the shards.
-  private void limit(ShardDescriptor shard) {
-    var hosted = shards.get(shard.id());
-    if (hosted != null) {
-      int parts = map.shardsOf(shard.keyspace()).size();
-      long own = Math.ceilDiv(settings(shard).quotaBytes(), parts);
-      hosted.limit(own == 0 ? config.background().quotaBytes() : own);
-    }
-  }
-
   private void place(HostedShard shard) {
     var descriptor = map.shard(shard.id());
     if (descriptor != null) {
@@ -379,30 +374,12 @@ final class HostedShards {
     env.workers()
         .run(
             Lane.BACKGROUND,
-            () -> prepare(site, settings, caches, fresh, mayRenew),
+            () -> ShardEngines.prepare(env, site, settings.lsm(), caches, fresh, mayRenew),
             env.loop(),
             engine -> opened(site, settings, engine));
   }
 
-  /// Does the part of opening that blocks. On a worker.
-  private Supplier<LsmEngine> prepare(
-      ShardSite site, NodeConfig settings, TableCaches caches, boolean fresh, boolean mayRenew) {
-    if (fresh) {
-      LsmDirectory.discard(env.files(), site.state());
-    }
-    try {
-      return LsmDirectory.prepare(env, site.state(), settings.lsm(), caches);
-    } catch (CorruptionError damaged) {
-      if (!mayRenew) {
-        throw damaged;
-      }
-      return () -> {
-        throw damaged;
-      };
-    }
-  }
-
-  private void opened(ShardSite site, NodeConfig settings, Supplier<LsmEngine> engine) {
+  private void opened(ShardSite site, NodeConfig settings, ShardEngines engine) {
     opening.remove(site.id());
     if (closed) {
       return;
@@ -424,10 +401,8 @@ final class HostedShards {
     rounds.add(site.id(), shard);
     observers.replicaChanged();
     // The map may have changed while the replica opened.
-    var descriptor = map.shard(site.id());
-    if (descriptor != null) {
-      limit(descriptor);
-    }
+    limits.add(shard, map);
+    limits.follow(shard, map);
     place(shard);
     openNext();
     observers.tellSoon(() -> map, opening.isEmpty());
@@ -469,6 +444,7 @@ final class HostedShards {
     discarding.add(id);
     var shard = shards.remove(id);
     rounds.remove(id);
+    limits().remove(id);
     observers.replicaChanged();
     unsettled = true;
     if (shard != null) {

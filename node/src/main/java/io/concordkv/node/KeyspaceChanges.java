@@ -180,7 +180,8 @@ public final class KeyspaceChanges {
   /// Applies the update that `edit` computes from the current map. `edit` throws a
   /// [ConcordException] to refuse the change.
   void change(Function<ShardMap, ShardMapUpdate> edit, Reply<ShardMap> reply) {
-    Runnable task = () -> changes.add(edit, reply);
+    Runnable task =
+        () -> changes.add(map -> survey.capacity().checked(map, edit.apply(map)), reply);
     env.loop()
         .post(() -> {
           var next = next(edit);

@@ -2,6 +2,7 @@ package io.concordkv.node;
 
 import io.concordkv.base.env.Env;
 import io.concordkv.node.command.MemberType;
+import io.concordkv.node.limits.ReplicaCapacity;
 import io.concordkv.node.placement.LeaderRequest;
 import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.placement.LoadReports;
@@ -27,6 +28,7 @@ final class LoadSurvey {
   private final long self;
   private final int priority;
   private final LoadReports reports = new LoadReports();
+  private final ReplicaCapacity capacity;
 
   /// @param commits counts the committed transactions of a shard that others have still to apply
   /// @param priority the priority of this node in elections
@@ -43,6 +45,13 @@ final class LoadSurvey {
     this.shards = shards;
     this.transport = transport;
     this.self = self;
+    var cluster = shards.defaultShard().stateMachine();
+    capacity =
+        new ReplicaCapacity(env.clock(), self, shards.limits()::maxReplicas, cluster, transport);
+  }
+
+  ReplicaCapacity capacity() {
+    return capacity;
   }
 
   /// The id of this node.
@@ -135,7 +144,7 @@ final class LoadSurvey {
       transfer(request.shard(), request.to());
       return true;
     } else if (frame.kind() != LoadReport.FRAME) {
-      return false;
+      return capacity.receive(from, frame);
     }
     if (frame.payload().isEmpty()) {
       transport.send(from, report().frame());

@@ -24,6 +24,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.WatchHandle;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.MemberType;
+import io.concordkv.node.limits.NodeSizes;
 import io.concordkv.node.maintenance.ClusterAlarms;
 import io.concordkv.node.maintenance.EtcdSnapshots;
 import io.concordkv.node.maintenance.LogLossHorizon;
@@ -93,13 +94,16 @@ public final class Node implements EtcdStore {
     return new Node(env, config, bootstrap, dialer);
   }
 
-  private Node(Env env, NodeConfig config, Bootstrap bootstrap, MemberDialer dialer) {
+  private Node(Env env, NodeConfig given, Bootstrap bootstrap, MemberDialer dialer) {
     this.env = env;
     env.files().createDirectories("");
     lock = DataDirectoryLock.of(env.files());
+    var config = NodeSizes.fit(given, env);
     identity = MemberIdentity.settle(env, bootstrap);
     transport = dialer.dial(identity.member(), identity.cluster(), identity.directoryId());
-    host = ReplicaHost.open(env, transport, config.host(identity.member()), this::receive);
+    host =
+        ReplicaHost.open(
+            env, transport, ShardSite.host(env.files(), config, identity.member()), this::receive);
     var observed = new FollowingDialer(dialer, () -> memberObservers.forEach(env.loop()::post));
     shards = new HostedShards(env, config, bootstrap, identity, host, transport, observed);
     hosted = shards.defaultShard();
@@ -317,6 +321,20 @@ public final class Node implements EtcdStore {
     env.loop().post(() -> hosted.damage().observe(observer));
   }
 
+  /// Reports to `observer` when the memory or the disk stops a keyspace, one line each. On the
+  /// loop.
+  public void observeLimits(Consumer<String> observer) {
+    env.loop()
+        .post(() ->
+            shards
+                .limits()
+                .observe((id, text) -> {
+                  var keyspace = shard().shardMap().keyspace(id);
+                  observer.accept(
+                      "keyspace " + (keyspace == null ? id : keyspace.name()) + " " + text);
+                }));
+  }
+
   /// Runs `task` once this node has published itself and knows a leader.
   public void whenReady(Runnable task) {
     hosted.whenReady(task);
@@ -408,6 +426,7 @@ public final class Node implements EtcdStore {
       lossHorizon.sweep();
       introductions.sweep();
       var due = shards.sweep();
+      survey.capacity().sweep();
       placementDriver.sweep();
       due.forEach(shard -> transactions.sweep(HostedShards.local(shard)));
       host.afterTicks(SWEEP, this::sweep);

@@ -218,7 +218,12 @@ final class PlacementDriver {
   private List<PlacementNode> nodes(ShardMap map) {
     var lost = silent.lost(rules.replaceAfter());
     return survey.voters().stream()
-        .map(node -> PlacementNode.of(map, node, lost.contains(node), silent.isSteady(node)))
+        .map(node ->
+            PlacementNode.of(
+                map,
+                node,
+                lost.contains(node),
+                silent.isSteady(node) && survey.capacity().hasRoom(map, node)))
         .toList();
   }
 

@@ -1,6 +1,8 @@
 package io.concordkv.node;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.env.FileSystem;
+import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
@@ -12,6 +14,8 @@ import io.concordkv.node.command.RequestId;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.raft.Configuration;
 import io.concordkv.raft.ConfigurationEntry;
+import io.concordkv.replica.HostConfig;
+import io.concordkv.storage.engine.lsm.LsmDirectory;
 import java.util.List;
 
 /// The place of a shard on a node, and the beginning of its log.
@@ -68,6 +72,14 @@ record ShardSite(long id, int keyspace, String directory, ConfigurationEntry fir
   /// The directory of the state's engine.
   String state() {
     return directory + STATE;
+  }
+
+  /// The settings of the log of a node, which knows the durable states in `files`.
+  static HostConfig host(FileSystem files, NodeConfig config, long member) {
+    return config
+        .host(member)
+        .withDurableIndex(id ->
+            LsmDirectory.durableMark(files, id == ShardMap.DEFAULT_SHARD ? STATE : state(id)));
   }
 
   /// As [#state()], of a shard that is not the default one.

@@ -9,7 +9,6 @@ import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.storage.engine.lsm.LsmDirectory;
 import io.concordkv.storage.engine.lsm.LsmEngine;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The state of a shard as loaded from the disk.
@@ -26,19 +25,18 @@ record StoredShard(ShardStateMachine shard, LsmEngine engine, @Nullable String d
       NodeConfig config,
       ReplicaHost host,
       ShardSite site,
-      Supplier<LsmEngine> engine,
+      ShardEngines engine,
       SnapshotMark start,
       ShardListener listener) {
     try {
-      return read(env, config, host, site, engine.get(), start, listener, null);
+      return read(env, config, host, site, engine.stored().get(), start, listener, null);
     } catch (CorruptionError damaged) {
       if (!host.mayRenew(site.id())) {
         throw damaged;
       }
       LsmDirectory.discard(env.files(), site.state());
       var why = String.valueOf(damaged.getMessage());
-      var empty = LsmEngine.openDeterministic(env, site.state(), config.lsm());
-      return read(env, config, host, site, empty, start, listener, why);
+      return read(env, config, host, site, engine.empty().get(), start, listener, why);
     }
   }
 

@@ -122,7 +122,11 @@ public final class UnsafeRecovery {
               .formatted(env.files().describe(""), identity.cluster(), cluster));
     }
     var host =
-        ReplicaHost.open(env, new SilentTransport(), config.host(identity.member()), (_, _) -> {});
+        ReplicaHost.open(
+            env,
+            new SilentTransport(),
+            ShardSite.host(env.files(), config, identity.member()),
+            (_, _) -> {});
     var replicas = new ForcedReplicas(env, config, host, identity.member(), order.by);
     boolean begun = false;
     try (var engine = LsmEngine.openDeterministic(env, "state", config.lsm())) {

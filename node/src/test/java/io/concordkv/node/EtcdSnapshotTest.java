@@ -199,7 +199,7 @@ public final class EtcdSnapshotTest {
     var nodes = TestNodes.found(1, NodeConfig.DEFAULT);
     var shard = nodes.leader().node().shard();
     try (var export =
-        new EtcdExport(shard.store().export(), List.of(), copy, shard.applied().last())) {
+        new EtcdExport(shard.store().export(1000), List.of(), copy, shard.applied().last())) {
       export.open();
       write(env.files(), "snapshot", export.next(Integer.MAX_VALUE));
     }
@@ -220,7 +220,7 @@ public final class EtcdSnapshotTest {
     var env = simulation.env("x");
     try (var export =
         new EtcdExport(
-            shard.store().export(),
+            shard.store().export(1000),
             List.of(),
             shard.auth().copy(),
             shard.applied().last(),

@@ -41,6 +41,9 @@ public final class TestNodes {
   /// Settings of single nodes, in place of `config`, from their next start.
   final TreeMap<String, NodeConfig> configs = new TreeMap<>();
 
+  /// The heaps of single nodes in bytes, from their next start. Others have no limit.
+  public final TreeMap<String, Long> heaps = new TreeMap<>();
+
   private final MemoryNetwork network = new MemoryNetwork();
   private final TreeMap<String, One> nodes = new TreeMap<>();
   private final TreeMap<String, List<String>> founders = new TreeMap<>();
@@ -178,7 +181,9 @@ public final class TestNodes {
 
   private One open(String name, Bootstrap bootstrap) {
     var env = simulation.env(name);
-    if (heapBytes > 0) {
+    if (heaps.containsKey(name)) {
+      env.limitMemory(heaps.get(name));
+    } else if (heapBytes > 0) {
       env.limitMemory(heapBytes);
     }
     var one = new One(network, env);
@@ -188,7 +193,7 @@ public final class TestNodes {
     return one;
   }
 
-  void stop(String name) {
+  public void stop(String name) {
     var stopped = new ArrayList<Boolean>();
     one(name).node().stop(() -> stopped.add(true));
     until("it stops", () -> !stopped.isEmpty());

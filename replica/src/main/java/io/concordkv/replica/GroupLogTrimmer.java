@@ -4,6 +4,8 @@ import io.concordkv.base.env.Env;
 import io.concordkv.raft.Entry;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.raft.consensus.RaftNode;
+import io.concordkv.replica.memory.CatchUpWindow;
+import io.concordkv.replica.memory.LogMemory;
 import io.concordkv.storage.wal.Wal;
 import java.util.List;
 

@@ -12,6 +12,7 @@ import io.concordkv.raft.Ready;
 import io.concordkv.raft.Role;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.raft.consensus.RaftNode;
+import io.concordkv.replica.memory.LogMemory;
 import io.concordkv.replica.timing.EntryTimes;
 import io.concordkv.replica.timing.WriteSteps;
 import io.concordkv.replica.wire.MessageCodec;

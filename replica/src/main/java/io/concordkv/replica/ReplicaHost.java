@@ -7,6 +7,8 @@ import io.concordkv.raft.Entry;
 import io.concordkv.raft.HardState;
 import io.concordkv.raft.LogPosition;
 import io.concordkv.raft.SnapshotMark;
+import io.concordkv.replica.memory.LogMemory;
+import io.concordkv.replica.memory.ReplayLimit;
 import io.concordkv.replica.timing.EarlyVotes;
 import io.concordkv.replica.timing.TickTimer;
 import io.concordkv.replica.wire.HeartbeatBatchCodec;

@@ -98,6 +98,7 @@ final class RunningServer implements AutoCloseable {
     node.transactions().observeBlocked(problem -> LOG.warn("{}", problem));
     node.observeDamage(problem -> LOG.error("data {}", problem));
     node.placement().observeShortages(ShortageLog::write);
+    node.observeLimits(LOG::warn);
     node.whenReady(() -> node.placement().publish(options.keyspaces().placement().labels()));
     var whole = new CompletableFuture<Boolean>();
     node.whenStatePresent(() -> whole.complete(true));

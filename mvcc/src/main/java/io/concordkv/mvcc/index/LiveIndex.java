@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by one event loop. The result of [#freeze()] can be read on any thread.
 public final class LiveIndex {
+  /// The memory for a key beyond its length, in pages that are two thirds full.
+  public static final int KEY_BYTES = 84;
+
   /// Fewer keys than this are removed one by one.
   private static final int FEW = 16;
 
@@ -29,6 +32,11 @@ public final class LiveIndex {
 
   public long size() {
     return root.count();
+  }
+
+  /// The approximate size in memory.
+  public long memoryBytes() {
+    return root.count() * KEY_BYTES + root.keyBytes();
   }
 
   /// A view for immediate reads, valid until the next change.

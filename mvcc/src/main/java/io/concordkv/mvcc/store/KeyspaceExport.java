@@ -20,11 +20,15 @@ import org.jspecify.annotations.Nullable;
 /// history is left out, as after a compaction to that revision.
 ///
 /// Versions come in the order of their revisions. The live index is in the order of keys, so a pass
-/// scans it several times, each time for the next 250,000 versions: this bounds the memory.
+/// scans it several times, each time for a chunk of the next versions: this bounds the memory.
 ///
 /// Read it on a worker, and close it.
 public final class KeyspaceExport implements AutoCloseable {
-  private static final int CHUNK = 250_000;
+  /// The number of versions that one scan finds at most.
+  public static final int MAX_CHUNK = 250_000;
+
+  /// The memory for each of them.
+  public static final int VERSION_BYTES = 96;
 
   private static final Comparator<LiveEntry> BY_REVISION =
       Comparator.comparingLong(LiveEntry::main).thenComparingInt(LiveEntry::sub);
@@ -35,11 +39,6 @@ public final class KeyspaceExport implements AutoCloseable {
   private final long revision;
   private final List<StoredLease> leases;
   private final int chunk;
-
-  KeyspaceExport(
-      LiveView live, View view, KeyspaceFormat format, long revision, List<StoredLease> leases) {
-    this(live, view, format, revision, leases, CHUNK);
-  }
 
   KeyspaceExport(
       LiveView live,

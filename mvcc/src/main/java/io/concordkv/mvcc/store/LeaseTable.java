@@ -7,15 +7,22 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.lease.StoredLease;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// The leases and the keys attached to each.
 final class LeaseTable {
+  /// The memory for a lease, with its timer on the leader.
+  static final int LEASE_BYTES = 300;
+
+  /// The memory for an attached key beyond its length.
+  private static final long ATTACHED_BYTES = 72;
+
   private final TreeMap<Long, Granted> leases = new TreeMap<>();
 
-  /// The number of all attached keys.
+  /// The memory for all attached keys.
   private long attached;
 
   private record Granted(StoredLease lease, TreeSet<Bytes> keys) {}
@@ -26,7 +33,7 @@ final class LeaseTable {
 
   void revoke(long id) {
     var granted = leases.remove(id);
-    attached -= granted == null ? 0 : granted.keys.size();
+    attached -= granted == null ? 0 : memoryBytes(granted.keys);
   }
 
   @Nullable StoredLease get(long id) {
@@ -36,6 +43,24 @@ final class LeaseTable {
 
   int size() {
     return leases.size();
+  }
+
+  /// The approximate size in memory.
+  long memoryBytes() {
+    return (long) leases.size() * LEASE_BYTES + attached;
+  }
+
+  /// The memory that attaching `key` takes.
+  static long memoryBytes(Bytes key) {
+    return ATTACHED_BYTES + key.length();
+  }
+
+  private static long memoryBytes(SortedSet<Bytes> keys) {
+    long bytes = 0;
+    for (var key : keys) {
+      bytes += memoryBytes(key);
+    }
+    return bytes;
   }
 
   List<StoredLease> all() {
@@ -62,9 +87,8 @@ final class LeaseTable {
       var keys = granted.keys;
       if (!keys.isEmpty()) {
         var inside = upper == null ? keys.tailSet(span.key()) : keys.subSet(span.key(), upper);
-        int before = keys.size();
+        attached -= memoryBytes(inside);
         inside.clear();
-        attached -= before - keys.size();
       }
     }
   }
@@ -77,14 +101,14 @@ final class LeaseTable {
     if (from != 0) {
       var granted = leases.get(from);
       Check.that(granted != null && granted.keys.remove(key), "a key is attached to its lease");
-      attached--;
+      attached -= memoryBytes(key);
     }
     if (to != 0) {
       var granted = leases.get(to);
       if (granted == null) {
         throw new InvariantError("a key is attached to a lease that exists");
       }
-      attached += granted.keys.add(Bytes.wrap(key.toArray())) ? 1 : 0;
+      attached += granted.keys.add(Bytes.wrap(key.toArray())) ? memoryBytes(key) : 0;
     }
   }
 }

@@ -275,6 +275,21 @@ public final class MvccStore {
     return keyspace.bytes();
   }
 
+  /// The memory of the live keys and the leases in bytes.
+  public long residentBytes() {
+    return keyspace.live.memoryBytes() + keyspace.leases.memoryBytes();
+  }
+
+  /// The most by which `mutation` would increase [#residentBytes()] now.
+  public long residentGrowth(Mutation mutation) {
+    return keyspace.growth(mutation);
+  }
+
+  /// Counts the cached pairs towards the limit of `pool`; null: towards none.
+  public void shareCache(RecentPairs.@Nullable Pool pool) {
+    var _ = keyspace.recent.moveTo(pool);
+  }
+
   /// Starts to count superseded versions in [#bytes()]. A worker runs the steps of the result,
   /// which finds the existing ones. Call it again after each change of [#era()].
   public SupersededScan count() {
@@ -292,9 +307,12 @@ public final class MvccStore {
   }
 
   /// Freezes the current pairs and leases for a copy in another format.
-  public KeyspaceExport export() {
+  ///
+  /// @param chunk the number of versions that it holds in memory
+  public KeyspaceExport export(int chunk) {
     available();
-    return new KeyspaceExport(keyspace.live.freeze(), engine.view(), format, revision(), leases());
+    return new KeyspaceExport(
+        keyspace.live.freeze(), engine.view(), format, revision(), leases(), chunk);
   }
 
   /// All leases in order of id.
@@ -426,6 +444,7 @@ public final class MvccStore {
       try (view) {
         var read = ResidentKeyspace.read(view, format, options);
         return () -> {
+          var _ = read.recent.moveTo(keyspace.recent.moveTo(null));
           keyspace = read;
           reloading = false;
         };

@@ -3,6 +3,7 @@ package io.concordkv.mvcc.store;
 import io.concordkv.base.Check;
 import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.index.LiveEntry;
+import java.util.LinkedHashSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// full set replaces its oldest entry. The number of entries and their bytes are bounded. The table
 /// starts small and doubles as long as a set is full, so a keyspace with few keys needs little
 /// memory.
-final class RecentPairs {
+public final class RecentPairs {
   private static final int WAYS = 4;
   private static final int MAX_VALUE_BYTES = 4096;
   private static final long MAX_BYTES = 32 << 20;
@@ -26,6 +27,7 @@ final class RecentPairs {
   private byte[] oldest;
   private long bytes;
   private int hand;
+  private @Nullable Pool pool;
 
   /// @param pairs the capacity: a power of two, at least 4
   RecentPairs(int pairs) {
@@ -55,14 +57,49 @@ final class RecentPairs {
     if (pair.value().length() > MAX_VALUE_BYTES) {
       return;
     }
+    long before = bytes;
     while (places.length < most && places[next(pair)] != null) {
       grow();
     }
-    insert(pair);
+    // The key may be a slice of a frame with many entries.
+    insert(
+        new KeyValue(
+            pair.key().detached(),
+            pair.createRevision(),
+            pair.modRevision(),
+            pair.version(),
+            pair.lease(),
+            pair.value()));
     while (bytes > MAX_BYTES) {
+      var _ = dropOne();
+    }
+    if (pool != null) {
+      pool.resized(this, before);
+    }
+  }
+
+  /// Drops a pair if there is one, and returns its size.
+  long dropOne() {
+    long before = bytes;
+    while (bytes == before && bytes > 0) {
       put(hand, null);
       hand = (hand + 1) % places.length;
     }
+    return before - bytes;
+  }
+
+  /// Counts the pairs towards the limit of `next` from now on; null: towards none. Returns the pool
+  /// before.
+  @Nullable Pool moveTo(@Nullable Pool next) {
+    var before = pool;
+    if (before != null) {
+      before.remove(this);
+    }
+    pool = next;
+    if (next != null) {
+      next.resized(this, 0);
+    }
+    return before;
   }
 
   private void insert(KeyValue pair) {
@@ -120,5 +157,45 @@ final class RecentPairs {
 
   private int set(long revision) {
     return (int) revision & (sets - 1);
+  }
+
+  /// One limit for the caches of recent pairs of several keyspaces. Beyond it, the caches take
+  /// turns in dropping a pair. Belongs to the loop.
+  public static final class Pool {
+    private final long maxBytes;
+
+    /// The caches that may have pairs; the first one drops next.
+    private final LinkedHashSet<RecentPairs> caches = new LinkedHashSet<>();
+
+    private long bytes;
+
+    public Pool(long maxBytes) {
+      this.maxBytes = maxBytes;
+    }
+
+    /// The size of all cached pairs.
+    public long bytes() {
+      return bytes;
+    }
+
+    /// Reports that `cache` has changed its size from `before`.
+    void resized(RecentPairs cache, long before) {
+      bytes += cache.bytes() - before;
+      if (before == 0) {
+        caches.add(cache);
+      }
+      while (bytes > maxBytes) {
+        var next = caches.removeFirst();
+        bytes -= next.dropOne();
+        if (next.bytes() > 0) {
+          caches.add(next);
+        }
+      }
+    }
+
+    void remove(RecentPairs cache) {
+      caches.remove(cache);
+      bytes -= cache.bytes();
+    }
   }
 }

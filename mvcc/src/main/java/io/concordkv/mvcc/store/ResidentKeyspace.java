@@ -3,7 +3,9 @@ package io.concordkv.mvcc.store;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
+import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RevisionAuthority;
 import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.index.LiveEntry;
@@ -13,6 +15,7 @@ import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.mvcc.store.KeyspaceFormat.Meta;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The part of a keyspace that is kept in memory. All of it can be rebuilt from the engine.
@@ -62,6 +65,32 @@ final class ResidentKeyspace {
     return versions
         + (long) leases.size() * SupersededBytes.VERSION_BYTES
         + (superseded == null ? 0 : superseded.total());
+  }
+
+  /// As [MvccStore#residentGrowth]. For a guarded commit, the larger branch counts.
+  long growth(Mutation mutation) {
+    return switch (mutation) {
+      case Operation.Put put -> growth(put.key(), put.lease());
+      case Operation.GuardedCommit commit ->
+          Math.max(growth(commit.success()), growth(commit.failure()));
+      case Mutation.GrantLease _ -> LeaseTable.LEASE_BYTES;
+      case Operation.DeleteRange _, Mutation.Compact _, Mutation.RevokeLease _ -> 0;
+    };
+  }
+
+  private long growth(List<Operation> operations) {
+    long sum = 0;
+    for (var operation : operations) {
+      sum += operation instanceof Mutation mutation ? growth(mutation) : 0;
+    }
+    return sum;
+  }
+
+  private long growth(Bytes key, long lease) {
+    var before = live.find(key);
+    boolean attaches = lease != 0 && (before == null || before.lease() == 0);
+    return (before == null ? LiveIndex.KEY_BYTES + key.length() : 0)
+        + (attaches ? LeaseTable.memoryBytes(key) : 0);
   }
 
   long revision() {

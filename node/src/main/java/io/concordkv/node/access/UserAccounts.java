@@ -6,13 +6,16 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.api.RequestStep;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.AuthRole;
+import io.concordkv.node.auth.AuthSizes;
 import io.concordkv.node.auth.AuthStore;
 import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
+import io.concordkv.node.requests.ChangeGuard;
 import io.concordkv.node.requests.LinearizableReads;
 import io.concordkv.node.requests.PendingWrites;
 import io.concordkv.node.requests.RequestDispatcher;
@@ -32,7 +35,11 @@ public final class UserAccounts {
   private final AuthStore auth;
   private final LinearizableReads reads;
   private final PendingWrites writes;
+  private final ChangeGuard quota;
   private final Supplier<Header> header;
+
+  /// The cost of the changes that are under way.
+  private long pendingBytes;
 
   /// Whether permissions are enforced, and the revision of all users and roles.
   public record Status(boolean enabled, long revision) {}
@@ -50,6 +57,7 @@ public final class UserAccounts {
       ShardStateMachine shard,
       LinearizableReads reads,
       PendingWrites writes,
+      ChangeGuard quota,
       Supplier<Header> header) {
     this.requests = requests;
     this.access = access;
@@ -57,19 +65,34 @@ public final class UserAccounts {
     auth = shard.auth();
     this.reads = reads;
     this.writes = writes;
+    this.quota = quota;
     this.header = header;
   }
 
   /// Changes users or roles. Needs the role `root` once permissions are enforced.
   public void change(AuthChange change, Reply<Header> reply) {
-    requests.start(
-        reply,
-        caller ->
-            access.prove(
-                caller,
-                () ->
-                    writes.submit(
-                        new Command.Auth(change), caller, () -> caller.done(header.get()))));
+    requests.start(reply, caller -> access.prove(caller, () -> submit(change, caller)));
+  }
+
+  /// The change of a caller without the permission costs nothing: each replica refuses it.
+  private void submit(AuthChange change, Reply<Header> caller) {
+    long cost = auth.rootRefusal(caller.caller().principal()) == null ? AuthSizes.cost(change) : 0;
+    if (cost > 0 && !quota.admitsUsers(pendingBytes + cost, caller)) {
+      return;
+    }
+    pendingBytes += cost;
+    var step =
+        new RequestStep<Header>(
+            caller,
+            answer -> {
+              pendingBytes -= cost;
+              caller.done(answer);
+            },
+            failure -> {
+              pendingBytes -= cost;
+              caller.failed(failure);
+            });
+    writes.submit(new Command.Auth(change), step, () -> step.done(header.get()));
   }
 
   /// Applies [AuthChange.ResetRoot]. It checks no caller. The reply has the other users with the

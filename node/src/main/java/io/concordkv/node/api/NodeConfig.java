@@ -136,6 +136,27 @@ public record NodeConfig(
         background);
   }
 
+  public NodeConfig withSizes(RaftOptions raft, WalOptions wal, LsmOptions lsm) {
+    return new NodeConfig(
+        tick,
+        electionTicks,
+        snapshotEntries,
+        catchUpEntries,
+        catchUpBytes,
+        maxEntryBytes,
+        maxApplyLag,
+        maxPending,
+        quiesceTicks,
+        raft,
+        wal,
+        lsm,
+        mvcc,
+        watch,
+        members,
+        leaders,
+        background);
+  }
+
   private NodeConfig with(
       int maxEntryBytes,
       long catchUpBytes,

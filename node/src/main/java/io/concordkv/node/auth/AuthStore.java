@@ -27,6 +27,11 @@ public final class AuthStore {
   /// The rights of users, computed on demand after each change.
   private final TreeMap<String, UserRights> rights = new TreeMap<>();
 
+  /// The size of the users and roles, and the number of permissions in [#rights].
+  private long bytes;
+
+  private long cachedPermissions;
+
   private boolean enabled;
   private long revision = FIRST_REVISION;
   private final List<Consumer<Boolean>> observers = new ArrayList<>();
@@ -39,7 +44,8 @@ public final class AuthStore {
   public void load(Engine engine) {
     users.clear();
     roles.clear();
-    rights.clear();
+    forgetRights();
+    bytes = 0;
     var stored = engine.get(StoredAuth.SWITCH);
     var state =
         stored == null
@@ -50,13 +56,13 @@ public final class AuthStore {
     try (var cursor = engine.scan(StoredAuth.ALL_USERS, Order.ASCENDING)) {
       while (cursor.next()) {
         var user = StoredAuth.decodeUser(cursor.value().detached());
-        users.put(user.name(), user);
+        bytes += AuthSizes.of(user) - AuthSizes.of(users.put(user.name(), user));
       }
     }
     try (var cursor = engine.scan(StoredAuth.ALL_ROLES, Order.ASCENDING)) {
       while (cursor.next()) {
         var role = StoredAuth.decodeRole(cursor.value().detached());
-        roles.put(role.name(), role);
+        bytes += AuthSizes.of(role) - AuthSizes.of(roles.put(role.name(), role));
       }
     }
     sessions.closeUnless(this::keeps);
@@ -91,6 +97,21 @@ public final class AuthStore {
   /// Whether the store was ever changed. Releases without users cannot read such a state.
   public boolean used() {
     return enabled || revision > FIRST_REVISION;
+  }
+
+  /// The size of the users and roles in bytes.
+  public long bytes() {
+    return bytes;
+  }
+
+  /// The approximate memory for them, for the cached rights and for the sessions.
+  public long memoryBytes() {
+    return 2 * bytes + 2 * AuthSizes.ofItems(sessions.size());
+  }
+
+  private void forgetRights() {
+    rights.clear();
+    cachedPermissions = 0;
   }
 
   public UserSessions sessions() {
@@ -160,6 +181,10 @@ public final class AuthStore {
   }
 
   private UserRights rights(AuthUser user) {
+    // Many users may share a role with many permissions.
+    if (AuthSizes.ofItems(cachedPermissions) > 4 * bytes) {
+      forgetRights();
+    }
     return rights.computeIfAbsent(
         user.name(),
         _ -> {
@@ -170,6 +195,7 @@ public final class AuthStore {
               all.addAll(role.permissions());
             }
           }
+          cachedPermissions += all.size();
           return new UserRights(all);
         });
   }
@@ -199,14 +225,15 @@ public final class AuthStore {
     if (change instanceof AuthChange.Login(var user, var secret)) {
       var refused = loginRefusal(user, by.revision());
       if (refused == null) {
-        sessions.open(user, secret, index, revision);
+        // All sessions of a user share one copy of its name.
+        sessions.open(users.ceilingKey(user), secret.detached(), index, revision);
       }
       return refused;
     }
     var refused = rootRefusal(by);
     if (refused == null) {
       refused = apply(change, batch);
-      rights.clear();
+      forgetRights();
     }
     return refused;
   }
@@ -287,6 +314,7 @@ public final class AuthStore {
     if (enabled && name.equals(AuthUser.ROOT)) {
       return ErrorCode.INVALID_AUTH_MANAGEMENT;
     }
+    bytes -= AuthSizes.of(users.get(name));
     if (users.remove(name) == null) {
       return ErrorCode.USER_NOT_FOUND;
     }
@@ -369,6 +397,7 @@ public final class AuthStore {
     if (enabled && name.equals(AuthRole.ROOT)) {
       return ErrorCode.INVALID_AUTH_MANAGEMENT;
     }
+    bytes -= AuthSizes.of(roles.get(name));
     if (roles.remove(name) == null) {
       return ErrorCode.ROLE_NOT_FOUND;
     }
@@ -424,14 +453,17 @@ public final class AuthStore {
     return null;
   }
 
+  /// Users and roles are kept as read from their rows. Else they would retain frames of the log.
   private void put(AuthUser user, WriteBatch batch) {
-    users.put(user.name(), user);
-    batch.put(StoredAuth.user(user.name()), StoredAuth.encode(user));
+    var row = StoredAuth.encode(user);
+    bytes += AuthSizes.of(user) - AuthSizes.of(users.put(user.name(), StoredAuth.decodeUser(row)));
+    batch.put(StoredAuth.user(user.name()), row);
   }
 
   private void put(AuthRole role, WriteBatch batch) {
-    roles.put(role.name(), role);
-    batch.put(StoredAuth.role(role.name()), StoredAuth.encode(role));
+    var row = StoredAuth.encode(role);
+    bytes += AuthSizes.of(role) - AuthSizes.of(roles.put(role.name(), StoredAuth.decodeRole(row)));
+    batch.put(StoredAuth.role(role.name()), row);
   }
 
   private void changed(WriteBatch batch) {

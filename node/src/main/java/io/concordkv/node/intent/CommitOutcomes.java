@@ -17,6 +17,9 @@ final class CommitOutcomes {
   /// The length of an idempotency key.
   static final int KEY_BYTES = 16;
 
+  /// The memory for a key, with the free places of the arrays.
+  static final long ENTRY_BYTES = 48;
+
   private static final int MIN_CAPACITY = 16;
 
   // The ring of entries. `stored` has the log index and, in the lowest bit, the outcome.

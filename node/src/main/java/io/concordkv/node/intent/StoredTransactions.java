@@ -164,6 +164,11 @@ public final class StoredTransactions implements TransactionState {
     return tables.hasIntents();
   }
 
+  /// The approximate size of the intents and outcomes in memory.
+  public long memoryBytes() {
+    return tables.memoryBytes();
+  }
+
   /// A transaction whose pending writes a linearizable read must wait for; null: none.
   public @Nullable TransactionId reader(RangeQuery query) {
     return tables.hasIntents() ? tables.locks().reader(IntentLocks.NONE, query) : null;

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /// The intents, transaction records and outcomes of a shard in memory. Each change also adds its
 /// rows to a batch.
 final class TransactionTables {
+  /// The objects of an intent or a record.
+  private static final long ENTRY_BYTES = 400;
+
   private static final Comparator<TransactionId> ORDER =
       Comparator.comparingLong(TransactionId::shard)
           .thenComparingLong(TransactionId::term)
@@ -90,6 +93,13 @@ final class TransactionTables {
 
   Set<TransactionId> intents() {
     return Collections.unmodifiableSet(intents.keySet());
+  }
+
+  /// The approximate size in memory. An intent is there decoded, and with its locks.
+  long memoryBytes() {
+    return 2 * intentBytes
+        + ENTRY_BYTES * (intents.size() + records.size())
+        + CommitOutcomes.ENTRY_BYTES * outcomes.size();
   }
 
   IntentLocks locks() {

@@ -3,12 +3,16 @@ package io.concordkv.node.maintenance;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.env.Env;
+import io.concordkv.mvcc.Span;
+import io.concordkv.mvcc.store.KeyspaceExport;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.etcdfile.EtcdExport;
 import io.concordkv.node.shard.OmittedData;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.replica.Replica;
+import io.concordkv.storage.engine.lsm.LsmFootprint;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -21,6 +25,11 @@ public final class EtcdSnapshots {
   private static final int MAX_OPEN = 4;
 
   private static final int STEP_BYTES = 1 << 20;
+
+  /// The blobs of a step as they are read, encoded and sent.
+  private static final int BUFFER_BYTES = 3 * STEP_BYTES;
+
+  private static final int MIN_CHUNK = 1000;
 
   private final Env env;
   private final StateScans scans;
@@ -43,10 +52,12 @@ public final class EtcdSnapshots {
   public final class Stream {
     private final EtcdExport export;
     private final long bytes;
+    private final long reservedBytes;
     private boolean reading;
     private boolean ended;
 
-    private Stream(EtcdExport export, long bytes) {
+    private Stream(EtcdExport export, long bytes, long reservedBytes) {
+      this.reservedBytes = reservedBytes;
       this.export = export;
       this.bytes = bytes;
     }
@@ -108,9 +119,14 @@ public final class EtcdSnapshots {
     }
 
     private void release() {
-      open--;
-      export.close();
+      EtcdSnapshots.this.release(export, reservedBytes);
     }
+  }
+
+  private void release(EtcdExport export, long reservedBytes) {
+    open--;
+    export.close();
+    env.memory().release(MemoryUse.ANSWERS, reservedBytes);
   }
 
   public void open(Reply<Stream> reply) {
@@ -121,10 +137,22 @@ public final class EtcdSnapshots {
             reply.failed(new ConcordException(refusal));
             return;
           }
+          long guaranteed = env.memory().guaranteedBytes(MemoryUse.ANSWERS);
+          int chunk =
+              Math.clamp(
+                  guaranteed / 4 / KeyspaceExport.VERSION_BYTES,
+                  MIN_CHUNK,
+                  KeyspaceExport.MAX_CHUNK);
+          // One snapshot always fits, so that a full member can be saved.
+          long reserved = Math.min(memoryBytes(chunk), guaranteed / 4 * 3);
+          if (!env.memory().tryReserve(MemoryUse.ANSWERS, reserved)) {
+            reply.failed(env.memory().refusal(MemoryUse.ANSWERS, reserved));
+            return;
+          }
           open++;
           var export =
               new EtcdExport(
-                  shard.store().export(),
+                  shard.store().export(chunk),
                   shard.notices().alarms(),
                   shard.auth().copy(),
                   shard.applied().last(),
@@ -132,13 +160,22 @@ public final class EtcdSnapshots {
                   OmittedData.of(shard));
           scans.run(
               export::open,
-              bytes -> reply.done(new Stream(export, bytes)),
+              bytes -> reply.done(new Stream(export, bytes, reserved)),
               why -> {
-                open--;
-                export.close();
+                release(export, reserved);
                 reply.failed(why);
               });
         });
+  }
+
+  /// A snapshot holds a chunk of versions, its buffers, and the present memtables.
+  private long memoryBytes(int chunk) {
+    var engine = new LsmFootprint(shard.engine());
+    long versions = Math.min(chunk, shard.store().count(Span.prefix(Bytes.EMPTY)));
+    return versions * KeyspaceExport.VERSION_BYTES
+        + BUFFER_BYTES
+        + engine.activeBytes()
+        + engine.frozenBytes();
   }
 
   private @Nullable ErrorCode refusal() {

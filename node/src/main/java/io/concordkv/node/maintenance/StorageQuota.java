@@ -11,17 +11,21 @@ import io.concordkv.node.requests.ChangeGuard;
 import io.concordkv.node.requests.PendingWrites;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.shard.SpaceCost;
+import org.jspecify.annotations.Nullable;
 
 /// Decides which changes this member accepts: those that the active alarms allow and that fit into
 /// its storage quota. A change that does not fit raises the alarm `NOSPACE` for the whole cluster,
 /// as in etcd.
 ///
-/// The quota limits the readable data, not the files. So a compaction makes room at once.
+/// The quota limits the readable data with the users and roles, not the files. So a compaction
+/// makes room at once. The memory and the disk of the member are limits, too ([MemberLimits]).
+/// Their refusals name the limit, and end as soon as there is room.
 public final class StorageQuota implements ChangeGuard {
   private final StateScans scans;
   private final ShardStateMachine shard;
   private final PendingWrites writes;
   private final Alarm alarm;
+  private @Nullable MemberLimits limits;
   private long quotaBytes;
   private long countedEra = -1;
   private long seenBytes;
@@ -41,14 +45,34 @@ public final class StorageQuota implements ChangeGuard {
 
   @Override
   public boolean admits(Mutation change, Reply<?> reply) {
-    var refusal = shard.notices().refusal(change);
-    if (refusal != null) {
-      reply.failed(new ConcordException(refusal));
+    long cost = SpaceCost.of(change);
+    var beyondLimit =
+        cost == 0 || limits == null
+            ? null
+            : limits.refusal(cost, () -> shard.store().residentGrowth(change));
+    return admits(cost, shard.notices().refusal(change), beyondLimit, reply);
+  }
+
+  @Override
+  public boolean admitsUsers(long cost, Reply<?> reply) {
+    var alarmed = shard.notices().isFull() ? ErrorCode.NO_SPACE : null;
+    return admits(cost, alarmed, limits == null ? null : limits.usersRefusal(cost), reply);
+  }
+
+  private boolean admits(
+      long cost,
+      @Nullable ErrorCode alarmed,
+      @Nullable ConcordException beyondLimit,
+      Reply<?> reply) {
+    if (beyondLimit != null && alarmed != ErrorCode.CORRUPT) {
+      reply.failed(beyondLimit);
+      return false;
+    } else if (alarmed != null) {
+      reply.failed(new ConcordException(alarmed));
       return false;
     }
     countNewContent();
-    long cost = quotaBytes == 0 ? 0 : SpaceCost.of(change);
-    if (cost == 0 || shard.store().bytes() + cost < quotaBytes) {
+    if (cost == 0 || quotaBytes == 0 || usedBytes() + cost < quotaBytes) {
       return true;
     }
     if (raising) {
@@ -81,7 +105,19 @@ public final class StorageQuota implements ChangeGuard {
 
   /// The size of the data that the quota limits.
   public long usedBytes() {
-    return shard.store().bytes();
+    return shard.store().bytes() + shard.auth().bytes();
+  }
+
+  /// Refuses the changes that exceed `next`, too.
+  public void obey(MemberLimits next) {
+    limits = next;
+  }
+
+  /// Raises `NOSPACE` for this member, unless it is active.
+  public void raiseAlarm() {
+    if (!closed && !raising && !shard.notices().contains(alarm)) {
+      raise(() -> {});
+    }
   }
 
   /// 0: no quota.
@@ -102,8 +138,8 @@ public final class StorageQuota implements ChangeGuard {
     }
     countNewContent();
     long bytes = usedBytes();
-    if (bytes > seenBytes && bytes >= quotaBytes && !raising && !shard.notices().contains(alarm)) {
-      raise(() -> {});
+    if (bytes > seenBytes && bytes >= quotaBytes) {
+      raiseAlarm();
     }
     seenBytes = bytes;
   }

@@ -7,4 +7,7 @@ import io.concordkv.node.api.Reply;
 public interface ChangeGuard {
   /// Whether `change` may be proposed. If not, `reply` fails.
   boolean admits(Mutation change, Reply<?> reply);
+
+  /// Whether the users and roles may grow by `cost` bytes. If not, `reply` fails.
+  boolean admitsUsers(long cost, Reply<?> reply);
 }

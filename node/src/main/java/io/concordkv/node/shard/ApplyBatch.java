@@ -5,6 +5,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.PurgeStep;
+import io.concordkv.node.auth.AuthSizes;
 import io.concordkv.node.auth.OperationRules;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
@@ -111,6 +112,19 @@ final class ApplyBatch {
         refused.put(requests.remove(i), refusal);
       }
     }
+  }
+
+  /// Whether the batch has a write that a full keyspace refuses, or a step that may have one.
+  boolean addsData() {
+    for (var change : changes) {
+      if (SpaceCost.of(change) > 0) {
+        return true;
+      }
+    }
+    return step != null
+        || (auth != null
+            && auth.command() instanceof Command.Auth(var change)
+            && AuthSizes.cost(change) > 0);
   }
 
   /// The exclusive end of the batch in `entries`.

@@ -95,6 +95,11 @@ public final class ClusterNotices {
     return alarms.contains(alarm);
   }
 
+  /// Whether the alarm `NOSPACE` is active.
+  public boolean isFull() {
+    return active(Alarm.NO_SPACE);
+  }
+
   /// The version to which a downgrade is announced; empty: none.
   public String downgradeTarget() {
     return downgradeTarget;

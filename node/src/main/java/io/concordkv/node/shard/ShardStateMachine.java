@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 /// 3. The engine writes the changes and the applied position in one [WriteBatch].
 /// 4. If the [FlushSchedule] says so, the memtable is rotated.
 /// 5. Watches and waiting requests receive the results.
-/// 6. The next batch waits if the engine throttles writes.
+/// 6. The next batch waits if the engine throttles writes, or the node lacks memory.
 ///
 /// Invariants:
 /// - After any crash, the state is that of an exact log position.
@@ -56,8 +56,6 @@ import org.jspecify.annotations.Nullable;
 public final class ShardStateMachine implements StateMachine, StateSource.Shard {
   /// Maximum size of a snapshot chunk, which may exceed it by one pair.
   public static final int MAX_CHUNK_BYTES = 512 << 10;
-
-  private static final long STALL_NANOS = 1_000_000;
 
   private final Env env;
   private final LsmEngine engine;
@@ -75,6 +73,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   private final StoredTransactions transactions;
   private final FlushSchedule flushSchedule;
   private final ShardListener listener;
+  private final ApplyPace pace;
   private SnapshotMark applied;
 
   private FlushPoints flushPoints;
@@ -112,6 +111,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     this.snapshotChunkBytes = snapshotChunkBytes;
     this.leaseGrace = leaseGrace;
     this.listener = listener;
+    pace = new ApplyPace(env.loop(), engine, this::proceed);
     var stored = stored(engine);
     applied = stored == null ? start : stored;
     members.load(engine);
@@ -137,6 +137,10 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
 
   public MvccStore store() {
     return store;
+  }
+
+  public ApplyPace pace() {
+    return pace;
   }
 
   public PurgeSearch purges() {
@@ -281,6 +285,9 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     goingOn = true;
     while (!busy && place < entries.size()) {
       busy = true;
+      if (pace.holds(entries.subList(place, entries.size()))) {
+        break;
+      }
       var run = ApplyBatch.first(entries, place, applied, flushSchedule, rules);
       place = run.end(entries, place);
       start(run);
@@ -364,7 +371,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     if (run.auth != null) {
       listener.settled(run.auth.request(), authRefusal);
     }
-    settle();
+    pace.applied(run, batch.bytes());
   }
 
   private int featureLevel() {
@@ -404,25 +411,9 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     }
   }
 
-  /// Delays the next batch if the engine throttles writes or is full. The results of this batch are
-  /// already published.
-  private void settle() {
-    long wait = engine.stalled() ? STALL_NANOS : engine.writeDelayNanos();
-    if (wait == 0) {
-      busy = false;
-      resume();
-    } else {
-      var _ = env.loop().after(Duration.ofNanos(wait), this::waited);
-    }
-  }
-
-  private void waited() {
-    if (!closed && engine.stalled()) {
-      settle();
-    } else {
-      busy = false;
-      resume();
-    }
+  private void proceed() {
+    busy = false;
+    resume();
   }
 
   private void addFlushPoint() {
@@ -484,11 +475,13 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     transactions.tellReleases();
     flushSchedule.reset();
     flushPoints = new FlushPoints(applied);
+    pace.restored();
     done.run();
   }
 
   public void close() {
     closed = true;
+    pace.close();
     purges.close();
     engine.close();
   }

@@ -64,7 +64,10 @@ final class StateSource implements SnapshotSource {
   private final long from;
   private final boolean bare;
   private final int partBytes;
-  private final long since;
+
+  /// The time of the first [#isReady()]. A stream may wait for other streams before that.
+  private @Nullable Long since;
+
   private @Nullable Frozen frozen;
   private @Nullable SnapshotMark mark;
   private boolean begun;
@@ -78,7 +81,6 @@ final class StateSource implements SnapshotSource {
     this.from = from;
     this.bare = bare;
     this.partBytes = partBytes;
-    this.since = env.clock().nanos();
   }
 
   @Override
@@ -104,7 +106,9 @@ final class StateSource implements SnapshotSource {
   }
 
   private boolean hasWaited() {
-    return env.clock().nanos() - since >= PATIENCE.toNanos();
+    long now = env.clock().nanos();
+    since = since == null ? now : since;
+    return now - since >= PATIENCE.toNanos();
   }
 
   @Override

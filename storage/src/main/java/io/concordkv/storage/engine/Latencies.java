@@ -6,12 +6,17 @@ public final class Latencies {
   private static final int BITS = 4;
   private static final int STEPS = 1 << BITS;
 
-  private final long[] buckets = new long[(Long.SIZE - BITS) * STEPS];
+  /// Empty until the first duration: a node has thousands of engines that never delay a write.
+  private long[] buckets = {};
+
   private long count;
   private long max;
 
   public void add(long nanos) {
     long duration = Math.max(0, nanos);
+    if (count == 0) {
+      buckets = new long[(Long.SIZE - BITS) * STEPS];
+    }
     buckets[bucket(duration)]++;
     count++;
     max = Math.max(max, duration);

@@ -1,4 +1,4 @@
-package io.concordkv.replica;
+package io.concordkv.replica.memory;
 
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryCharge;
@@ -18,7 +18,7 @@ import java.util.LinkedHashSet;
 ///
 /// Followers ignore the uncommitted entries of their node. Otherwise two nodes could each wait for
 /// the other one to accept them. A group with very few entries continues beyond the limits.
-final class LogMemory {
+public final class LogMemory {
   private final MemoryCharge charge;
   private final long maxAppliedBytes;
   private final long maxUnappliedBytes;
@@ -31,24 +31,24 @@ final class LogMemory {
   private long uncommittedBytes;
   private int groups;
 
-  LogMemory(MemoryBudget budget) {
+  public LogMemory(MemoryBudget budget) {
     charge = new MemoryCharge(budget, MemoryUse.LOG);
     maxAppliedBytes = budget.guaranteedBytes(MemoryUse.LOG);
     maxUnappliedBytes = budget.limitBytes(MemoryUse.LOG) - maxAppliedBytes;
   }
 
   /// The size of the entries that are not yet applied.
-  long unappliedBytes() {
+  public long unappliedBytes() {
     return committedBytes + uncommittedBytes;
   }
 
-  Group add(RaftNode raft, CatchUpWindow window) {
+  public Group add(RaftNode raft, CatchUpWindow window) {
     groups++;
     return new Group(raft, window);
   }
 
   /// The part of one group.
-  final class Group {
+  public final class Group {
     private final RaftNode raft;
     private final CatchUpWindow window;
     private long applied;
@@ -62,7 +62,7 @@ final class LogMemory {
     }
 
     /// Whether the leader may append a command of `bytes`. It counts from now on.
-    boolean admits(long bytes) {
+    public boolean admits(long bytes) {
       if (unappliedBytes() >= maxUnappliedBytes && !isSmall(bytes)) {
         return false;
       }
@@ -72,7 +72,7 @@ final class LogMemory {
     }
 
     /// Whether Raft may get `message`. Entries that a new state waits for always pass.
-    boolean admits(Message message) {
+    public boolean admits(Message message) {
       if (!(message instanceof Message.Append append) || append.entries().isEmpty()) {
         return true;
       }
@@ -86,7 +86,7 @@ final class LogMemory {
     }
 
     /// Counts the entries that are not applied.
-    void countUnapplied() {
+    public void countUnapplied() {
       if (!closed) {
         var backlog = raft.backlog();
         setUnapplied(backlog.waiting(), backlog.uncommitted());
@@ -102,7 +102,7 @@ final class LogMemory {
     }
 
     /// Counts the applied entries after a change of the window. Any group may have to drop some.
-    void countApplied() {
+    public void countApplied() {
       if (closed) {
         return;
       }
@@ -123,7 +123,7 @@ final class LogMemory {
       }
     }
 
-    void close() {
+    public void close() {
       if (!closed) {
         closed = true;
         groups--;

@@ -1,4 +1,4 @@
-package io.concordkv.replica;
+package io.concordkv.replica.memory;
 
 import io.concordkv.raft.Entry;
 import java.util.ArrayDeque;
@@ -6,7 +6,7 @@ import java.util.List;
 
 /// Decides how many applied entries stay in memory for slow followers. Limits their number and
 /// their size, in units of applied batches.
-final class CatchUpWindow {
+public final class CatchUpWindow {
   private record Batch(long last, int entries, long bytes) {}
 
   private final long maxEntries;
@@ -16,14 +16,14 @@ final class CatchUpWindow {
   private long entries;
   private long bytes;
 
-  CatchUpWindow(long maxEntries, long maxBytes, long start) {
+  public CatchUpWindow(long maxEntries, long maxBytes, long start) {
     this.maxEntries = maxEntries;
     this.maxBytes = maxBytes;
     this.start = start;
   }
 
   /// Adds applied entries. Returns the index up to which memory may drop entries.
-  long add(List<Entry> applied, long appliedBytes) {
+  public long add(List<Entry> applied, long appliedBytes) {
     if (!applied.isEmpty()) {
       batches.add(new Batch(applied.getLast().index(), applied.size(), appliedBytes));
       entries += applied.size();
@@ -51,7 +51,7 @@ final class CatchUpWindow {
     return start;
   }
 
-  void restart(long index) {
+  public void restart(long index) {
     batches.clear();
     entries = 0;
     bytes = 0;
@@ -59,7 +59,7 @@ final class CatchUpWindow {
   }
 
   /// The last index that may be dropped.
-  long start() {
+  public long start() {
     return start;
   }
 }

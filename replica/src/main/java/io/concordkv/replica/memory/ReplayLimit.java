@@ -1,4 +1,4 @@
-package io.concordkv.replica;
+package io.concordkv.replica.memory;
 
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.env.Env;
@@ -8,18 +8,18 @@ import java.util.function.LongUnaryOperator;
 
 /// Limits the memory for reading the log at a start. The log can be larger than the heap, but most
 /// of its commands are in the durable states already. Beyond the limit, those are not kept.
-final class ReplayLimit {
+public final class ReplayLimit {
   private final LongUnaryOperator durableIndex;
   private final TreeMap<Long, Long> known = new TreeMap<>();
   private long leftBytes;
 
-  ReplayLimit(Env env, LongUnaryOperator durableIndex) {
+  public ReplayLimit(Env env, LongUnaryOperator durableIndex) {
     this.durableIndex = durableIndex;
     leftBytes = env.fault("replica/skip-commands") ? 0 : env.memory().limitBytes(MemoryUse.LOG);
   }
 
   /// Counts `record`. Returns the index up to which its commands are not kept; 0: all are kept.
-  long skippedUpTo(WalRecord record) {
+  public long skippedUpTo(WalRecord record) {
     leftBytes -= record.payload().length();
     return leftBytes >= 0 ? 0 : known.computeIfAbsent(record.group(), durableIndex::applyAsLong);
   }

@@ -1,0 +1,28 @@
+package io.concordkv.node;
+
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.limits.NodeLimits;
+
+/// Puts the replicas of a node under its limits, and under the quotas of their keyspaces.
+///
+/// @param quotaBytes the quota of a shard whose keyspace has none; 0: none
+record ShardLimits(NodeLimits node, long quotaBytes) {
+  /// Counts a replica that has just opened.
+  void add(HostedShard shard, ShardMap map) {
+    var descriptor = map.shard(shard.id());
+    var parts =
+        new NodeLimits.Parts(shard.stateMachine(), shard.replica(), shard.maintenance, shard.quota);
+    node.add(shard.id(), descriptor == null ? 0 : descriptor.keyspace(), parts);
+  }
+
+  /// The quota of a keyspace can change while its replicas run. Each shard gets an equal part,
+  /// which needs no messages between the shards.
+  void follow(HostedShard shard, ShardMap map) {
+    var descriptor = map.shard(shard.id());
+    var keyspace = descriptor == null ? null : map.keyspace(descriptor.keyspace());
+    if (keyspace != null) {
+      long own = Math.ceilDiv(keyspace.settings().quotaBytes(), map.shardsOf(keyspace.id()).size());
+      shard.quota.limit(own == 0 ? quotaBytes : own);
+    }
+  }
+}

@@ -1,0 +1,133 @@
+package io.concordkv.node.limits;
+
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Env;
+import io.concordkv.base.env.Workers.Lane;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/// Keeps a part of the disk free, because a failed write ends the node. The reserve has room for
+/// the writes under way, the next segments of the log, and compactions. So deletions still work.
+///
+/// It follows from the stored data and not from the size of the disk: a small store runs on a large
+/// disk that is almost full.
+final class DiskReserve extends GrowthLimit {
+  private static final int SEGMENTS = 3;
+
+  /// The limit for the input of the compactions of one flush interval.
+  private static final long MAX_COMPACTION_BYTES = 1 << 30;
+
+  private static final Duration SAMPLE_PERIOD = Duration.ofSeconds(1);
+  private static final long SAMPLE_BYTES = 4 << 20;
+
+  /// A write takes space in the log and in a table.
+  private static final int COPIES = 2;
+
+  private final Env env;
+  private final long logBytes;
+  private final LongSupplier unflushedBytes;
+  private long rewritableBytes;
+
+  /// The free space at the last sample, and the writes since its begin.
+  private long sampledBytes;
+
+  private long writtenBytes;
+  private long sampledNanos;
+  private boolean sampling;
+
+  /// Blocks.
+  ///
+  /// @param unflushedBytes the writes in memtables, and those that are not yet applied
+  DiskReserve(Env env, long segmentBytes, LongSupplier unflushedBytes) {
+    this.env = env;
+    this.unflushedBytes = unflushedBytes;
+    logBytes = SEGMENTS * segmentBytes;
+    sampledBytes = env.files().usableSpace();
+    sampledNanos = env.clock().nanos();
+  }
+
+  /// Adds the difference of one shard: the size of its files that a compaction may write again.
+  void add(long bytes) {
+    rewritableBytes += bytes;
+    if (bytes != 0) {
+      sample();
+    }
+  }
+
+  void written(long bytes) {
+    writtenBytes += COPIES * bytes;
+    if (writtenBytes >= Math.min(SAMPLE_BYTES, logBytes / SEGMENTS)) {
+      sample();
+    }
+  }
+
+  /// Looks at the disk now and then, unless the node is idle and has room. Returns whether it did.
+  boolean sweep() {
+    boolean due =
+        env.clock().nanos() - sampledNanos >= SAMPLE_PERIOD.toNanos()
+            && (writtenBytes > 0 || isTight());
+    if (due) {
+      sample();
+    }
+    return due;
+  }
+
+  private void sample() {
+    if (sampling) {
+      return;
+    }
+    sampling = true;
+    sampledNanos = env.clock().nanos();
+    long seen = writtenBytes;
+    env.workers()
+        .run(
+            Lane.READ,
+            env.files()::usableSpace,
+            env.loop(),
+            free -> {
+              sampling = false;
+              sampledBytes = free;
+              writtenBytes -= seen;
+            });
+  }
+
+  /// Whether large keyspaces have little or no room.
+  boolean isTight() {
+    return roomBytes(Long.MAX_VALUE) < SAMPLE_BYTES + marginBytes();
+  }
+
+  private long freeBytes() {
+    return Math.max(0, sampledBytes - writtenBytes);
+  }
+
+  private long standingBytes() {
+    return logBytes + Math.min(rewritableBytes, MAX_COMPACTION_BYTES);
+  }
+
+  /// Small keyspaces may use half of the reserve.
+  private long reserveBytes(long heldBytes) {
+    long standing = standingBytes();
+    return (heldBytes < standing / 16 ? standing / 2 : standing)
+        + COPIES * unflushedBytes.getAsLong();
+  }
+
+  @Override
+  long roomBytes(long heldBytes) {
+    return freeBytes() - reserveBytes(heldBytes);
+  }
+
+  @Override
+  long marginBytes() {
+    return standingBytes() / 8;
+  }
+
+  @Override
+  ConcordException refusal(long heldBytes) {
+    return new ConcordException(
+        ErrorCode.NO_SPACE,
+        ("%s: the disk of the member has %d bytes free, and it keeps %d for its log and for"
+                + " compactions. Delete keys and compact, drop a keyspace, or enlarge the disk")
+            .formatted(ErrorCode.NO_SPACE.message(), freeBytes(), reserveBytes(heldBytes)));
+  }
+}

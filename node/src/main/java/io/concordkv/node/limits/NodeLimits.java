@@ -1,0 +1,120 @@
+package io.concordkv.node.limits;
+
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.budget.MemoryCharge;
+import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.base.env.Env;
+import io.concordkv.mvcc.store.RecentPairs;
+import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.limits.ShardAccount.KeyspaceSums;
+import io.concordkv.node.maintenance.ReplicatedMaintenance;
+import io.concordkv.node.maintenance.StorageQuota;
+import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.replica.Replica;
+import io.concordkv.replica.ReplicaHost;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+
+/// The limits that all shards of a node share. On the loop.
+///
+/// Each shard reports its sizes after each batch and each flush ([ShardAccount]). Memory that a
+/// flush frees is kept within its limit by flushes and delays ([MemtableMemory]). Memory and disk
+/// space that stay are kept within theirs by refusals ([GrowthLimit]).
+///
+/// Invariant: the result of a committed entry never depends on a limit.
+public final class NodeLimits {
+  /// The least time between two equal reports about a limit.
+  private static final Duration REPORT_PAUSE = Duration.ofMinutes(1);
+
+  /// The parts of a shard that the limits act on.
+  public record Parts(
+      ShardStateMachine state,
+      Replica replica,
+      ReplicatedMaintenance maintenance,
+      StorageQuota quota) {}
+
+  final Env env;
+  final MemtableMemory memtables;
+  final StateMemory state;
+  final DiskReserve disk;
+  final RecentPairs.Pool recentPairs;
+  private final MemoryCharge caches;
+  private final long blockBytes;
+  private final TreeMap<Long, ShardAccount> shards = new TreeMap<>();
+  private final TreeMap<Integer, KeyspaceSums> keyspaces = new TreeMap<>();
+  private final TreeMap<String, Long> reportedNanos = new TreeMap<>();
+  private BiConsumer<Integer, String> observer = (_, _) -> {};
+
+  /// Blocks.
+  ///
+  /// @param config from [NodeSizes#fit]
+  public NodeLimits(Env env, NodeConfig config, ReplicaHost host) {
+    this.env = env;
+    memtables = new MemtableMemory(env, shards.values());
+    state = new StateMemory(env.memory());
+    disk =
+        new DiskReserve(
+            env, config.wal().segmentBytes(), () -> memtables.bytes() + host.unappliedBytes());
+    recentPairs = new RecentPairs.Pool(NodeSizes.recentPairBytes(env.memory()));
+    caches = new MemoryCharge(env.memory(), MemoryUse.CACHES);
+    blockBytes = config.lsm().cache().blockBytes();
+  }
+
+  /// Counts a shard of `keyspace` from now on. Call it before the shard applies an entry.
+  public void add(long shard, int keyspace, Parts parts) {
+    var sums = keyspaces.computeIfAbsent(keyspace, _ -> new KeyspaceSums());
+    sums.shards++;
+    var account = new ShardAccount(this, keyspace, sums, parts);
+    shards.put(shard, account);
+    account.open();
+  }
+
+  /// Releases everything that a shard holds, if it is counted.
+  public void remove(long shard) {
+    var account = shards.remove(shard);
+    if (account != null) {
+      account.close();
+      if (--Objects.requireNonNull(keyspaces.get(account.keyspace)).shards == 0) {
+        keyspaces.remove(account.keyspace);
+      }
+    }
+  }
+
+  /// The number of replicas that this node can hold, including the present ones.
+  public long maxReplicas() {
+    return state.maxReplicas();
+  }
+
+  /// Reports to `next` the id of a keyspace that has reached a limit, and a text about it.
+  public void observe(BiConsumer<Integer, String> next) {
+    observer = next;
+  }
+
+  /// Does the periodic work.
+  public void sweep() {
+    caches.set(blockBytes + recentPairs.bytes());
+    if (disk.sweep() && disk.isTight()) {
+      shards.values().forEach(ShardAccount::reclaimSpace);
+    }
+  }
+
+  /// Ends all shards, because the node stops.
+  public void close() {
+    while (!shards.isEmpty()) {
+      remove(shards.firstKey());
+    }
+    caches.set(0);
+  }
+
+  void report(int keyspace, String effect, ConcordException why) {
+    long now = env.clock().nanos();
+    var kind = why.code() + effect;
+    var last = reportedNanos.get(kind);
+    if (last == null || now - last >= REPORT_PAUSE.toNanos()) {
+      reportedNanos.put(kind, now);
+      observer.accept(keyspace, effect + ": " + why.getMessage());
+    }
+  }
+}

@@ -1,0 +1,189 @@
+package io.concordkv.node.limits;
+
+import io.concordkv.base.ConcordException;
+import io.concordkv.node.maintenance.MemberLimits;
+import io.concordkv.node.maintenance.ReplicatedMaintenance;
+import io.concordkv.node.maintenance.StorageQuota;
+import io.concordkv.node.shard.ApplyPace;
+import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.raft.Entry;
+import io.concordkv.storage.engine.lsm.LsmFootprint;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Reports the memory and the files of one shard to the [NodeLimits], and carries out their
+/// decisions. On the loop.
+final class ShardAccount implements ApplyPace.Account, MemberLimits {
+  /// The sums of the shards of one keyspace on this node.
+  static final class KeyspaceSums {
+    int shards;
+    long stateBytes;
+    long diskBytes;
+  }
+
+  final int keyspace;
+  private final NodeLimits node;
+  private final KeyspaceSums sums;
+  private final ShardStateMachine shard;
+  private final ReplicatedMaintenance maintenance;
+  private final StorageQuota quota;
+  private final LsmFootprint engine;
+
+  /// The end of the log at the start. Earlier entries had room when they were written.
+  private final long replayedIndex;
+
+  private long activeBytes;
+  private long frozenBytes;
+  private long stateBytes;
+  private long fileBytes;
+  private long rewritableBytes;
+  private boolean closed;
+
+  ShardAccount(NodeLimits node, int keyspace, KeyspaceSums sums, NodeLimits.Parts parts) {
+    this.node = node;
+    this.keyspace = keyspace;
+    this.sums = sums;
+    shard = parts.state();
+    maintenance = parts.maintenance();
+    quota = parts.quota();
+    replayedIndex = parts.replica().status().last().index();
+    engine = new LsmFootprint(shard.engine());
+  }
+
+  void open() {
+    node.state.add(0, 1);
+    shard.pace().reportTo(this);
+    shard.store().shareCache(node.recentPairs);
+    quota.obey(this);
+    engine.observeFlushes(() -> node.env.loop().post(this::flushed));
+    flushed();
+    setState(residentBytes());
+  }
+
+  void close() {
+    closed = true;
+    shard.store().shareCache(null);
+    node.memtables.forget(this);
+    setMemtables(0, 0);
+    setState(0);
+    setFiles(0, 0);
+    node.state.add(0, -1);
+  }
+
+  long activeBytes() {
+    return activeBytes;
+  }
+
+  long memtableBytes() {
+    return activeBytes + frozenBytes;
+  }
+
+  boolean leads() {
+    return shard.lessor().primary();
+  }
+
+  void requestFlushPoint() {
+    shard.flush();
+    node.env.loop().post(maintenance::requestFlushPoint);
+  }
+
+  void flushAlone() {
+    if (!shard.store().reloading()) {
+      shard.flushAlone();
+      setMemtables(engine.activeBytes(), engine.frozenBytes());
+    }
+  }
+
+  void reclaimSpace() {
+    maintenance.reclaimSpace();
+  }
+
+  @Override
+  public boolean holds(List<Entry> next, Runnable proceed) {
+    return !closed && node.memtables.holds(this, next, proceed);
+  }
+
+  @Override
+  public void changed(long addedBytes) {
+    if (closed) {
+      return;
+    }
+    long before = stateBytes;
+    setState(residentBytes());
+    setMemtables(engine.activeBytes(), engine.frozenBytes());
+    node.memtables.relieve();
+    node.disk.written(addedBytes);
+    if (shard.applied().last().index() > replayedIndex) {
+      check(node.state, sums.stateBytes, stateBytes - before);
+      check(node.disk, sums.diskBytes, addedBytes);
+    }
+  }
+
+  private void check(GrowthLimit limit, long heldBytes, long grownBytes) {
+    if (limit.isExceeded(heldBytes, grownBytes)) {
+      node.report(keyspace, "gets the alarm NOSPACE", limit.refusal(heldBytes));
+      node.env.loop().post(quota::raiseAlarm);
+    }
+  }
+
+  @Override
+  public @Nullable ConcordException refusal(long cost, LongSupplier memoryBytes) {
+    if (cost > node.disk.roomBytes(sums.diskBytes)) {
+      return refusal(node.disk, sums.diskBytes);
+    }
+    long room = node.state.isCrowdedOut() ? 0 : Math.max(0, node.state.roomBytes(sums.stateBytes));
+    // The exact growth needs a search for each key.
+    return room < 5 * cost && memoryBytes.getAsLong() > room
+        ? refusal(node.state, sums.stateBytes)
+        : null;
+  }
+
+  @Override
+  public @Nullable ConcordException usersRefusal(long cost) {
+    var refusal = node.state.usersRefusal(shard.auth().bytes(), cost);
+    return refusal == null ? refusal(cost, () -> cost) : refusal;
+  }
+
+  private ConcordException refusal(GrowthLimit limit, long heldBytes) {
+    var refusal = limit.refusal(heldBytes);
+    node.report(keyspace, "cannot grow", refusal);
+    return refusal;
+  }
+
+  private long residentBytes() {
+    return shard.store().residentBytes()
+        + shard.auth().memoryBytes()
+        + shard.transactions().memoryBytes();
+  }
+
+  /// A compaction writes a value file again only if half of it is dead.
+  private void flushed() {
+    if (!closed) {
+      setMemtables(engine.activeBytes(), engine.frozenBytes());
+      long tables = engine.tableBytes();
+      long values = engine.valueFileBytes();
+      setFiles(tables + values, tables + values / 2);
+    }
+  }
+
+  private void setMemtables(long active, long frozen) {
+    sums.diskBytes += active + frozen - memtableBytes();
+    node.memtables.add(active - activeBytes, frozen - frozenBytes);
+    activeBytes = active;
+    frozenBytes = frozen;
+  }
+
+  private void setState(long bytes) {
+    sums.stateBytes += bytes - stateBytes;
+    node.state.add(bytes - stateBytes, 0);
+    stateBytes = bytes;
+  }
+
+  private void setFiles(long all, long rewritable) {
+    sums.diskBytes += all - fileBytes;
+    node.disk.add(rewritable - rewritableBytes);
+    fileBytes = all;
+    rewritableBytes = rewritable;
+  }
+}

@@ -1,0 +1,102 @@
+package io.concordkv.node.limits;
+
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryCharge;
+import io.concordkv.base.budget.MemoryUse;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps the replicas of a node, with their live keys, leases, users and unfinished transactions,
+/// within [MemoryUse#STATE].
+///
+/// | part of the limit | for |
+/// |---|---|
+/// | 3/4 | at most for the replicas themselves |
+/// | 7/8 | the point at which large keyspaces stop |
+/// | 15/16 | the point at which no replica is added |
+/// | 1/32 | at most for the users and roles of a keyspace |
+/// | 1/64 | the size from which a keyspace is large |
+final class StateMemory extends GrowthLimit {
+  /// The memory of a replica without data, including the services of its keyspace.
+  static final long REPLICA_BYTES = 72 << 10;
+
+  private static final int USERS_SHARE = 32;
+  private static final int LARGE_SHARE = 64;
+
+  private final MemoryBudget budget;
+  private final MemoryCharge charge;
+  private final long limitBytes;
+  private long dataBytes;
+  private long replicas;
+
+  StateMemory(MemoryBudget budget) {
+    this.budget = budget;
+    charge = new MemoryCharge(budget, MemoryUse.STATE);
+    limitBytes = budget.limitBytes(MemoryUse.STATE);
+  }
+
+  /// Adds the differences of one shard.
+  void add(long bytes, int addedReplicas) {
+    dataBytes += bytes;
+    replicas += addedReplicas;
+    charge.set(usedBytes());
+  }
+
+  private long usedBytes() {
+    return dataBytes + replicas * REPLICA_BYTES;
+  }
+
+  /// The number of replicas that fit beside the present data, including the present ones.
+  long maxReplicas() {
+    return Math.clamp(limitBytes / 16 * 15 - dataBytes, 0, limitBytes / 4 * 3) / REPLICA_BYTES;
+  }
+
+  private long limitBytes(long heldBytes) {
+    return heldBytes < limitBytes / LARGE_SHARE ? limitBytes : limitBytes / 8 * 7;
+  }
+
+  @Override
+  long roomBytes(long heldBytes) {
+    return limitBytes(heldBytes) - usedBytes();
+  }
+
+  /// Whether other uses have left nothing of the whole budget. That passes, so it raises no alarm.
+  boolean isCrowdedOut() {
+    return usedBytes() > budget.guaranteedBytes(MemoryUse.STATE) && budget.unusedBytes() <= 0;
+  }
+
+  /// The error for users and roles of `heldBytes` that would grow too much; null if they fit. Each
+  /// change of a role copies all of it several times.
+  @Nullable ConcordException usersRefusal(long heldBytes, long cost) {
+    long most = limitBytes / USERS_SHARE;
+    return heldBytes + cost <= most
+        ? null
+        : new ConcordException(
+            ErrorCode.MEMORY_LIMIT,
+            ("%s: the limit for the users and roles of a keyspace is %d bytes, of which %d are in"
+                    + " use. Delete some, or give the member more memory with"
+                    + " CONCORD_JAVA_OPTS=-Xmx...")
+                .formatted(ErrorCode.MEMORY_LIMIT.message(), most, heldBytes));
+  }
+
+  @Override
+  long marginBytes() {
+    return limitBytes / 16;
+  }
+
+  @Override
+  ConcordException refusal(long heldBytes) {
+    return new ConcordException(
+        ErrorCode.MEMORY_LIMIT,
+        ("%s: the limit for %s is %d bytes, of which %d are in use, %d of them by this keyspace."
+                + " Delete keys, leases or keyspaces, or give the member more memory with"
+                + " CONCORD_JAVA_OPTS=-Xmx...")
+            .formatted(
+                ErrorCode.MEMORY_LIMIT.message(),
+                MemoryUse.STATE.label(),
+                limitBytes(heldBytes),
+                usedBytes(),
+                heldBytes));
+  }
+}

@@ -1,0 +1,89 @@
+package io.concordkv.node.shard;
+
+import io.concordkv.base.env.Scheduler;
+import io.concordkv.raft.Entry;
+import io.concordkv.storage.engine.lsm.LsmEngine;
+import java.time.Duration;
+import java.util.List;
+
+/// Delays the batches of a shard while its engine or its node has too much unflushed data. It never
+/// changes what is applied.
+public final class ApplyPace {
+  private static final long STALL_NANOS = 1_000_000;
+
+  /// The part of the node that counts the memory of this shard.
+  public interface Account {
+    /// Whether `next` has to wait for memory. If so, `proceed` runs later.
+    boolean holds(List<Entry> next, Runnable proceed);
+
+    /// The state has changed.
+    ///
+    /// @param addedBytes the size of the write if it is one that a full keyspace refuses, else 0
+    void changed(long addedBytes);
+  }
+
+  private static final class NoAccount implements Account {
+    @Override
+    public boolean holds(List<Entry> next, Runnable proceed) {
+      return false;
+    }
+
+    @Override
+    public void changed(long addedBytes) {}
+  }
+
+  private final Scheduler loop;
+  private final LsmEngine engine;
+  private final Runnable proceed;
+  private Account account = new NoAccount();
+  private boolean closed;
+
+  /// @param proceed ends a delay
+  ApplyPace(Scheduler loop, LsmEngine engine, Runnable proceed) {
+    this.loop = loop;
+    this.engine = engine;
+    this.proceed = proceed;
+  }
+
+  public void reportTo(Account next) {
+    account = next;
+  }
+
+  /// Whether the batch that begins with `next` has to wait.
+  boolean holds(List<Entry> next) {
+    return account.holds(next, proceed);
+  }
+
+  /// A snapshot has replaced the state.
+  void restored() {
+    account.changed(0);
+  }
+
+  /// Proceeds after `run`, whose write had `bytes`: later if the engine throttles writes or is
+  /// full. Its results are already published.
+  void applied(ApplyBatch run, long bytes) {
+    account.changed(run.addsData() ? bytes : 0);
+    delay();
+  }
+
+  void close() {
+    closed = true;
+  }
+
+  private void delay() {
+    long wait = engine.stalled() ? STALL_NANOS : engine.writeDelayNanos();
+    if (wait == 0) {
+      proceed.run();
+    } else {
+      var _ = loop.after(Duration.ofNanos(wait), this::waited);
+    }
+  }
+
+  private void waited() {
+    if (!closed && engine.stalled()) {
+      delay();
+    } else {
+      proceed.run();
+    }
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.node.limits;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/// The limits of the log entries that the groups of a loop keep in memory.
+@NullMarked
+package io.concordkv.replica.memory;
+
+import org.jspecify.annotations.NullMarked;
