@@ -207,7 +207,8 @@ final class KeyspaceProcessesIT {
     var wrong = LocalCommand.run(endpoints, "node", "drain", "nobody");
     assertThat(wrong.exit()).isNotZero();
     assertThat(wrong.err()).contains("there is no member \"nobody\"").contains(name);
-    run(endpoints, "keyspace", "drop", "placed");
+    assertThat(run(endpoints, "keyspace", "drop", "placed", "--force"))
+        .isEqualTo("Keyspace placed dropped\n");
   }
 
   @Test

@@ -53,8 +53,10 @@ public final class KeyspaceChanges {
 
   /// Creates an etcd keyspace. The reply has the map that contains it.
   public void create(String name, KeyspaceSettings settings, Reply<ShardMap> reply) {
-    change(
-        map -> map.create(name, settings, founders(map, settings.replicas(), 1).getFirst()), reply);
+    create(
+        settings,
+        map -> map.create(name, settings, founders(map, settings.replicas(), 1).getFirst()),
+        reply);
   }
 
   /// Creates a keyspace that is sharded by hash. The reply has the map that contains it.
@@ -64,9 +66,31 @@ public final class KeyspaceChanges {
       Partitioning partitioning,
       int shards,
       Reply<ShardMap> reply) {
-    change(
+    create(
+        settings,
         map -> map.create(name, settings, partitioning, founders(map, settings.replicas(), shards)),
         reply);
+  }
+
+  /// A keyspace with transactions and fewer copies than members is ranked, if all members know
+  /// that. Otherwise they would send the same commit to different coordinators.
+  private void create(
+      KeyspaceSettings settings,
+      Function<ShardMap, ShardMapUpdate> creation,
+      Reply<ShardMap> reply) {
+    if (!settings.transactions() || settings.replicas() == 0) {
+      change(creation, reply);
+      return;
+    }
+    env.loop()
+        .post(() -> {
+          if (settings.replicas() >= survey.voters().size()) {
+            change(creation, reply);
+          } else {
+            levels.askRanking(
+                known -> change(known ? creation.andThen(ShardMap::ranked) : creation, reply));
+          }
+        });
   }
 
   /// Changes the settings of a keyspace, and places its replicas on the present members.
@@ -187,7 +211,7 @@ public final class KeyspaceChanges {
           var next = next(edit);
           Runnable last =
               next.hasShardedKeyspaces() ? () -> levels.awaitSharding(task, reply::failed) : task;
-          if (next.hasClosedKeyspaces()) {
+          if (next.hasClosedOrRankedKeyspaces()) {
             levels.awaitClosedKeyspaces(task, reply::failed);
           } else if (next.hasTransactions()) {
             levels.awaitTransactions(last, reply::failed);

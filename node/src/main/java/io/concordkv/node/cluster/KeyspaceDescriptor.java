@@ -7,13 +7,16 @@ import java.util.regex.Pattern;
 /// @param id never used again after the keyspace is dropped
 /// @param name a DNS label, because a host name can select the keyspace
 /// @param closing whether the keyspace is being dropped and accepts no new work
+/// @param ranked whether it leaves the coordination of commits to keyspaces that had more copies at
+///   their creation. It never changes
 public record KeyspaceDescriptor(
     int id,
     String name,
     Kind kind,
     Partitioning partitioning,
     KeyspaceSettings settings,
-    boolean closing) {
+    boolean closing,
+    boolean ranked) {
   /// The keyspace of calls that select none. It exists without a row, and its shard is
   /// [ShardMap#DEFAULT_SHARD].
   public static final KeyspaceDescriptor DEFAULT =
@@ -21,6 +24,16 @@ public record KeyspaceDescriptor(
           1, "default", Kind.ETCD, Partitioning.WHOLE, KeyspaceSettings.DEFAULT, false);
 
   private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?");
+
+  public KeyspaceDescriptor(
+      int id,
+      String name,
+      Kind kind,
+      Partitioning partitioning,
+      KeyspaceSettings settings,
+      boolean closing) {
+    this(id, name, kind, partitioning, settings, closing, false);
+  }
 
   /// The API of a keyspace.
   public enum Kind {
@@ -64,7 +77,7 @@ public record KeyspaceDescriptor(
   }
 
   public KeyspaceDescriptor with(KeyspaceSettings changed) {
-    return new KeyspaceDescriptor(id, name, kind, partitioning, changed, closing);
+    return new KeyspaceDescriptor(id, name, kind, partitioning, changed, closing, ranked);
   }
 
   public boolean isSharded() {
@@ -78,6 +91,11 @@ public record KeyspaceDescriptor(
 
   /// This keyspace at the begin of its removal.
   public KeyspaceDescriptor close() {
-    return new KeyspaceDescriptor(id, name, kind, partitioning, settings, true);
+    return new KeyspaceDescriptor(id, name, kind, partitioning, settings, true, ranked);
+  }
+
+  /// This keyspace as a ranked one. Only for its creation.
+  KeyspaceDescriptor rank() {
+    return new KeyspaceDescriptor(id, name, kind, partitioning, settings, closing, true);
   }
 }

@@ -90,6 +90,11 @@ public final class ShardMap {
     return index.hasClosedKeyspaces();
   }
 
+  /// Whether a keyspace is closed or ranked. Releases before feature level 7 cannot read its row.
+  public boolean hasClosedOrRankedKeyspaces() {
+    return index.hasClosedKeyspaces() || index.hasRankedKeyspaces();
+  }
+
   /// All keyspaces, in order of id.
   public Collection<KeyspaceDescriptor> keyspaces() {
     return Collections.unmodifiableCollection(index.keyspaces.values());
@@ -198,6 +203,18 @@ public final class ShardMap {
               ShardDescriptor.part(head.nextShard() + i, id, from, to, founders.get(i))));
     }
     return new ShardMapUpdate(version(), rows);
+  }
+
+  /// Makes the keyspace that `creation` creates a ranked one.
+  public static ShardMapUpdate ranked(ShardMapUpdate creation) {
+    var rows =
+        creation.rows().stream()
+            .map(row ->
+                ShardMapFormat.key(row.key()) instanceof RowKey.OfKeyspace(var id)
+                    ? ShardMapFormat.row(ShardMapFormat.keyspace(id, row.value()).rank())
+                    : row)
+            .toList();
+    return new ShardMapUpdate(creation.ifVersion(), rows);
   }
 
   private void checkNew(String name) {

@@ -22,6 +22,7 @@ final class ShardMapFormat {
   private static final int TRANSACTIONS = 1;
   private static final int CLOSING = 2;
   private static final int CLOSED = 4;
+  private static final int RANKED = 8;
 
   /// The number of path parts in an etcd keyspace, which hashes no path. Older releases keep the
   /// value and ignore it.
@@ -113,7 +114,8 @@ final class ShardMapFormat {
     int flags =
         (settings.transactions() ? TRANSACTIONS : 0)
             | (keyspace.closing() ? CLOSING : 0)
-            | (settings.closed() ? CLOSED : 0);
+            | (settings.closed() ? CLOSED : 0)
+            | (keyspace.ranked() ? RANKED : 0);
     var out =
         new ByteWriter()
             .text(keyspace.name())
@@ -166,7 +168,7 @@ final class ShardMapFormat {
     int flags = in.u8();
     in.end();
     boolean pinned = kind == 1 ? pathParts == PINNED : (pathParts & PINNED_SHARDS) != 0;
-    if (quotaBytes < 0 || flushBytes <= 0 || flags > (TRANSACTIONS | CLOSING | CLOSED)) {
+    if (quotaBytes < 0 || flushBytes <= 0 || flags > (TRANSACTIONS | CLOSING | CLOSED | RANKED)) {
       throw new CorruptionError("the shard map has a keyspace with impossible settings");
     }
     return new KeyspaceDescriptor(
@@ -193,7 +195,8 @@ final class ShardMapFormat {
             (flags & TRANSACTIONS) != 0,
             pinned,
             (flags & CLOSED) != 0),
-        (flags & CLOSING) != 0);
+        (flags & CLOSING) != 0,
+        (flags & RANKED) != 0);
   }
 
   static Row row(ShardDescriptor shard) {

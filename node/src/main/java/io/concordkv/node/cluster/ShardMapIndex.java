@@ -28,6 +28,8 @@ final class ShardMapIndex {
   /// The number of closed keyspaces.
   private int closed;
 
+  private int ranked;
+
   /// The default keyspace and its shard, which exist without rows.
   ShardMapIndex() {
     keyspaces = new TreeMap<>();
@@ -51,6 +53,7 @@ final class ShardMapIndex {
     transactional = other.transactional;
     sharded = other.sharded;
     closed = other.closed;
+    ranked = other.ranked;
   }
 
   boolean hasTransactions() {
@@ -63,6 +66,10 @@ final class ShardMapIndex {
 
   boolean hasClosedKeyspaces() {
     return closed > 0;
+  }
+
+  boolean hasRankedKeyspaces() {
+    return ranked > 0;
   }
 
   void put(KeyspaceDescriptor keyspace) {
@@ -86,6 +93,7 @@ final class ShardMapIndex {
     transactional += keyspace.settings().transactions() ? change : 0;
     sharded += keyspace.isSharded() ? change : 0;
     closed += keyspace.settings().closed() ? change : 0;
+    ranked += keyspace.ranked() ? change : 0;
   }
 
   /// Adds or replaces shards.

@@ -24,6 +24,10 @@ public final class FeatureLevels {
   private static final Duration VALID = Duration.ofSeconds(2);
 
   private static final Duration PATIENCE = Duration.ofSeconds(5);
+
+  /// Time for which a change waits that can do without the level.
+  private static final Duration SHORT_PATIENCE = Duration.ofSeconds(1);
+
   private static final int MAX_WAITING = 1000;
 
   private final Clock clock;
@@ -36,7 +40,7 @@ public final class FeatureLevels {
   private record Confirmed(int level, long nanos) {}
 
   private record Waiting(
-      int level, long sinceNanos, Runnable task, Consumer<ConcordException> failed) {}
+      int level, long endNanos, Runnable task, Consumer<ConcordException> failed) {}
 
   public FeatureLevels(Clock clock, long self, ShardStateMachine shard, Transport transport) {
     this.clock = clock;
@@ -67,13 +71,24 @@ public final class FeatureLevels {
     await(NodeFrames.CLOSED_LEVEL, task, failed);
   }
 
+  /// Tells `then` whether all members know ranked keyspaces; false if one does not confirm it soon.
+  public void askRanking(Consumer<Boolean> then) {
+    await(
+        NodeFrames.CLOSED_LEVEL, SHORT_PATIENCE, () -> then.accept(true), _ -> then.accept(false));
+  }
+
   private void await(int level, Runnable task, Consumer<ConcordException> failed) {
+    await(level, PATIENCE, task, failed);
+  }
+
+  private void await(
+      int level, Duration patience, Runnable task, Consumer<ConcordException> failed) {
     if (unconfirmed(level).isEmpty()) {
       task.run();
     } else if (waiting.size() == MAX_WAITING) {
       failed.accept(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));
     } else {
-      waiting.add(new Waiting(level, clock.nanos(), task, failed));
+      waiting.add(new Waiting(level, clock.nanos() + patience.toNanos(), task, failed));
       ask();
     }
   }
@@ -83,7 +98,7 @@ public final class FeatureLevels {
     var map = shard.shardMap();
     boolean known =
         switch (level) {
-          case NodeFrames.CLOSED_LEVEL -> map.hasClosedKeyspaces();
+          case NodeFrames.CLOSED_LEVEL -> map.hasClosedOrRankedKeyspaces();
           case NodeFrames.SHARDING_LEVEL -> map.hasShardedKeyspaces();
           case NodeFrames.TRANSACTIONS_LEVEL -> map.hasTransactions();
           default -> map.version() > 0;
@@ -129,9 +144,9 @@ public final class FeatureLevels {
     release();
     ask();
     long now = clock.nanos();
-    while (!waiting.isEmpty() && now - waiting.getFirst().sinceNanos > PATIENCE.toNanos()) {
-      waiting.remove().failed.accept(new ConcordException(ErrorCode.MEMBERS_TOO_OLD));
-    }
+    var late = waiting.stream().filter(each -> now - each.endNanos > 0).toList();
+    waiting.removeAll(late);
+    late.forEach(each -> each.failed.accept(new ConcordException(ErrorCode.MEMBERS_TOO_OLD)));
   }
 
   /// Fails everything that waits, because this node stops.

@@ -60,7 +60,7 @@ public final class NodeFrames {
   /// such level.
   public static final int SHARDING_LEVEL = 6;
 
-  /// The level of closed keyspaces, and of the reset of their root.
+  /// The level of closed keyspaces, of the reset of their root, and of ranked keyspaces.
   public static final int CLOSED_LEVEL = 7;
 
   /// The newest level that this release knows.

@@ -20,7 +20,8 @@ final class ShardKeys {
   /// The newest format of everything a shard stores. A node refuses a shard with a higher one.
   static final int FEATURE_LEVEL = 7;
 
-  /// The level of a shard whose map has no closed keyspace. An older release cannot read its row.
+  /// The level of a shard whose map has no closed or ranked keyspace. An older release cannot read
+  /// its row.
   private static final int WITHOUT_CLOSED_KEYSPACES = 5;
 
   /// The level of a shard without rows of transactions. An older release would ignore their locks.
@@ -154,7 +155,7 @@ final class ShardKeys {
 
   /// As [#featureLevel(boolean, boolean, boolean, boolean)], for a shard that has `map`.
   static int featureLevel(boolean users, ShardMap map, boolean leaseTimes, boolean transactions) {
-    return map.hasClosedKeyspaces()
+    return map.hasClosedOrRankedKeyspaces()
         ? FEATURE_LEVEL
         : featureLevel(users, map.version() > 0, leaseTimes, transactions || map.hasTransactions());
   }

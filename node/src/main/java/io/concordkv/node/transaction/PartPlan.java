@@ -9,7 +9,8 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// The parts of a commit in the order of their shards: first by keyspace, then by key range.
+/// The parts of a commit in the order of their shards: first by the [#order] of the keyspaces, then
+/// by key range.
 ///
 /// @param origins where the conditions of the parts come from, in the same order
 record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
@@ -44,9 +45,21 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
         divided.stream().map(ShardPart::origin).toList());
   }
 
-  /// The order of keyspaces, by their ids, in all commits. The last one of a commit coordinates it.
+  /// The order of keyspaces, by their ids, in all commits. The last one of a commit coordinates it:
+  /// the one with the most copies, and among these the newest.
+  ///
+  /// The order never changes, so a commit that is sent again finds its outcome. Therefore the
+  /// copies at the creation count, and only those of ranked keyspaces. All others come behind them,
+  /// in the order that older releases use.
   static Comparator<Integer> order(ShardMap map) {
-    return Comparator.naturalOrder();
+    return Comparator.<Integer>comparingInt(id -> copies(map, id)).thenComparingInt(id -> id);
+  }
+
+  private static int copies(ShardMap map, int id) {
+    var keyspace = map.keyspace(id);
+    return keyspace != null && keyspace.ranked()
+        ? map.shardsOf(id).getFirst().founders().size()
+        : Integer.MAX_VALUE;
   }
 
   private static void check(long shards, int most, String what, String advice) {

@@ -58,14 +58,17 @@ final class LostShardTest {
     return replica(one, store).stateMachine().transactions();
   }
 
-  /// Creates a keyspace with three shards, each with one replica on another member.
+  /// Creates a keyspace with three shards, each with one replica on another member. It gets
+  /// transactions only later, so it coordinates them.
   private List<Store> createSharded() {
-    var settings = KeyspaceSettings.DEFAULT.withTransactions(true).withReplicas(1);
+    var settings = KeyspaceSettings.DEFAULT.withReplicas(1);
     var by = Partitioning.hashed(HashInput.KEY, 0);
     var keyspaces = nodes.one("n0").node().keyspaces();
+    var _ = this.<ShardMap>outcome(reply -> keyspaces.create("sharded", settings, by, 3, reply));
     var map =
         (ShardMap)
-            this.<ShardMap>outcome(reply -> keyspaces.create("sharded", settings, by, 3, reply));
+            this.<ShardMap>outcome(
+                reply -> keyspaces.alter("sharded", it -> it.withTransactions(true), reply));
     int id = Objects.requireNonNull(map.keyspace("sharded")).id();
     nodes.simulation.runFor(ELECTIONS);
     return map.shardsOf(id).stream().map(shard -> new Store(id, shard.id())).toList();
