@@ -88,17 +88,43 @@ groups:
         annotations:
           summary: "Heartbeats from {{ $labels.instance }} to {{ $labels.To }} take {{ $value | humanizeDuration }}."
 
-      # Without a quota, a server reports etcd's default of 2 GiB, which does not limit it.
       - alert: ConcordQuotaNearlyUsed
-        expr: >-
-          etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.9
-          and etcd_server_quota_backend_bytes != 2147483648
+        expr: concordkv_keyspace_quota_used_ratio > 0.9
         for: 10m
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the storage quota is used on {{ $labels.instance }}."
-          description: "Compact the history or raise --quota-backend-bytes. A full member refuses writes."
+          summary: "Keyspace {{ $labels.keyspace }} uses {{ $value | humanizePercentage }} of its quota on {{ $labels.instance }}."
+          description: "Compact its history, or raise the quota: concord keyspace alter --quota-bytes. A full keyspace refuses writes."
+
+      - alert: ConcordAlarm
+        expr: max by (job, keyspace, alarm) (concordkv_keyspace_alarm) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Keyspace {{ $labels.keyspace }} has the alarm {{ $labels.alarm }} and refuses writes."
+          description: "Remove the cause, then run: concord --keyspace={{ $labels.keyspace }} alarm disarm"
+
+      - alert: ConcordMemoryLimitNearlyUsed
+        expr: >-
+          concordkv_memory_used_bytes{use!~"caches|memtables"}
+          / (concordkv_memory_used_bytes + concordkv_memory_free_bytes) > 0.9
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory for {{ $labels.use }}."
+          description: "At the limit it refuses calls. Set a larger heap with CONCORD_JAVA_OPTS=-Xmx..."
+
+      - alert: ConcordManyConnections
+        expr: concordkv_files_used{use="clients"} / concordkv_files_limit > 0.9
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its limit of connections."
+          description: "Find the client that does not close its connections, or raise the limit of open files."
 
       - alert: ConcordDamagedData
         expr: concord_server_damages > 0

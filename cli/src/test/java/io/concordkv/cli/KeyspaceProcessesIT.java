@@ -2,6 +2,7 @@ package io.concordkv.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.client.ClientOptions;
@@ -15,6 +16,10 @@ import io.etcd.jetcd.Client;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.watch.WatchResponse;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,6 +126,53 @@ final class KeyspaceProcessesIT {
                     each.getId() == shard.getId() && each.getMembersList().contains(arriving));
           });
       assertThat(get(client)).isEqualTo("v");
+    }
+  }
+
+  @Test
+  void each_member_reports_a_full_keyspace() {
+    var keyspaces = NODES.client().keyspaces();
+    var small = KeyspaceSettings.newBuilder().setReplicas(1).setQuotaBytes(40_000).build();
+    keyspaces.create("full", small);
+    keyspaces.createSharded("full-shard", small, 2, Partitioning.getDefaultInstance());
+    for (var name : List.of("full", "full-shard")) {
+      assertThat(http(0, name, "/health")).startsWith("200");
+      try (var client = client(0, name)) {
+        client.kv().put("k", "v".repeat(19_000));
+        assertThatThrownBy(() -> client.kv().put("k", "v".repeat(30_000)))
+            .hasMessageContaining("space exceeded");
+      }
+      var metrics = new StringBuilder();
+      for (int i = 0; i < 3; i++) {
+        assertThat(http(i, name, "/health")).startsWith("503").contains("\"ALARM NOSPACE\"");
+        assertThat(http(i, name, "/health?exclude=NOSPACE")).startsWith("200");
+        assertThat(http(i, name, "/readyz")).isEqualTo("200 ok\n");
+        assertThat(http(i, "default", "/health")).startsWith("200");
+        metrics.append(http(i, name, "/metrics"));
+      }
+      assertThat(metrics)
+          .containsOnlyOnce("_alarm{keyspace=\"" + name + "\",alarm=\"NOSPACE\"} 1")
+          .containsPattern("quota_used_ratio\\{keyspace=\"" + name + "\"} 0\\.[49]");
+      var described = keyspaces.describe(name);
+      assertThat(described.getAlarmsList()).containsExactly("NOSPACE");
+      assertThat(described.getUsedBytes()).isBetween(19_000L, 20_000L);
+      assertThat(described.getLimitBytes()).isEqualTo(40_000);
+      assertThat(described.getUsedPercent()).isEqualTo(name.equals("full") ? 47 : 95);
+    }
+    var at = "--endpoints=" + NODES.cluster().endpoint(0);
+    assertThat(run(at, "keyspace", "describe", "full")).contains("\"Alarms\" : \"NOSPACE\"");
+    assertThat(run(at, "keyspace", "list", "-w", "table")).containsPattern("95% \\| +NOSPACE");
+    keyspaces.drop("full");
+    keyspaces.drop("full-shard");
+  }
+
+  /// Returns the status and the body.
+  private static String http(int member, String keyspace, String path) {
+    var url = URI.create("http://127.0.0.1:" + NODES.cluster().clientPort(member) + path);
+    var request = HttpRequest.newBuilder(url).header("concord-keyspace", keyspace).build();
+    try (var http = HttpClient.newHttpClient()) {
+      var response = await(http.sendAsync(request, HttpResponse.BodyHandlers.ofString()));
+      return response.statusCode() + " " + response.body();
     }
   }
 

@@ -16,6 +16,7 @@ import io.concordkv.node.placement.PlacementRules;
 import io.concordkv.node.placement.ShardBalancer;
 import io.concordkv.node.placement.ShardCopies;
 import io.concordkv.node.placement.ShardLoad;
+import io.concordkv.node.placement.ShardQuota;
 import io.concordkv.node.shard.Member;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,7 +73,8 @@ public final class ClusterPlacement {
       boolean leaderless,
       long bytes,
       List<Long> members,
-      ShardCopies copies) {
+      ShardCopies copies,
+      ShardQuota quota) {
     public ShardState {
       members = List.copyOf(members);
     }
@@ -84,7 +86,15 @@ public final class ClusterPlacement {
         boolean leaderless,
         long bytes,
         List<Long> members) {
-      this(shard, keyspace, leader, leaderless, bytes, members, ShardCopies.UNKNOWN);
+      this(
+          shard,
+          keyspace,
+          leader,
+          leaderless,
+          bytes,
+          members,
+          ShardCopies.UNKNOWN,
+          ShardQuota.NONE);
     }
   }
 
@@ -145,7 +155,8 @@ public final class ClusterPlacement {
         leader == 0 && survey.isComplete(),
         known == null ? 0 : known.bytes(),
         survey.reports().voters(shard.id()),
-        keyspace == null ? ShardCopies.UNKNOWN : copies(keyspace, shard));
+        keyspace == null ? ShardCopies.UNKNOWN : copies(keyspace, shard),
+        known == null ? ShardQuota.NONE : known.quota());
   }
 
   private ShardCopies copies(KeyspaceDescriptor keyspace, ShardDescriptor shard) {

@@ -166,7 +166,7 @@ public final class HostedShard implements EtcdStore {
     writes = new PendingWrites(config, clock, group, firstRequest, proposals, transport);
     events.connect(writes, found -> damage().stateDamaged(found));
     writes.follow(stateMachine);
-    reads = new LinearizableReads(config, clock, replica);
+    reads = new LinearizableReads(config, env, replica);
     access = new AccessControl(requests, stateMachine, reads);
     guard = new CallerGuard(access, stateMachine);
     var admission = new ReadAdmission(replica, reads, this::isWitness);
@@ -187,7 +187,7 @@ public final class HostedShard implements EtcdStore {
             requests, admission, guard, keyspaceReads, keyspaceWrites, compactionWaiters, headers);
     watchStreams = new WatchStreams(env.loop(), stateMachine.watches());
     leaseQueries =
-        new LeaseQueries(config, clock, group, life, stateMachine, replica, transport, writes);
+        new LeaseQueries(config, env, group, life, stateMachine, replica, transport, writes);
     leaseExpiry = new LeaseExpiry(env, stateMachine.lessor(), writes);
     var grants = new LeaseGrants(env, config, store, writes, quota);
     leases = new LeaseRequests(requests, admission, guard, grants, leaseQueries, headers);

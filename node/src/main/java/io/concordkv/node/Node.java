@@ -135,6 +135,11 @@ public final class Node implements EtcdStore {
     return env.memory();
   }
 
+  /// The free space on the disk of the data, in bytes. Blocks; any thread may call it.
+  public long usableSpace() {
+    return env.files().usableSpace();
+  }
+
   /// The open files that this node shares with its server.
   public FileBudget fileBudget() {
     return env.fileBudget();

@@ -1,12 +1,17 @@
 package io.concordkv.node;
 
+import io.concordkv.node.command.Alarm;
 import io.concordkv.node.placement.LoadReport;
+import io.concordkv.node.placement.ShardQuota;
 import io.concordkv.raft.Role;
 import java.util.ArrayList;
 import java.util.TreeSet;
 
 /// Reads the load of a replica.
 final class ReplicaLoad {
+  /// A client can raise alarms of any type.
+  private static final int MAX_ALARMS = 16;
+
   private ReplicaLoad() {}
 
   static LoadReport.Replica of(HostedShard shard, long commits) {
@@ -23,6 +28,14 @@ final class ReplicaLoad {
         shard.stateMachine().store().bytes(),
         status.applied(),
         commits,
-        new ArrayList<>(voters));
+        new ArrayList<>(voters),
+        new ShardQuota(
+            shard.quotaBytes(),
+            shard.stateMachine().notices().alarms().stream()
+                .map(Alarm::type)
+                .distinct()
+                .sorted(Integer::compareUnsigned)
+                .limit(MAX_ALARMS)
+                .toList()));
   }
 }

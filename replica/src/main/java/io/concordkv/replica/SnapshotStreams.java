@@ -1,6 +1,7 @@
 package io.concordkv.replica;
 
 import io.concordkv.base.env.Env;
+import io.concordkv.base.env.Measure;
 import io.concordkv.raft.Message;
 import io.concordkv.replica.wire.StreamFrame;
 import io.concordkv.replica.wire.StreamFrame.State;
@@ -47,6 +48,7 @@ final class SnapshotStreams {
   private final Owner owner;
   private final TreeMap<Long, Outgoing> outgoing = new TreeMap<>();
   private @Nullable IncomingSnapshot incoming;
+  private long incomingNanos;
 
   /// The chunk at which a test abandons the stream.
   private long givenUpAt = Long.MAX_VALUE;
@@ -83,13 +85,15 @@ final class SnapshotStreams {
       return;
     }
     if (now != null) {
-      now.stream.abandon();
+      abandon(follower, now);
     }
     long applied = machine.applied().last().index();
     start(follower, new StreamId(message.term(), ++numbers), applied, false);
   }
 
   private void start(long member, StreamId id, long from, boolean requested) {
+    long startNanos = env.clock().nanos();
+    measure(Measure.SNAPSHOT_SENDING, member, 1);
     var stream =
         new OutgoingSnapshot(
             env,
@@ -101,12 +105,23 @@ final class SnapshotStreams {
             frame -> owner.send(member, frame),
             delivered -> {
               outgoing.remove(member);
+              long nanos = env.clock().nanos() - startNanos;
+              measure(delivered ? Measure.SNAPSHOT_SENT : Measure.SNAPSHOT_NOT_SENT, member, nanos);
               if (!requested) {
                 owner.delivered(member, delivered);
               }
             });
     outgoing.put(member, new Outgoing(stream, requested));
     stream.start();
+  }
+
+  private void abandon(long member, Outgoing sent) {
+    sent.stream.abandon();
+    measure(Measure.SNAPSHOT_NOT_SENT, member, 1);
+  }
+
+  private void measure(Measure measure, long member, long value) {
+    env.measure(measure, Long.toHexString(member), value);
   }
 
   private boolean isWitness(long member) {
@@ -206,7 +221,7 @@ final class SnapshotStreams {
     var left = new ArrayList<Long>();
     outgoing.forEach((member, sent) -> {
       if (!sent.requested) {
-        sent.stream.abandon();
+        abandon(member, sent);
         left.add(member);
       }
     });
@@ -214,7 +229,7 @@ final class SnapshotStreams {
   }
 
   void close() {
-    outgoing.values().forEach(sent -> sent.stream.abandon());
+    outgoing.forEach(this::abandon);
     outgoing.clear();
     dropIncoming();
   }
@@ -274,6 +289,8 @@ final class SnapshotStreams {
             frame -> owner.send(from, frame),
             end -> arrived(from, end));
     incoming = stream;
+    incomingNanos = env.clock().nanos();
+    measure(Measure.SNAPSHOT_RECEIVING, from, 1);
     return stream;
   }
 
@@ -281,6 +298,7 @@ final class SnapshotStreams {
     var stream = incoming;
     if (stream != null && stream.is(from, end.stream())) {
       incoming = null;
+      measure(Measure.SNAPSHOT_RECEIVED, from, env.clock().nanos() - incomingNanos);
       owner.arrived(from, end, stream.takeSink());
     }
   }
@@ -292,6 +310,7 @@ final class SnapshotStreams {
   private void dropIncoming() {
     if (incoming != null) {
       incoming.abandon();
+      measure(Measure.SNAPSHOT_NOT_RECEIVED, incoming.from(), 1);
       incoming = null;
     }
   }

@@ -6,6 +6,7 @@ import io.concordkv.server.arrival.ArrivingCalls;
 import io.concordkv.server.arrival.ConnectionGate;
 import io.concordkv.server.audit.AuditLog;
 import io.concordkv.server.gateway.JsonGateway;
+import io.concordkv.server.health.StoreHealth;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
@@ -96,15 +97,16 @@ public final class ConcordServer implements AutoCloseable {
             : null;
     var rules = config.httpRules();
     var calls = new CallCounts(services.definitions(), rules.extensiveMetrics());
-    var page = new MetricsPage(node, calls, rules.metrics(), config.limits().quotaBytes());
+    var page = new MetricsPage(node, calls, rules.metrics(), config.slowCalls());
     if (gateway != null) {
       gateway.countWith(calls);
     }
-    var paths = new HttpPaths(node, node, services::hasLeader, page, rules, gateway, arrivals);
-    var probes = new HttpPaths(node, node, services::hasLeader, page, rules, null, arrivals);
-    var assembly = new HandlerAssembly(node, keyspaces, services, config, calls, page, paths, loop);
+    var checks = new HealthChecks(new StoreHealth(node), page.health(), keyspaces::remark);
+    var paths = new HttpPaths(node, checks, page, rules, gateway, arrivals);
+    var probes = new HttpPaths(node, checks, page, rules, null, arrivals);
+    var assembly =
+        new HandlerAssembly(node, keyspaces, services, config, calls, methods, paths, loop);
     page.countWith(assembly);
-    paths.remarkWith(keyspaces::remark);
     var routes = assembly.routes();
     methods.searchWith(routes);
     try {

@@ -4,12 +4,18 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.NetworkUrl;
 import io.concordkv.node.EtcdStore;
 import io.concordkv.node.Node;
+import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.server.call.AuditedCalls;
 import io.concordkv.server.call.RefusedCalls;
 import io.concordkv.server.call.RequestMessages;
 import io.concordkv.server.gateway.JsonGateway;
+import io.concordkv.server.health.KeyspaceHealth;
+import io.concordkv.server.health.PassedHealth;
+import io.concordkv.server.health.ShardedHealth;
+import io.concordkv.server.health.StoreHealth;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceLocation;
+import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.keyspace.KeyspaceUrls;
 import io.concordkv.server.keyspace.KnownMembers;
@@ -17,13 +23,11 @@ import io.concordkv.server.keyspace.MemberResolver;
 import io.concordkv.server.keyspace.MemberTrust;
 import io.concordkv.server.keyspace.NodeChannels;
 import io.concordkv.server.keyspace.PassedClients;
-import io.concordkv.server.keyspace.PassedHealth;
 import io.concordkv.server.keyspace.RequestProxy;
 import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.metrics.CallCounts;
 import io.concordkv.server.metrics.KeyspaceCounts;
-import io.concordkv.server.metrics.MetricsPage;
 import io.concordkv.server.rpc.EtcdServices;
 import io.concordkv.server.rpc.KeyspaceMembers;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -35,7 +39,6 @@ import io.grpc.ServerServiceDefinition;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Assembles the handlers of each keyspace from the parts that all keyspaces of a server share.
@@ -46,14 +49,13 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
   private static final long PING_SECONDS = 10;
 
   private static final long PING_TIMEOUT_SECONDS = 3;
-  private static final Pattern HEALTH = Pattern.compile("/(health|livez|readyz)\\b");
 
   private final Node node;
   private final HostedKeyspaces keyspaces;
   private final EtcdServices services;
   private final ServerConfig config;
   private final CallCounts calls;
-  private final MetricsPage metrics;
+  private final KeyspaceMethods shards;
   private final HttpPaths paths;
   private final IoLoop loop;
   private final KnownMembers members;
@@ -71,7 +73,7 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
       EtcdServices services,
       ServerConfig config,
       CallCounts calls,
-      MetricsPage metrics,
+      KeyspaceMethods shards,
       HttpPaths paths,
       IoLoop loop) {
     this.node = node;
@@ -79,7 +81,7 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
     this.services = services;
     this.config = config;
     this.calls = calls;
-    this.metrics = metrics;
+    this.shards = shards;
     this.paths = paths;
     this.loop = loop;
     members = new KnownMembers(node.membership());
@@ -124,13 +126,18 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
       case KeyspaceLocation.Sharded(var router) -> {
         var sharded = services.ofShardedKeyspace(name, router, node, membersOf(name));
         var methods = sharded.methods();
-        yield new KeyspaceHandlers(methods, front(name, methods), null, sharded);
+        var ids = router.all().stream().map(ShardDescriptor::id).toList();
+        var health = new ShardedHealth(shards, name, ids);
+        yield new KeyspaceHandlers(methods, front(name, methods, health), null, sharded);
       }
       case KeyspaceLocation.Elsewhere(var nodes) -> {
         var definitions = services.definitions();
         var parsed = proxy.methods(definitions, name, nodes, false);
         yield new KeyspaceHandlers(
-            proxy.methods(definitions, name, nodes, true), front(name, parsed), parsed, null);
+            proxy.methods(definitions, name, nodes, true),
+            front(name, parsed, new PassedHealth(parsed)),
+            parsed,
+            null);
       }
       case KeyspaceLocation.Closing() -> refuse(ErrorCode.KEYSPACE_CLOSING);
     };
@@ -138,16 +145,7 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
 
   private KeyspaceHandlers hosted(String name, EtcdStore store, EtcdServices own) {
     var methods = own.methods();
-    var paths =
-        new HttpPaths(
-            node,
-            store,
-            own::hasLeader,
-            metrics,
-            config.httpRules(),
-            gateway(name, methods),
-            this.paths.arrivals());
-    return new KeyspaceHandlers(methods, paths.front(), null, own);
+    return new KeyspaceHandlers(methods, front(name, methods, new StoreHealth(store)), null, own);
   }
 
   /// Describes the members of a keyspace or shard, with URLs that lead to the keyspace.
@@ -163,19 +161,9 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
             .toList();
   }
 
-  /// The HTTP paths of a keyspace without a replica here.
-  private HttpFront front(String name, LocalMethods methods) {
-    var health = new PassedHealth(methods);
+  private HttpFront front(String name, LocalMethods methods, KeyspaceHealth health) {
     return new HttpFront(
-        config.httpRules(),
-        gateway(name, methods),
-        (verb, uri, then) -> {
-          if (HEALTH.matcher(uri).lookingAt()) {
-            health.check(problem -> then.accept(HttpPaths.health(problem)));
-          } else {
-            paths.answer(verb, uri, then);
-          }
-        });
+        config.httpRules(), gateway(name, methods), paths.ofKeyspace(new HealthChecks(health)));
   }
 
   /// The audit log has these refusals under the keyspace of the port.
@@ -270,6 +258,11 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
   @Override
   public int leaderless() {
     return keyspaces.leaderless();
+  }
+
+  @Override
+  public boolean isLeaderless(String keyspace) {
+    return keyspaces.isLeaderless(keyspace);
   }
 
   @Override

@@ -26,7 +26,7 @@ final class RequestBody {
 
   RequestBody(HttpPaths paths, String uri, ArrivingRequest arrival) {
     this.arrival = arrival;
-    memory = paths.bodies().open();
+    memory = paths.bodies(uri).open();
     content = paths.front().readsBody(uri) ? new ByteArrayOutputStream() : null;
     limitBytes = content == null ? NetworkLimits.HTTP_BODY_BYTES : paths.front().bodyLimitBytes();
   }
@@ -85,7 +85,7 @@ final class RequestBody {
   }
 
   /// The response is sent, or the client has left.
-  synchronized void release() {
+  void release() {
     discard();
     memory.close();
   }

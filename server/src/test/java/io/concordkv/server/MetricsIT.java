@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The content of `/metrics`.
@@ -73,10 +74,69 @@ final class MetricsIT {
     }
   }
 
+  @Test
+  @Timeout(120)
+  void operations_watches_and_leases_are_counted() throws IOException {
+    var rules =
+        new HttpRules(List.of(), List.of(), true, false, false, new MemberMetrics(), List.of());
+    var create = "{\"create_request\":{\"key\":\"YQ==\"}}".getBytes(StandardCharsets.UTF_8);
+    try (var server =
+        LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.withHttpRules(rules))) {
+      var watch = HttpConversation.open(server.port(), "POST", "/v3/watch", Map.of(), create);
+      assertThat(watch.begin().line()).contains("created");
+      put(server, "{\"key\":\"YQ==\",\"value\":\"YWJj\"}", 200);
+      var both = "{\"request_put\":{\"key\":\"Yg==\"}},{\"request_range\":{\"key\":\"Yg==\"}}";
+      post(server, "/v3/kv/txn", "{\"success\":[" + both + "]}", 200);
+      post(server, "/v3/kv/deleterange", "{\"key\":\"YQ==\"}", 200);
+      post(server, "/v3/kv/range", "{\"key\":\"YQ==\"}", 200);
+      post(server, "/v3/lease/grant", "{\"ID\":7,\"TTL\":600}", 200);
+      post(server, "/v3/lease/keepalive", "{\"ID\":7}", 200);
+      post(server, "/v3/lease/revoke", "{\"ID\":7}", 200);
+      put(server, "{\"key\":\"Yg==\"}", 200);
+      post(server, "/v3/kv/compaction", "{\"revision\":5,\"physical\":true}", 200);
+      var samples = scrape(server);
+      assertThat(samples)
+          .containsEntry("etcd_mvcc_put_total", 3.0)
+          .containsEntry("etcd_debugging_mvcc_total_put_size_in_bytes", 6.0)
+          .containsEntry("etcd_mvcc_delete_total", 1.0)
+          .containsEntry("etcd_mvcc_txn_total", 1.0)
+          .containsEntry("etcd_mvcc_range_total", 2.0)
+          .containsEntry("etcd_debugging_mvcc_keys_total", 1.0)
+          .containsEntry("etcd_debugging_mvcc_watch_stream_total", 1.0)
+          .containsEntry("etcd_debugging_mvcc_watcher_total", 1.0)
+          .containsEntry("etcd_debugging_mvcc_events_total", 2.0)
+          .containsEntry("etcd_debugging_mvcc_compact_revision", 5.0)
+          .containsEntry("etcd_debugging_mvcc_db_compaction_keys_total", 3.0)
+          .containsEntry("etcd_debugging_lease_granted_total", 1.0)
+          .containsEntry("etcd_debugging_lease_ttl_total_sum", 600.0)
+          .containsEntry("etcd_debugging_lease_renewed_total", 1.0)
+          .containsEntry("etcd_debugging_lease_revoked_total", 1.0)
+          .containsEntry(
+              "etcd_server_client_requests_total{client_api_version=\"unknown\",type=\"unary\"}",
+              8.0)
+          .containsEntry("concordkv_keyspace_quota_bytes{keyspace=\"default\"}", 0.0);
+      assertThat(samples.get("concordkv_files_used{use=\"clients\"}")).isGreaterThanOrEqualTo(2);
+      assertThat(samples.get("concordkv_memory_used_bytes{use=\"connections\"}")).isPositive();
+      assertThat(samples.get("etcd_server_quota_backend_bytes"))
+          .as("without a quota")
+          .isGreaterThan(samples.getOrDefault("etcd_mvcc_db_total_size_in_bytes", 0.0))
+          .isNotEqualTo(2147483648.0);
+      watch.close();
+      while (samples.getOrDefault("etcd_debugging_mvcc_watch_stream_total", 0.0) > 0) {
+        samples = scrape(server);
+      }
+      assertThat(samples).containsEntry("etcd_debugging_mvcc_watcher_total", 0.0);
+    }
+  }
+
   private static void put(LiveServer server, String body, int status) throws IOException {
+    post(server, "/v3/kv/put", body, status);
+  }
+
+  private static void post(LiveServer server, String path, String body, int status)
+      throws IOException {
     var bytes = body.getBytes(StandardCharsets.UTF_8);
-    try (var answer =
-        HttpConversation.open(server.port(), "POST", "/v3/kv/put", Map.of(), bytes).begin()) {
+    try (var answer = HttpConversation.open(server.port(), "POST", path, Map.of(), bytes).begin()) {
       assertThat(answer.status()).isEqualTo(status);
     }
   }

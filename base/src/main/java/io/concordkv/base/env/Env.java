@@ -40,4 +40,13 @@ public interface Env {
   /// Reports that a path was taken which the tests should cover regularly. Does nothing in
   /// production.
   default void reached(String mark) {}
+
+  /// Reports an event for the metrics of the node. It has no other effect. Any thread may call it.
+  ///
+  /// @param label one of a few texts; empty if the measure has none
+  default void measure(Measure measure, String label, long value) {}
+
+  default void measure(Measure measure, long value) {
+    measure(measure, "", value);
+  }
 }

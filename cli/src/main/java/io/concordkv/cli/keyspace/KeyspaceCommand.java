@@ -173,6 +173,8 @@ public final class KeyspaceCommand {
 
   @Command(name = "list", description = "List all keyspaces")
   static final class ListAll extends OfKeyspaces {
+    private static final int NEARLY_FULL_PERCENT = 90;
+
     @Override
     public void run() {
       var all = keyspaces().list();
@@ -181,12 +183,28 @@ public final class KeyspaceCommand {
           .filter(Keyspace::getLeaderless)
           .forEach(each -> session().err().println("no leader: " + each.getName()));
       all.forEach(this::warnOfTooFewCopies);
+      all.forEach(this::warnOfUse);
+    }
+
+    private void warnOfUse(Keyspace keyspace) {
+      var name = keyspace.getName();
+      if (keyspace.getAlarmsCount() > 0) {
+        session()
+            .err()
+            .printf(
+                "alarm: %s has %s, with %d bytes in use; after the remedy, run concord --keyspace=%s alarm disarm%n",
+                name, KeyspacePrinter.alarms(keyspace), keyspace.getUsedBytes(), name);
+      } else if (keyspace.getUsedPercent() >= NEARLY_FULL_PERCENT) {
+        session()
+            .err()
+            .printf("nearly full: %s uses %d%% of its quota%n", name, keyspace.getUsedPercent());
+      }
     }
   }
 
   @Command(
       name = "describe",
-      description = "Print the settings and the members of a keyspace: NAME")
+      description = "Print the settings, use, alarms and members of a keyspace: NAME")
   static final class Describe extends OfOne {
     @Override
     public void run() {

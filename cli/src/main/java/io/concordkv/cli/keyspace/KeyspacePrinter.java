@@ -52,6 +52,10 @@ record KeyspacePrinter(ResultOutput out, OutputFormat format, Supplier<MemberNam
             .raw("Copies", keyspace.getCopies())
             .raw("WantedCopies", keyspace.getWantedCopies())
             .raw("QuotaBytes", settings.getQuotaBytes())
+            .raw("UsedBytes", keyspace.getUsedBytes())
+            .raw("LimitBytes", keyspace.getLimitBytes())
+            .raw("UsedPercent", keyspace.getUsedPercent())
+            .quoted("Alarms", alarms(keyspace))
             .raw("Transactions", settings.getTransactions())
             .raw("Closed", settings.getClosed())
             .raw("Closing", keyspace.getClosing())
@@ -69,7 +73,17 @@ record KeyspacePrinter(ResultOutput out, OutputFormat format, Supplier<MemberNam
 
   private void table(List<Keyspace> keyspaces) {
     var table =
-        new TextTable("name", "id", "shards", "replicas", "quota bytes", "leaderless", "copies");
+        new TextTable(
+            "name",
+            "id",
+            "shards",
+            "replicas",
+            "quota bytes",
+            "leaderless",
+            "copies",
+            "used bytes",
+            "used",
+            "alarms");
     for (var keyspace : keyspaces) {
       table.row(
           keyspace.getName(),
@@ -78,9 +92,16 @@ record KeyspacePrinter(ResultOutput out, OutputFormat format, Supplier<MemberNam
           replicas(keyspace),
           keyspace.getSettings().getQuotaBytes(),
           keyspace.getLeaderless(),
-          PlacementPrinter.copies(keyspace.getCopies(), keyspace.getWantedCopies()));
+          PlacementPrinter.copies(keyspace.getCopies(), keyspace.getWantedCopies()),
+          keyspace.getUsedBytes(),
+          keyspace.getLimitBytes() == 0 ? "" : keyspace.getUsedPercent() + "%",
+          alarms(keyspace));
     }
     table.print(out);
+  }
+
+  static String alarms(Keyspace keyspace) {
+    return String.join(",", keyspace.getAlarmsList());
   }
 
   private static String replicas(Keyspace keyspace) {

@@ -23,6 +23,7 @@ final class MeasuredTransport implements Transport {
     this.transport = transport;
     this.clock = clock;
     this.metrics = metrics;
+    metrics.connectedWith(transport::connected);
   }
 
   @Override
@@ -32,6 +33,7 @@ final class MeasuredTransport implements Transport {
     if (!transport.connected(toNode)) {
       peer.failed();
     } else if (frame.kind() == MessageCodec.HEARTBEAT) {
+      metrics.heartbeat(peer);
       heartbeats.putIfAbsent(toNode, clock.nanos());
     }
     transport.send(toNode, frame);
@@ -56,6 +58,7 @@ final class MeasuredTransport implements Transport {
   public void onDisconnect(LongConsumer listener) {
     transport.onDisconnect(node -> {
       heartbeats.remove(node);
+      metrics.peer(node).disconnected();
       listener.accept(node);
     });
   }

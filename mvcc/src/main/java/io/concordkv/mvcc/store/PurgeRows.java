@@ -10,6 +10,7 @@ import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -36,8 +37,21 @@ public final class PurgeRows {
   /// Whether the scan reached its end.
   boolean complete;
 
+  private int historyRows;
+  private int versions;
+
   private PurgeRows(long target) {
     this.target = target;
+  }
+
+  /// The number of versions of keys that the step deletes.
+  public int versions() {
+    return versions;
+  }
+
+  /// Whether it is the last step of its compaction.
+  public boolean isComplete() {
+    return complete;
   }
 
   /// A scanned history row.
@@ -73,6 +87,8 @@ public final class PurgeRows {
       found.look(view, format, rows.subList(i, end), kept);
       i = end;
     }
+    // A version may be deleted both for its own row and for the next one.
+    found.versions = new HashSet<>(found.deletions).size() - found.historyRows;
     return found;
   }
 
@@ -100,6 +116,7 @@ public final class PurgeRows {
         }
         if (row.at.main() < target) {
           deletions.add(row.historyKey);
+          historyRows++;
           if (!mine.equals(newest) || tombstone) {
             deletions.add(mine);
           }

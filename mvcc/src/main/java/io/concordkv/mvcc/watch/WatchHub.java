@@ -4,6 +4,7 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.env.Measure;
 import io.concordkv.base.env.Timer;
 import io.concordkv.base.env.Workers;
 import io.concordkv.mvcc.DeletedEvents;
@@ -70,6 +71,7 @@ public final class WatchHub {
   private final List<RegisteredWatch> touched = new ArrayList<>();
   private final Consumer<CorruptionError> damaged;
   private boolean reading;
+  private int streams;
 
   // The content in which a read met damage. Lagging watches wait until it is replaced.
   private long unreadableEra = -1;
@@ -90,7 +92,30 @@ public final class WatchHub {
   }
 
   public WatchStream open(WatchSink sink) {
+    streams++;
     return new WatchStream(this, sink);
+  }
+
+  void streamClosed() {
+    streams--;
+  }
+
+  void sent(int events) {
+    env.measure(Measure.WATCH_EVENTS, events);
+  }
+
+  /// The number of open streams.
+  public int streams() {
+    return streams;
+  }
+
+  /// The number of watches that get events, also the lagging ones.
+  public int watchers() {
+    return syncedByTurn.size() + lagging.size();
+  }
+
+  public int laggingWatchers() {
+    return lagging.size();
   }
 
   /// Sends new revisions to the watches. Call it after they were written to the engine.

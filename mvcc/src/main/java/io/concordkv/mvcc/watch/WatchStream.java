@@ -143,6 +143,7 @@ public final class WatchStream implements AutoCloseable {
       return;
     }
     closed = true;
+    hub.streamClosed();
     watches.values().forEach(hub::stop);
     watches.clear();
     if (progressTimer != null) {
@@ -157,6 +158,7 @@ public final class WatchStream implements AutoCloseable {
   /// Sends all events of one or more complete revisions.
   void send(RegisteredWatch watch, long revision, List<Event> events) {
     watch.fed = true;
+    hub.sent(events.size());
     if (!watch.fragment || events.size() < 2 || bytes(events) < hub.maxResponseBytes()) {
       sink.send(new WatchAnswer(watch.id, revision, false, false, 0, "", false, events));
       return;

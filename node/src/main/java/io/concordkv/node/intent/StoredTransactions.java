@@ -314,11 +314,12 @@ public final class StoredTransactions implements TransactionState {
 
   /// Applies the writes of a part in one revision.
   private AppliedStep write(Operation.GuardedCommit part, LoadedValues loaded, WriteBatch batch) {
-    var changes = store.apply(List.of(ChangeOnly.of(writes(part))), loaded, batch);
+    var writes = List.of(ChangeOnly.of(writes(part)));
+    var changes = store.apply(writes, loaded, batch);
     if (changes.outcomes().getFirst() instanceof Outcome.Rejected(var code)) {
       throw new InvariantError("a checked part of a transaction was rejected: " + code);
     }
-    return new AppliedStep(done(), changes);
+    return new AppliedStep(done(), changes, writes);
   }
 
   private static Operation.GuardedCommit writes(Operation.GuardedCommit part) {

@@ -3,6 +3,7 @@ package io.concordkv.node.leases;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.env.Measure;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.lease.Lessor;
@@ -104,6 +105,7 @@ public final class LeaseExpiry {
 
       @Override
       public void done(Result answer) {
+        env.measure(Measure.LEASE_EXPIRED, 1);
         retryNanosByLease.remove(lease);
         ended(from);
       }

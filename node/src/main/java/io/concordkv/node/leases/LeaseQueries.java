@@ -4,6 +4,8 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
+import io.concordkv.base.env.Env;
+import io.concordkv.base.env.Measure;
 import io.concordkv.mvcc.lease.Lessor;
 import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.node.api.KnownLeader;
@@ -42,6 +44,7 @@ public final class LeaseQueries {
   private static final Duration RESEND = Duration.ofMillis(500);
 
   private final NodeConfig config;
+  private final Env env;
   private final Clock clock;
   private final long group;
   private final ShardStateMachine shard;
@@ -79,7 +82,7 @@ public final class LeaseQueries {
   /// @param first the first sequence number, different after each start of the node
   public LeaseQueries(
       NodeConfig config,
-      Clock clock,
+      Env env,
       long group,
       long first,
       ShardStateMachine shard,
@@ -87,7 +90,8 @@ public final class LeaseQueries {
       Transport transport,
       PendingWrites writes) {
     this.config = config;
-    this.clock = clock;
+    this.env = env;
+    clock = env.clock();
     this.group = group;
     sequence = first;
     this.shard = shard;
@@ -172,6 +176,9 @@ public final class LeaseQueries {
         return null;
       }
       long ttl = shard.lessor().renew(lease);
+      if (ttl > 0) {
+        env.measure(Measure.LEASE_RENEWED, 1);
+      }
       return ttl == Lessor.ENDING ? null : new LeaseState(lease, ttl, ttl, List.of());
     }
     var known = shard.store().lease(lease);

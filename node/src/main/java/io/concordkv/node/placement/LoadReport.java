@@ -7,6 +7,7 @@ import io.concordkv.raft.RaftConfig;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Lane;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /// The answer of a node to the question for its replicas. The format is
 /// docs/formats/node-frames.md.
@@ -32,9 +33,25 @@ public record LoadReport(long version, List<Replica> replicas, int priority) {
       long bytes,
       long entries,
       long commits,
-      List<Long> voters) {
+      List<Long> voters,
+      ShardQuota quota) {
     public Replica {
       voters = List.copyOf(voters);
+    }
+
+    public Replica(
+        long shard,
+        long term,
+        boolean leads,
+        long bytes,
+        long entries,
+        long commits,
+        List<Long> voters) {
+      this(shard, term, leads, bytes, entries, commits, voters, ShardQuota.NONE);
+    }
+
+    private Replica with(ShardQuota other) {
+      return new Replica(shard, term, leads, bytes, entries, commits, voters, other);
     }
   }
 
@@ -68,14 +85,18 @@ public record LoadReport(long version, List<Replica> replicas, int priority) {
                         .varint(each.entries)
                         .varint(each.commits)
                         .list(each.voters, ByteWriter::u64))
-            .u8(priority);
+            .u8(priority)
+            .list(
+                replicas,
+                (out, each) ->
+                    out.varint(each.quota.bytes()).list(each.quota.alarms(), ByteWriter::u32));
     return new Frame(Lane.DATA, 1, FRAME, payload.finish());
   }
 
   public static LoadReport read(Bytes payload) {
     var in = new ByteReader(payload);
-    return new LoadReport(
-        in.varint(),
+    long version = in.varint();
+    var replicas =
         in.list(each ->
             new Replica(
                 each.u64(),
@@ -84,7 +105,19 @@ public record LoadReport(long version, List<Replica> replicas, int priority) {
                 each.varint(),
                 each.varint(),
                 each.varint(),
-                each.list(ByteReader::u64))),
-        in.remaining() == 0 ? RaftConfig.HIGHEST_PRIORITY : in.u8());
+                each.list(ByteReader::u64)));
+    // The report of an older release ends here, and that release ignores the rest.
+    int priority = in.remaining() == 0 ? RaftConfig.HIGHEST_PRIORITY : in.u8();
+    var quotas =
+        in.remaining() == 0
+            ? List.<ShardQuota>of()
+            : in.list(each -> new ShardQuota(each.varint(), each.list(ByteReader::u32)));
+    return new LoadReport(
+        version,
+        IntStream.range(0, replicas.size())
+            .mapToObj(
+                i -> replicas.get(i).with(i < quotas.size() ? quotas.get(i) : ShardQuota.NONE))
+            .toList(),
+        priority);
   }
 }

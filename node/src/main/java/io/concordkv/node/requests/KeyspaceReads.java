@@ -80,7 +80,7 @@ public final class KeyspaceReads {
   public void range(RangeQuery query, boolean serializable, Reply<Result.Ranged> reply) {
     reserve(
         store.footprint(query).answerBytes(),
-        reply,
+        ReadMeasures.ofRange(env, reply),
         (held, mostBytes) ->
             locked.await(
                 () -> !serializable && transactions.reader(query) != null,
@@ -144,7 +144,7 @@ public final class KeyspaceReads {
   public void commit(Operation.GuardedCommit commit, boolean serializable, Reply<Result> reply) {
     reserve(
         store.footprint(commit).answerBytes(),
-        reply,
+        ReadMeasures.ofCommit(env, reply),
         (held, mostBytes) ->
             locked.await(
                 () -> !serializable && transactions.holder(commit) != null,

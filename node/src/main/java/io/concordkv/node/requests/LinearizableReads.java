@@ -3,6 +3,8 @@ package io.concordkv.node.requests;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
+import io.concordkv.base.env.Env;
+import io.concordkv.base.env.Measure;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestDelay;
@@ -14,7 +16,11 @@ import org.jspecify.annotations.Nullable;
 /// Linearizable reads: they see all writes acknowledged before them (ReadIndex, Ongaro 2014,
 /// section 6.4). Without a leader, a read is retried until its timeout.
 public final class LinearizableReads {
+  /// As in etcd, which then asks the leader again.
+  private static final long SLOW_NANOS = 500_000_000;
+
   private final NodeConfig config;
+  private final Env env;
   private final Clock clock;
   private final Replica replica;
 
@@ -49,12 +55,19 @@ public final class LinearizableReads {
         return;
       }
       open--;
+      long nanos = clock.nanos() - startNanos;
+      if (nanos > SLOW_NANOS) {
+        env.measure(Measure.SLOW_READ_INDEX, 1);
+        if (refusal != null) {
+          env.measure(Measure.FAILED_READ_INDEX, 1);
+        }
+      }
       if (refusal != null) {
         caller.failed(new ConcordException(refusal));
       } else if (caller.cancelled()) {
         caller.failed(new ConcordException(ErrorCode.CANCELED));
       } else {
-        caller.caller().delayed(RequestDelay.QUORUM, clock.nanos() - startNanos);
+        caller.caller().delayed(RequestDelay.QUORUM, nanos);
         now.run();
       }
     }
@@ -69,9 +82,10 @@ public final class LinearizableReads {
     }
   }
 
-  public LinearizableReads(NodeConfig config, Clock clock, Replica replica) {
+  public LinearizableReads(NodeConfig config, Env env, Replica replica) {
     this.config = config;
-    this.clock = clock;
+    this.env = env;
+    clock = env.clock();
     this.replica = replica;
   }
 

@@ -34,6 +34,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The replicated state of a shard: a keyspace with its leases and watches, the members, and the
@@ -61,6 +62,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   private final LsmEngine engine;
   private final MvccStore store;
   private final PurgeSearch purges;
+  private final ApplyMeasures measures;
   private final WatchHub watches;
   private final Lessor lessor;
   private final int snapshotChunkBytes;
@@ -123,6 +125,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     rules = new OperationRules(auth, store::leaseKeys);
     transactions = new StoredTransactions(store, notices::refusal, rules, () -> applied.last());
     transactions.load(engine.view()).get().run();
+    measures = new ApplyMeasures(env);
     purges = new PurgeSearch(env, store);
     watches = new WatchHub(store, env, watch, listener::damaged);
     lessor = new Lessor(env.clock());
@@ -301,6 +304,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   }
 
   private void start(ApplyBatch run) {
+    measures.begin();
     var purge = run.purge;
     if (purge != null
         && purges.find(purge, rows -> finish(run, LoadedValues.NOTHING, rows), this::interrupt)) {
@@ -356,6 +360,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     boolean rotates = run.heavy ? flushSchedule.add(batch.bytes()) : run.rotates;
     engine.write(batch);
     applied = run.after;
+    measures.applied(step == null ? run.changes : step.writes(), result.outcomes(), purged);
     purges.start();
     if (rotates) {
       engine.rotateMemtable();
@@ -444,14 +449,11 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   /// The engine has switched to the state of a snapshot.
   private void restored(SnapshotMark mark, Runnable done) {
     Check.that(!applying, "nothing is applied while a snapshot is installed");
+    measures.loading(true);
     var keys = store.reload();
     var steps = transactions.load(engine.view());
-    env.workers()
-        .run(
-            Lane.BACKGROUND,
-            () -> List.of(keys.get(), steps.get()),
-            env.loop(),
-            swaps -> taken(mark, swaps, done));
+    Supplier<List<Runnable>> load = () -> List.of(keys.get(), steps.get());
+    env.workers().run(Lane.BACKGROUND, load, env.loop(), swaps -> taken(mark, swaps, done));
   }
 
   private void taken(SnapshotMark mark, List<Runnable> swaps, Runnable done) {
@@ -464,6 +466,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
       throw new CorruptionError("a snapshot is not of the position that it was sent for");
     }
     applied = mark;
+    measures.loading(false);
     listener.restored();
     listener.membersChanged();
     // A leader may have repaired its state: it must continue to track all leases.

@@ -1,6 +1,7 @@
 package io.concordkv.replica.timing;
 
 import io.concordkv.base.env.Env;
+import io.concordkv.base.env.Measure;
 import io.concordkv.base.env.Timer;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
@@ -78,6 +79,8 @@ public final class TickTimer {
                 Duration.ofNanos(nanos),
                 () -> {
                   if (!closed) {
+                    boolean late = env.clock().nanos() - startNanos > (ticks + 1) * tickNanos;
+                    env.measure(Measure.TICK, late ? 1 : 0);
                     restart(calm.getAsBoolean() ? calmTicks : 1);
                     ticked.accept(ticks);
                   }

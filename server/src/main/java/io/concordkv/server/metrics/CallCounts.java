@@ -40,6 +40,7 @@ public final class CallCounts extends ServerStreamTracer.Factory {
   private final LongAdder receivedBytes = new LongAdder();
   private final LongAdder sentBytes = new LongAdder();
   private final boolean durations;
+  private final RequestMetrics requests = new RequestMetrics();
 
   /// @param durations whether to measure the duration of calls, too
   public CallCounts(Collection<ServerServiceDefinition> services, boolean durations) {
@@ -57,6 +58,11 @@ public final class CallCounts extends ServerStreamTracer.Factory {
   /// The counts of one method.
   private static final class Method {
     private final String labels;
+    private final boolean unary;
+
+    /// The name without the service; empty unless it is a method of etcd.
+    private final String etcdName;
+
     private final LongAdder started = new LongAdder();
     private final LongAdder received = new LongAdder();
     private final LongAdder sent = new LongAdder();
@@ -65,6 +71,8 @@ public final class CallCounts extends ServerStreamTracer.Factory {
 
     Method(String fullName, MethodType type) {
       int slash = fullName.indexOf('/');
+      unary = type == MethodType.UNARY;
+      etcdName = fullName.startsWith("etcdserverpb.") ? fullName.substring(slash + 1) : "";
       labels =
           MetricsText.labels(
               "grpc_method", fullName.substring(slash + 1),
@@ -88,7 +96,11 @@ public final class CallCounts extends ServerStreamTracer.Factory {
   @Override
   public ServerStreamTracer newServerStreamTracer(String fullMethodName, Metadata headers) {
     var method = methods.get(fullMethodName);
-    return method == null ? NOTHING : new Call(method, durations ? System.nanoTime() : 0);
+    if (method == null) {
+      return NOTHING;
+    }
+    requests.started(method.unary, headers);
+    return new Call(method, System.nanoTime());
   }
 
   private final class Call extends ServerStreamTracer {
@@ -116,8 +128,10 @@ public final class CallCounts extends ServerStreamTracer.Factory {
     @Override
     public void streamClosed(Status status) {
       method.handled[status.getCode().value()].increment();
+      long nanos = System.nanoTime() - startNanos;
+      requests.ended(method.etcdName, status, nanos);
       if (durations) {
-        method.duration.add(System.nanoTime() - startNanos);
+        method.duration.add(nanos);
       }
     }
   }
@@ -133,6 +147,7 @@ public final class CallCounts extends ServerStreamTracer.Factory {
   }
 
   void write(MetricsText text) {
+    requests.write(text);
     each(text, "grpc_server_started_total", "Started calls.", method -> method.started);
     text.metric("grpc_server_handled_total", "counter", "Completed calls, by status code.");
     for (var method : methods.values()) {

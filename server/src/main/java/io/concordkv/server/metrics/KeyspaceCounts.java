@@ -11,6 +11,9 @@ public interface KeyspaceCounts {
   /// Replicas that know no leader.
   int leaderless();
 
+  /// Whether a replica of this keyspace knows no leader.
+  boolean isLeaderless(String keyspace);
+
   /// The calls that this member has passed on to a member with a replica.
   long passedCalls();
 }

@@ -5,12 +5,13 @@ import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.base.env.Measure;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.Workers;
 import io.concordkv.node.members.ReplicaReconciler;
 import java.util.random.RandomGenerator;
 
-/// An environment that measures the disk and counts the steps of moving replicas.
+/// An environment that measures the disk, and keeps the events of the node for the metrics.
 public final class MeasuredEnv implements Env {
   private final Env env;
   private final FileSystem files;
@@ -65,6 +66,11 @@ public final class MeasuredEnv implements Env {
   @Override
   public boolean fault(String site) {
     return env.fault(site);
+  }
+
+  @Override
+  public void measure(Measure measure, String label, long value) {
+    metrics.measure(measure, label, value);
   }
 
   @Override

@@ -6,7 +6,7 @@ import io.concordkv.base.env.StoredFile;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/// The files of a member. Measures each sync.
+/// The files of a member. Measures each sync, and the writes of the log.
 final class MeasuredFiles implements FileSystem {
   private static final String LOG = "wal/";
 
@@ -23,9 +23,7 @@ final class MeasuredFiles implements FileSystem {
   @Override
   public StoredFile open(String path, Mode mode) {
     var file = files.open(path, mode);
-    return mode == Mode.READ
-        ? file
-        : new Measured(file, path.startsWith(LOG) ? metrics.logSyncs() : metrics.stateSyncs());
+    return mode == Mode.READ ? file : new Measured(file, path.startsWith(LOG));
   }
 
   @Override
@@ -95,11 +93,11 @@ final class MeasuredFiles implements FileSystem {
 
   private final class Measured implements StoredFile {
     private final StoredFile file;
-    private final DurationHistogram syncs;
+    private final boolean log;
 
-    Measured(StoredFile file, DurationHistogram syncs) {
+    Measured(StoredFile file, boolean log) {
       this.file = file;
-      this.syncs = syncs;
+      this.log = log;
     }
 
     @Override
@@ -119,7 +117,15 @@ final class MeasuredFiles implements FileSystem {
 
     @Override
     public void write(long position, ByteBuffer... sources) {
+      long bytes = 0;
+      for (var source : sources) {
+        bytes += source.remaining();
+      }
+      long start = clock.nanos();
       file.write(position, sources);
+      if (log) {
+        metrics.logWritten(bytes, clock.nanos() - start);
+      }
     }
 
     @Override
@@ -136,7 +142,7 @@ final class MeasuredFiles implements FileSystem {
     public void sync() {
       long start = clock.nanos();
       file.sync();
-      syncs.add(clock.nanos() - start);
+      (log ? metrics.logSyncs() : metrics.stateSyncs()).add(clock.nanos() - start);
     }
 
     @Override

@@ -29,6 +29,19 @@ final class MetricsText {
     sample(name, "", value);
   }
 
+  void counter(String name, String help, long value) {
+    metric(name, "counter", help, value);
+  }
+
+  void gauge(String name, String help, long value) {
+    metric(name, "gauge", help, value);
+  }
+
+  void histogram(String name, String help, DurationHistogram values) {
+    metric(name, "histogram", help);
+    values.write(this, name, "");
+  }
+
   void sample(String name, String labels, long value) {
     text.append(name).append(labels).append(' ').append(value).append('\n');
   }
@@ -37,7 +50,7 @@ final class MetricsText {
     text.append(name).append(labels).append(' ').append(number(value)).append('\n');
   }
 
-  /// Labels such as `{name="value"}`. The values of this server need no escapes.
+  /// Labels such as `{name="value"}`.
   static String labels(String... namesAndValues) {
     var labels = "";
     for (int i = 0; i < namesAndValues.length; i += 2) {
@@ -47,7 +60,8 @@ final class MetricsText {
   }
 
   static String with(String labels, String name, String value) {
-    var label = name + "=\"" + value + "\"}";
+    var escaped = value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
+    var label = name + "=\"" + escaped + "\"}";
     return labels.isEmpty() ? "{" + label : labels.substring(0, labels.length() - 1) + "," + label;
   }
 

@@ -22,9 +22,12 @@ final class ProcessMetrics {
           "counter",
           "Processor time.",
           system.getProcessCpuTime() / NANOS_PER_SECOND);
-      text.metric("process_open_fds", "gauge", "Open files.", system.getOpenFileDescriptorCount());
-      text.metric(
-          "process_max_fds", "gauge", "Limit of open files.", system.getMaxFileDescriptorCount());
+      long open = system.getOpenFileDescriptorCount();
+      long limit = system.getMaxFileDescriptorCount();
+      text.gauge("process_open_fds", "Open files.", open);
+      text.gauge("process_max_fds", "Limit of open files.", limit);
+      text.gauge("os_fd_used", "Open files.", open);
+      text.gauge("os_fd_limit", "Limit of open files.", limit);
     }
     text.metric(
         "process_start_time_seconds",

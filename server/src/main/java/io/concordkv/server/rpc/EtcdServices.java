@@ -36,6 +36,7 @@ import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.TenantAccess;
 import io.concordkv.server.call.UnknownMethods;
 import io.concordkv.server.call.WaitingCalls;
+import io.concordkv.server.health.StoreHealth;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
@@ -174,7 +175,8 @@ public final class EtcdServices implements KeyspaceStreams {
                 .bind(inspections(MaintenanceGrpc.SERVICE_NAME)),
             new StoreService(gateway, store.access(), limits, streams, memory, keyspace)
                 .bind(service(StoreGrpc.SERVICE_NAME)),
-            new HealthService(streams).bind(inspections(HealthGrpc.SERVICE_NAME)));
+            new HealthService(streams, new StoreHealth(store))
+                .bind(inspections(HealthGrpc.SERVICE_NAME)));
     definitions =
         Stream.of(data, etcd, others.apply(this))
             .flatMap(List::stream)
@@ -347,11 +349,6 @@ public final class EtcdServices implements KeyspaceStreams {
   /// The size above which a message is aborted before it is complete.
   public int hardLimitBytes() {
     return RequestParser.hardLimitBytes(limits.receiveBytes());
-  }
-
-  /// Whether a leader is known. The value may be slightly out of date.
-  public boolean hasLeader() {
-    return leaderRule.hasLeader();
   }
 
   /// Call it once per election timeout, always on the same thread. Ends streams that require a

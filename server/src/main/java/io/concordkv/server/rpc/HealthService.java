@@ -12,26 +12,29 @@ import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.health.KeyspaceHealth;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 
-/// The gRPC health service. It knows one service name, the empty one, which means the whole server.
-/// The status is always `SERVING`.
+/// The gRPC health service. The empty service name means the whole server, and is always `SERVING`.
+/// With other names, members without a replica run the checks of [KeyspaceHealth].
 final class HealthService {
   private static final Status UNKNOWN = Status.NOT_FOUND.withDescription("unknown service");
 
   private final OpenStreams streams;
+  private final KeyspaceHealth health;
 
-  HealthService(OpenStreams streams) {
+  HealthService(OpenStreams streams, KeyspaceHealth health) {
+    this.health = health;
     this.streams = streams;
   }
 
   ServerServiceDefinition bind(ServiceBuilder service) {
     return service
-        .unary(HealthGrpc.getCheckMethod(), HealthCheckRequest.parser(), HealthService::check)
+        .unary(HealthGrpc.getCheckMethod(), HealthCheckRequest.parser(), this::check)
         .unary(HealthGrpc.getListMethod(), HealthListRequest.parser(), HealthService::list)
         .stream(
             HealthGrpc.getWatchMethod(),
@@ -40,9 +43,19 @@ final class HealthService {
         .build();
   }
 
-  private static void check(HealthCheckRequest request, UnaryCall<HealthCheckResponse> call) {
+  private void check(HealthCheckRequest request, UnaryCall<HealthCheckResponse> call) {
     if (request.getService().isEmpty()) {
       call.answer(answer(ServingStatus.SERVING));
+    } else if (request.getService().startsWith(KeyspaceHealth.SERVICE)) {
+      health.check(
+          request.getService().substring(KeyspaceHealth.SERVICE.length()),
+          problem -> {
+            if (problem.isEmpty()) {
+              call.answer(answer(ServingStatus.SERVING));
+            } else {
+              call.fail(Status.FAILED_PRECONDITION.withDescription(problem));
+            }
+          });
     } else {
       call.fail(UNKNOWN);
     }

@@ -2,10 +2,12 @@ package io.concordkv.server.rpc;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.ClusterPlacement;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.command.Alarm;
 import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.Partitioning;
@@ -40,6 +42,23 @@ final class KeyspaceMessages {
       message.addShards(shard(shard, leader.applyAsLong(shard.id())));
     }
     return message.build();
+  }
+
+  /// Adds the data, the quota and the alarms of a shard to those of its keyspace.
+  static void addUse(Keyspace.Builder keyspace, ClusterPlacement.ShardState shard) {
+    long quota = shard.quota().bytes();
+    int percent = quota == 0 ? 0 : (int) (100.0 * shard.bytes() / quota);
+    keyspace
+        .setUsedBytes(keyspace.getUsedBytes() + shard.bytes())
+        .setLimitBytes(
+            keyspace.getLimitBytes() + Math.min(quota, Long.MAX_VALUE - keyspace.getLimitBytes()))
+        .setUsedPercent(Math.max(keyspace.getUsedPercent(), percent));
+    for (int type : shard.quota().alarms()) {
+      var name = new Alarm(0, type).typeName();
+      if (!keyspace.getAlarmsList().contains(name)) {
+        keyspace.addAlarms(name);
+      }
+    }
   }
 
   private static Shard shard(ShardDescriptor shard, long leader) {

@@ -208,7 +208,10 @@ final class KeyspaceService {
     var leaderless = new TreeSet<String>();
     var leaders = new TreeMap<Long, Long>();
     var copies = new TreeMap<String, ShardCopies>();
+    var use = new TreeMap<String, Keyspace.Builder>();
     for (var shard : shards) {
+      KeyspaceMessages.addUse(
+          use.computeIfAbsent(shard.keyspace(), _ -> Keyspace.newBuilder()), shard);
       copies.merge(shard.keyspace(), shard.copies(), ShardCopies::fewer);
       leaders.put(shard.shard().id(), shard.leader());
       if (shard.leaderless()) {
@@ -220,6 +223,7 @@ final class KeyspaceService {
       var fewest = copies.getOrDefault(each.name(), ShardCopies.UNKNOWN);
       response.addKeyspaces(
           KeyspaceMessages.keyspace(map, each, shard -> leaders.getOrDefault(shard, 0L)).toBuilder()
+              .mergeFrom(use.getOrDefault(each.name(), Keyspace.newBuilder()).build())
               .setCopies(fewest.present())
               .setWantedCopies(fewest.wanted())
               .setLeaderless(leaderless.contains(each.name())));

@@ -1,0 +1,6 @@
+/// The checks behind `/health`, `/livez` and `/readyz`. A replica runs them, so each member gives
+/// the same answer for a keyspace.
+@NullMarked
+package io.concordkv.server.health;
+
+import org.jspecify.annotations.NullMarked;

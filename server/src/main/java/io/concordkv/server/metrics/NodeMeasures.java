@@ -1,0 +1,201 @@
+package io.concordkv.server.metrics;
+
+import io.concordkv.base.env.Measure;
+import java.time.Instant;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.UnaryOperator;
+
+/// The events that all shards of a node have reported, under the names of etcd. Any thread may call
+/// it.
+final class NodeMeasures {
+  private static final double NANOS_PER_MILLI = 1e6;
+
+  private final Map<Measure, Map<String, DurationHistogram>> values = new EnumMap<>(Measure.class);
+  private final LongAdder slowApplies = new LongAdder();
+  private final DurationHistogram savedSnapshots = buckets(Measure.SNAPSHOT_RECEIVED);
+  private volatile long slowApplyNanos = Long.MAX_VALUE;
+  private volatile long compactedSeconds;
+
+  NodeMeasures() {
+    for (var measure : Measure.values()) {
+      values.put(measure, new ConcurrentHashMap<>());
+    }
+  }
+
+  /// Changes that take longer than `nanos` count as slow.
+  void slowAfter(long nanos) {
+    slowApplyNanos = nanos;
+  }
+
+  void add(Measure measure, String label, long value) {
+    of(measure, label).add(value);
+    if ((measure == Measure.APPLIED || measure == Measure.REJECTED) && value > slowApplyNanos) {
+      slowApplies.increment();
+    } else if (measure == Measure.SNAPSHOT_RECEIVED) {
+      savedSnapshots.add(value);
+    } else if (measure == Measure.COMPACTED) {
+      compactedSeconds = Instant.now().getEpochSecond();
+    }
+  }
+
+  private Map<String, DurationHistogram> byLabel(Measure measure) {
+    return values.getOrDefault(measure, Map.of());
+  }
+
+  private DurationHistogram of(Measure measure, String label) {
+    var known = byLabel(measure).get(label);
+    return known != null ? known : byLabel(measure).computeIfAbsent(label, _ -> buckets(measure));
+  }
+
+  /// The buckets of etcd; none for events that are only counted.
+  private static DurationHistogram buckets(Measure measure) {
+    return switch (measure) {
+      case RANGE, APPLIED, REJECTED -> DurationHistogram.doubling(0.0001, 20);
+      case LEASE_GRANTED -> DurationHistogram.doubling(1, 24, 1);
+      case PURGE_PAUSE -> DurationHistogram.doubling(1, 13, NANOS_PER_MILLI);
+      case COMPACTED -> DurationHistogram.doubling(100, 14, NANOS_PER_MILLI);
+      case SNAPSHOT_SENT, SNAPSHOT_RECEIVED -> DurationHistogram.doubling(0.1, 10);
+      default -> DurationHistogram.doubling(1, 0);
+    };
+  }
+
+  private long count(Measure measure) {
+    return byLabel(measure).values().stream().mapToLong(DurationHistogram::count).sum();
+  }
+
+  private long sum(Measure measure) {
+    return of(measure, "").sum();
+  }
+
+  void write(MetricsText text) {
+    operations(text);
+    leases(text);
+    compactions(text);
+    snapshots(
+        text,
+        "send",
+        "To",
+        Measure.SNAPSHOT_SENDING,
+        Measure.SNAPSHOT_SENT,
+        Measure.SNAPSHOT_NOT_SENT);
+    snapshots(
+        text,
+        "receive",
+        "From",
+        Measure.SNAPSHOT_RECEIVING,
+        Measure.SNAPSHOT_RECEIVED,
+        Measure.SNAPSHOT_NOT_RECEIVED);
+    text.histogram(
+        "etcd_snap_db_save_total_duration_seconds", "Time to store a snapshot.", savedSnapshots);
+    text.gauge(
+        "etcd_server_snapshot_apply_in_progress_total",
+        "Received snapshots whose state is being loaded.",
+        sum(Measure.SNAPSHOT_LOADING));
+  }
+
+  private void operations(MetricsText text) {
+    text.counter("etcd_mvcc_put_total", "Applied puts.", count(Measure.PUT));
+    text.gauge(
+        "etcd_debugging_mvcc_total_put_size_in_bytes",
+        "Keys and values of all applied puts.",
+        sum(Measure.PUT));
+    text.counter("etcd_mvcc_delete_total", "Applied deletions.", count(Measure.DELETE));
+    text.counter("etcd_mvcc_txn_total", "Executed transactions.", count(Measure.TRANSACTION));
+    text.counter(
+        "etcd_mvcc_range_total",
+        "Reads of a key or a range.",
+        count(Measure.RANGE) + count(Measure.NESTED_RANGE));
+    text.counter(
+        "etcd_debugging_mvcc_events_total", "Events sent to watchers.", sum(Measure.WATCH_EVENTS));
+    var ranges = "etcd_server_range_duration_seconds";
+    text.metric(ranges, "histogram", "Duration of reads, without the wait for a quorum.");
+    histograms(text, ranges, Measure.RANGE, success -> MetricsText.labels("success", success));
+    var applies = "etcd_server_apply_duration_seconds";
+    text.metric(applies, "histogram", "Duration of the application of changes.");
+    histograms(text, applies, Measure.APPLIED, kind -> change(kind, "true"));
+    histograms(text, applies, Measure.REJECTED, kind -> change(kind, "false"));
+    text.counter(
+        "etcd_server_slow_apply_total",
+        "Changes that took longer than --warning-apply-duration.",
+        slowApplies.sum());
+    text.counter(
+        "etcd_server_slow_read_indexes_total",
+        "Reads that waited more than 500 ms for a quorum.",
+        count(Measure.SLOW_READ_INDEX));
+    text.counter(
+        "etcd_server_read_indexes_failed_total",
+        "Reads that found no quorum.",
+        count(Measure.FAILED_READ_INDEX));
+  }
+
+  private static String change(String kind, String success) {
+    return MetricsText.labels("op", kind, "success", success, "version", "v3");
+  }
+
+  private void leases(MetricsText text) {
+    text.counter(
+        "etcd_debugging_lease_granted_total", "Granted leases.", count(Measure.LEASE_GRANTED));
+    text.counter(
+        "etcd_debugging_lease_revoked_total", "Revoked leases.", count(Measure.LEASE_REVOKED));
+    text.counter(
+        "etcd_debugging_lease_renewed_total",
+        "Renewals by this leader.",
+        count(Measure.LEASE_RENEWED));
+    text.counter(
+        "etcd_debugging_server_lease_expired_total",
+        "Leases that expired at this leader.",
+        count(Measure.LEASE_EXPIRED));
+    histogram(text, "etcd_debugging_lease_ttl_total", "TTLs of leases.", Measure.LEASE_GRANTED);
+  }
+
+  private void compactions(MetricsText text) {
+    var prefix = "etcd_debugging_mvcc_db_compaction_";
+    text.counter(
+        prefix + "keys_total", "Versions that compactions deleted.", sum(Measure.PURGED_VERSIONS));
+    text.gauge(
+        prefix + "last", "End of the last compaction, in seconds since 1970.", compactedSeconds);
+    histogram(
+        text,
+        prefix + "pause_duration_milliseconds",
+        "Delay of changes by a step of a compaction.",
+        Measure.PURGE_PAUSE);
+    histogram(
+        text,
+        prefix + "total_duration_milliseconds",
+        "Duration of compactions.",
+        Measure.COMPACTED);
+  }
+
+  private void snapshots(
+      MetricsText text, String verb, String label, Measure begun, Measure done, Measure failed) {
+    var prefix = "etcd_network_snapshot_" + verb;
+    UnaryOperator<String> labels = member -> MetricsText.labels(label, member);
+    var members = new TreeMap<>(byLabel(begun)).keySet();
+    text.metric(prefix + "_success", "counter", "Complete snapshots between members.");
+    members.forEach(id -> text.sample(prefix + "_success", labels.apply(id), of(done, id).count()));
+    text.metric(prefix + "_failures", "counter", "Abandoned snapshots between members.");
+    members.forEach(
+        id -> text.sample(prefix + "_failures", labels.apply(id), of(failed, id).count()));
+    text.metric(prefix + "_inflights_total", "gauge", "Snapshots in transfer.");
+    for (var id : members) {
+      long ended = of(done, id).count() + of(failed, id).count();
+      text.sample(prefix + "_inflights_total", labels.apply(id), of(begun, id).count() - ended);
+    }
+    text.metric(prefix + "_total_duration_seconds", "histogram", "Duration of snapshots.");
+    histograms(text, prefix + "_total_duration_seconds", done, labels);
+  }
+
+  private void histogram(MetricsText text, String name, String help, Measure measure) {
+    text.histogram(name, help, of(measure, ""));
+  }
+
+  private void histograms(
+      MetricsText text, String name, Measure measure, UnaryOperator<String> labels) {
+    new TreeMap<>(byLabel(measure))
+        .forEach((label, histogram) -> histogram.write(text, name, labels.apply(label)));
+  }
+}
