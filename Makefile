@@ -25,6 +25,7 @@ ROWS ?=
 ENGINE ?=
 TIMES ?=
 DRAWS ?=
+MODULE ?=
 jar := cli/target/concord.jar
 sources := pom.xml $(wildcard */pom.xml) $(shell find */src/main -type f 2>/dev/null)
 
@@ -97,9 +98,14 @@ test: ## run the tests of all features, in less than 15 minutes
 	@rm -rf */target/*-reports
 	@$(maven) verify
 
-test-long: ## run the long tests: more seeds, crashes at every disk operation, data races, chaos
+# The tests of `stress` are in the packages of the classes that they test.
+tests-of = $(if $(filter stress,$1),**/*Stress,io/concordkv/$1/**/*)
+only-module = -pl $1 -am -Dtest='$(tests-of)Test,$(tests-of)Property' -Dit.test='$(tests-of)IT' \
+  -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
+
+test-long: ## run the long tests: more seeds, crashes at every disk operation, data races, chaos; MODULE=storage
 	@rm -rf */target/*-reports
-	@$(maven) -Dgroups=long -DexcludedGroups= verify
+	@$(maven) $(if $(MODULE),$(call only-module,$(MODULE))) -Dgroups=long -DexcludedGroups= verify
 
 lint: ## check the code with Error Prone and NullAway, and its format
 	@$(maven) -Plint process-test-classes
@@ -130,7 +136,7 @@ test-clients: test-go test-cpp ## run the tests of the clients in Go and C++
 test-benchmark: ROUNDS = 1
 test-benchmark: bench ## run a short benchmark, to check that it works
 
-test-all: lint test test-long sim ## run all checks and tests, then many simulated clusters
+test-all: lint test test-long test-clients sim ## run all checks and tests, then many simulated clusters
 
 bench-groups: build ## measure idle and active Raft groups
 	@bench/groups.sh
