@@ -108,13 +108,15 @@ public record ClientOptions(
   /// Returns `endpoint`, with `https://` if a login would otherwise lose its TLS there.
   ///
   /// A client with credentials uses TLS at all TCP endpoints if it does so at one, unless its first
-  /// endpoint begins with `http://` or `unix://`. A failover thus exposes no password or token.
+  /// endpoint begins with `http://` or `unix://`. A failover thus exposes no password or token. An
+  /// endpoint that these options list with `http://` stays without TLS.
   public Endpoint protect(Endpoint endpoint) {
     boolean login = !(credentials instanceof Credentials.None) || !keyspaceCredentials.isEmpty();
     boolean anyTls = endpoints.stream().anyMatch(each -> each.secure(tls != null));
     if (!login
         || !endpoints.getFirst().secure(anyTls)
         || endpoint.unix()
+        || (!endpoint.secure(true) && endpoints.contains(endpoint))
         || endpoint.secure(tls != null)) {
       return endpoint;
     }

@@ -72,9 +72,11 @@ final class EtcdctlOptions {
     var suffix = GlobalOptions.first(environment, service, "DISCOVERY_SRV_NAME", "");
     boolean plain = TlsFlags.isOn(environment, plainRecords, "INSECURE_DISCOVERY", "true");
     try {
+      // A plain record gets no scheme: beside records with TLS, a login then keeps its TLS there.
       return DnsClients.urls(wanted, suffix, plain).stream()
           .map(url ->
               new NetworkUrl(tls ? "https" : url.scheme(), url.host(), url.port(), "").toString())
+          .map(url -> url.replaceFirst("^http://", ""))
           .collect(Collectors.joining(","));
     } catch (ConcordException e) {
       throw new CommandFailure(ExitCode.BAD_CONNECTION, String.valueOf(e.getMessage()));

@@ -113,7 +113,8 @@ final class EncryptedLoginIT {
 
   @ParameterizedTest
   @CsvSource({
-    "'https://127.0.0.1:1,http://MEMBER', put a b, true",
+    "'https://127.0.0.1:1,MEMBER', put a b, true",
+    "'https://127.0.0.1:1,http://MEMBER', put a b, false",
     "'MEMBER,https://127.0.0.1:1', endpoint health, true",
     "'http://MEMBER,https://127.0.0.1:1', put a b, false",
   })

@@ -7,6 +7,7 @@ import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.members.ClusterMembership;
 import io.concordkv.node.shard.Member;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -71,14 +72,22 @@ public final class KnownMembers {
         .orElse(replica);
   }
 
-  /// Returns the first advertised URL of a node that a TCP connection can reach; null: none.
+  /// Returns the address at which calls are passed on to a node; null: none.
   @Nullable NetworkUrl url(long node) {
     return members.stream()
         .filter(member -> member.id() == node)
-        .flatMap(member -> member.clientUrls().stream())
+        .findFirst()
+        .map(member -> preferred(member.clientUrls()))
+        .orElse(null);
+  }
+
+  /// Returns the first TCP address with TLS, or else the first without. Passed calls carry
+  /// passwords and tokens.
+  static @Nullable NetworkUrl preferred(List<String> urls) {
+    return urls.stream()
         .filter(url -> NetworkUrl.schemeOf(url).startsWith("http"))
         .map(NetworkUrl::parse)
-        .findFirst()
+        .min(Comparator.comparing(url -> !url.scheme().equals("https")))
         .orElse(null);
   }
 }
