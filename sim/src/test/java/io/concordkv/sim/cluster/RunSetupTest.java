@@ -64,9 +64,17 @@ class RunSetupTest {
 
       assertThat(swarm.drawn())
           .contains(SwarmToggle.KEYSPACES)
-          .doesNotContain(
-              SwarmToggle.ROT, SwarmToggle.MEMBERS, SwarmToggle.USERS, SwarmToggle.QUOTA);
+          .doesNotContain(SwarmToggle.ROT, SwarmToggle.MEMBERS);
     }
+  }
+
+  @Test
+  void keyspaces_are_combined_with_users_and_a_quota() {
+    var setup = RunSetup.parse(1, List.of("ON=keyspaces,users,quota"));
+    var swarm = SwarmConfig.draw(setup, new io.concordkv.testkit.Simulation(1)::random);
+
+    assertThat(List.of(SwarmToggle.KEYSPACES, SwarmToggle.USERS, SwarmToggle.QUOTA))
+        .allMatch(swarm::has);
   }
 
   private static RunSetup again(RunSetup setup) {
