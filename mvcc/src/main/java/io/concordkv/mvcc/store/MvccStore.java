@@ -439,6 +439,8 @@ public final class MvccStore {
     era++;
     unpurged = false;
     purgedTo = null;
+    // Two indexes of a large keyspace do not fit into the heap.
+    keyspace.live.removeAll(Span.prefix(Bytes.EMPTY));
     var view = engine.view();
     return () -> {
       try (view) {

@@ -53,6 +53,18 @@ final class KeyspaceSizeProperty {
     Gen.check(20, KeyspaceSizeProperty::run);
   }
 
+  @Test
+  void a_reload_frees_the_old_index_before_it_builds_the_new_one() {
+    apply(new Operation.Put(Bytes.of("k"), Bytes.of("v"), 0, false, false, false));
+    long before = store.residentBytes();
+
+    var reload = store.reload();
+    assertThat(store.residentBytes()).isZero();
+    reload.get().run();
+
+    assertThat(store.residentBytes()).isEqualTo(before).isPositive();
+  }
+
   private static void run(Gen gen) {
     var one = new KeyspaceSizeProperty();
     var draw = new RandomMutations(gen);
@@ -65,6 +77,7 @@ final class KeyspaceSizeProperty {
       var other = MvccStore.open(one.engine, OPTIONS);
       count(other);
       assertThat(one.store.bytes()).isEqualTo(other.bytes());
+      assertThat(one.store.residentBytes()).isEqualTo(other.residentBytes());
     }
     assertThat(one.engine.openViews()).isZero();
   }
