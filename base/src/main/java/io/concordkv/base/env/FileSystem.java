@@ -62,7 +62,8 @@ public interface FileSystem {
     return lock(path);
   }
 
-  /// The number of bytes that can still be written.
+  /// The number of bytes that can still be written; more than any disk has if the file system tells
+  /// no size.
   long usableSpace();
 
   /// The location of `path` for messages, for example its absolute path.

@@ -236,11 +236,10 @@ final class RealFileSystem implements FileSystem {
 
   @Override
   public long usableSpace() {
-    try {
-      return Files.getFileStore(root).getUsableSpace();
-    } catch (IOException e) {
-      throw failure("measure the space of", ".", e);
-    }
+    // A `FileStore` needs the table of mounts, which not every container has.
+    var directory = root.toFile();
+    long usable = directory.getUsableSpace();
+    return usable == 0 && directory.getTotalSpace() == 0 ? Long.MAX_VALUE / 2 : usable;
   }
 
   @Override
