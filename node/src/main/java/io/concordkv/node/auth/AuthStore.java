@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 public final class AuthStore {
   private static final long FIRST_REVISION = 1;
 
+  /// The cached rights may always have this many permissions. Many roles permit more.
+  private static final int MAX_CACHED_PERMISSIONS = 1 << 15;
+
   private final UserSessions sessions;
   private final TreeMap<String, AuthUser> users = new TreeMap<>();
   private final TreeMap<String, AuthRole> roles = new TreeMap<>();
@@ -106,7 +109,7 @@ public final class AuthStore {
 
   /// The approximate memory for them, for the cached rights and for the sessions.
   public long memoryBytes() {
-    return 2 * bytes + 2 * AuthSizes.ofItems(sessions.size());
+    return 2 * bytes + AuthSizes.ofItems(2L * sessions.size() + cachedPermissions);
   }
 
   private void forgetRights() {
@@ -182,7 +185,8 @@ public final class AuthStore {
 
   private UserRights rights(AuthUser user) {
     // Many users may share a role with many permissions.
-    if (AuthSizes.ofItems(cachedPermissions) > 4 * bytes) {
+    if (cachedPermissions > MAX_CACHED_PERMISSIONS
+        && AuthSizes.ofItems(cachedPermissions) > 4 * bytes) {
       forgetRights();
     }
     return rights.computeIfAbsent(
