@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// The launcher scripts. Their jar exists, because tests with processes run after packaging.
@@ -100,6 +101,17 @@ final class LauncherIT {
       var said = run(Map.of("CONCORD_JAVA_OPTS", options), "concord", "server", "--version");
       assertThat(said.succeeded()).as(options).contains("ConcordKV Version: ");
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"-XX:MaxRAM=1000m, 400", "-XX:MaxRAMPercentage=10 -XX:MaxRAM=4000m, 400"})
+  void a_server_takes_more_of_a_container_unless_the_user_decides(
+      String options, long heapMebibytes) {
+    var variables = Map.of("CONCORD_JAVA_OPTS", options + " -XX:+PrintCommandLineFlags");
+
+    var said = run(variables, "concord", "server", "--version").succeeded();
+
+    assertThat(said).contains("-XX:MaxHeapSize=" + (heapMebibytes << 20) + " ");
   }
 
   @Test
