@@ -102,8 +102,8 @@ public final class ConcordServer implements AutoCloseable {
       gateway.countWith(calls);
     }
     var checks = new HealthChecks(new StoreHealth(node), page.health(), keyspaces::remark);
-    var paths = new HttpPaths(node, checks, page, rules, gateway, arrivals);
-    var probes = new HttpPaths(node, checks, page, rules, null, arrivals);
+    var paths = new HttpPaths("HTTP pages", node, checks, page, rules, gateway, arrivals);
+    var probes = new HttpPaths("HTTP probes", node, checks, page, rules, null, arrivals);
     var assembly =
         new HandlerAssembly(node, keyspaces, services, config, calls, methods, paths, loop);
     page.countWith(assembly);

@@ -34,6 +34,8 @@ final class Http2Request implements HttpExchange.Output {
   /// Estimated memory of a request without its headers and body. A connection may have any number.
   private static final int REQUEST_BYTES = 16 << 10;
 
+  private static final int SMALL_HEADER_BYTES = 2 << 10;
+
   /// Headers need more memory than their size says.
   private static final int HEADER_FACTOR = 2;
 
@@ -63,12 +65,15 @@ final class Http2Request implements HttpExchange.Output {
   }
 
   /// @param last whether the request has no body
-  void begin(Http2Headers received, ArrivingRequest arrival, boolean last) {
+  /// @param only whether the connection has no other one. The memory of a connection includes one
+  ///   small request, so a probe passes while the budget is full
+  void begin(Http2Headers received, ArrivingRequest arrival, boolean last, boolean only) {
     uri = received.path() == null ? "" : received.path().toString();
     body = new RequestBody(http.paths(), uri, arrival);
     long bytes = RequestBody.bytes(received);
     long memory = REQUEST_BYTES + HEADER_FACTOR * Math.min(bytes, NetworkLimits.HTTP_HEADER_BYTES);
-    if (!body.hold(memory) || !(last || arrival.add(memory))) {
+    boolean included = only && bytes <= SMALL_HEADER_BYTES;
+    if (!(included || body.hold(memory)) || !(last || arrival.add(memory))) {
       // A response would need memory, too. This error says that the request was not executed.
       taken = true;
       reset(Http2Error.REFUSED_STREAM);

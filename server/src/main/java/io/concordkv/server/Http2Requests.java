@@ -123,7 +123,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
       }
       request = new Http2Request(context, handler, stream, http);
       open.put(stream, request);
-      request.begin(headers, arrivals.begin(), last);
+      request.begin(headers, arrivals.begin(), last, open.size() == 1);
     }
     if (last) {
       request.complete();

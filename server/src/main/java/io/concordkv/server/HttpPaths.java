@@ -32,11 +32,14 @@ final class HttpPaths {
   private final boolean profiling;
   private final HttpFront front;
   private final MemoryBudget memory;
+  private final String owner;
   private final ArrivalMemory arrivals;
 
+  /// @param owner the account of the memory of its responses
   /// @param checks those of the default keyspace
   /// @param gateway null: the gateway is not served
   HttpPaths(
+      String owner,
       Node node,
       HealthChecks checks,
       MetricsPage metrics,
@@ -44,6 +47,7 @@ final class HttpPaths {
       @Nullable JsonGateway gateway,
       ArrivalMemory arrivals) {
     this.arrivals = arrivals;
+    this.owner = owner;
     memory = node.memory();
     this.scrapes =
         new SharedRuns<>((_, then) -> metrics(node, metrics, then), HttpAnswer.tooManyRequests());
@@ -60,10 +64,10 @@ final class HttpPaths {
     return arrivals;
   }
 
-  /// The memory of requests to `uri`. Probes have their own, so they pass while the gateway is
-  /// full.
+  /// The memory of requests to `uri`. Each kind of port has its own for the paths outside the
+  /// gateway, so unread pages at the client port do not stop the scrapes at the port for metrics.
   MemoryAccount bodies(String uri) {
-    return memory.account(MemoryUse.REQUESTS, front.readsBody(uri) ? "HTTP bodies" : "HTTP probes");
+    return memory.account(MemoryUse.REQUESTS, front.readsBody(uri) ? "HTTP bodies" : owner);
   }
 
   /// The paths of a keyspace. Only its health differs from that of others.

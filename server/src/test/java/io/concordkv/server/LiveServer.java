@@ -132,7 +132,7 @@ public final class LiveServer implements AutoCloseable {
     return result.orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS).join();
   }
 
-  Node node() {
+  public Node node() {
     return node;
   }
 

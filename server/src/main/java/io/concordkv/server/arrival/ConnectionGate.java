@@ -21,10 +21,11 @@ import org.slf4j.LoggerFactory;
 /// The ports for probes and metrics have a few connections of their own: the member stays
 /// observable while clients hold all others.
 public final class ConnectionGate {
-  /// Estimated memory of a connection without requests, on the heap and in network buffers.
-  private static final int PLAIN_BYTES = 16 << 10;
+  /// The heap for a connection with one small request: about twice that of an idle one. Its buffer
+  /// for an incomplete frame is direct memory, whose limit is the size of the heap.
+  private static final int PLAIN_BYTES = 12 << 10;
 
-  private static final int TLS_BYTES = 48 << 10;
+  private static final int TLS_BYTES = 24 << 10;
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionGate.class);
 
   private final FileBudget files;

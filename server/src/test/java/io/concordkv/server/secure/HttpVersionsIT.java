@@ -2,6 +2,7 @@ package io.concordkv.server.secure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.server.HttpRules;
 import io.concordkv.server.ListenAddress;
@@ -139,6 +140,20 @@ final class HttpVersionsIT {
         .contains("https://console.example");
     range.header("Origin", "https://proxy.example").header("Sec-Fetch-Site", "same-origin");
     assertThat(send(range).body()).contains("kvs");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void a_probe_passes_while_the_memory_for_requests_is_full(Version version) {
+    var memory = server.node().memory();
+    long all = memory.limitBytes(MemoryUse.REQUESTS);
+    assertThat(send(request(version, server.httpPort(), "/livez")).statusCode()).isEqualTo(200);
+    memory.charge(MemoryUse.REQUESTS, all);
+    try {
+      assertThat(send(request(version, server.httpPort(), "/livez")).statusCode()).isEqualTo(200);
+    } finally {
+      memory.release(MemoryUse.REQUESTS, all);
+    }
   }
 
   @Test
