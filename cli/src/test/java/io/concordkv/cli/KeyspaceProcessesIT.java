@@ -161,7 +161,7 @@ final class KeyspaceProcessesIT {
     }
     var at = "--endpoints=" + NODES.cluster().endpoint(0);
     assertThat(run(at, "keyspace", "describe", "full")).contains("\"Alarms\" : \"NOSPACE\"");
-    assertThat(run(at, "keyspace", "list", "-w", "table")).containsPattern("95% \\| +NOSPACE");
+    assertThat(run(at, "keyspace", "list", "-w", "table")).containsPattern("95% . NOSPACE");
     keyspaces.drop("full");
     keyspaces.drop("full-shard");
   }

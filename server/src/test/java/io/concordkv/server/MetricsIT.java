@@ -115,6 +115,7 @@ final class MetricsIT {
               "etcd_server_client_requests_total{client_api_version=\"unknown\",type=\"unary\"}",
               8.0)
           .containsEntry("concordkv_keyspace_quota_bytes{keyspace=\"default\"}", 0.0);
+      assertThat(samples.get("concordkv_files_used{use=\"store\"}")).isBetween(1.0, 20.0);
       assertThat(samples.get("concordkv_files_used{use=\"clients\"}")).isGreaterThanOrEqualTo(2);
       assertThat(samples.get("concordkv_memory_used_bytes{use=\"connections\"}")).isPositive();
       assertThat(samples.get("etcd_server_quota_backend_bytes"))

@@ -16,7 +16,11 @@ public final class HttpHeaderBytes extends ChannelInboundHandlerAdapter {
           + ErrorCode.TOO_MANY_REQUESTS.message()
           + "\n";
 
+  /// The memory of a connection includes these bytes, so a probe passes while the budget is full.
+  private static final int INCLUDED_BYTES = 2 << 10;
+
   private final ArrivingRequest arrival;
+  private long bytes;
   private boolean refused;
 
   public HttpHeaderBytes(ConnectionArrivals connection) {
@@ -25,7 +29,7 @@ public final class HttpHeaderBytes extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
-    if (message instanceof ByteBuf in && (refused || !arrival.add(in.readableBytes()))) {
+    if (message instanceof ByteBuf in && (refused || !admits(in.readableBytes()))) {
       in.release();
       if (!refused) {
         refused = true;
@@ -37,8 +41,14 @@ public final class HttpHeaderBytes extends ChannelInboundHandlerAdapter {
     context.fireChannelRead(message);
   }
 
+  private boolean admits(int more) {
+    bytes += more;
+    return bytes <= INCLUDED_BYTES || arrival.add(more);
+  }
+
   /// The decoder has passed on a part of a request.
   public void decoded() {
+    bytes = 0;
     arrival.end();
   }
 

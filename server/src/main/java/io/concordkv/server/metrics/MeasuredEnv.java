@@ -20,7 +20,7 @@ public final class MeasuredEnv implements Env {
   public MeasuredEnv(Env env, MemberMetrics metrics) {
     this.env = env;
     this.metrics = metrics;
-    files = new MeasuredFiles(env.files(), env.clock(), metrics);
+    files = new MeasuredFiles(env.files(), env.clock(), metrics, env.fileBudget());
   }
 
   @Override

@@ -1,20 +1,25 @@
 package io.concordkv.server.metrics;
 
+import io.concordkv.base.budget.FileBudget;
+import io.concordkv.base.budget.FileUse;
 import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.StoredFile;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
-/// The files of a member. Measures each sync, and the writes of the log.
+/// The files of a member. Counts the open ones, and measures each sync and the writes of the log.
 final class MeasuredFiles implements FileSystem {
   private static final String LOG = "wal/";
 
   private final FileSystem files;
   private final Clock clock;
   private final MemberMetrics metrics;
+  private final FileBudget budget;
 
-  MeasuredFiles(FileSystem files, Clock clock, MemberMetrics metrics) {
+  MeasuredFiles(FileSystem files, Clock clock, MemberMetrics metrics, FileBudget budget) {
+    this.budget = budget;
     this.files = files;
     this.clock = clock;
     this.metrics = metrics;
@@ -23,7 +28,8 @@ final class MeasuredFiles implements FileSystem {
   @Override
   public StoredFile open(String path, Mode mode) {
     var file = files.open(path, mode);
-    return mode == Mode.READ ? file : new Measured(file, path.startsWith(LOG));
+    budget.charge(FileUse.STORE);
+    return new Measured(file, path.startsWith(LOG));
   }
 
   @Override
@@ -94,6 +100,7 @@ final class MeasuredFiles implements FileSystem {
   private final class Measured implements StoredFile {
     private final StoredFile file;
     private final boolean log;
+    private final AtomicBoolean closed = new AtomicBoolean();
 
     Measured(StoredFile file, boolean log) {
       this.file = file;
@@ -147,6 +154,9 @@ final class MeasuredFiles implements FileSystem {
 
     @Override
     public void close() {
+      if (!closed.getAndSet(true)) {
+        budget.release(FileUse.STORE);
+      }
       file.close();
     }
   }
