@@ -16,7 +16,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -92,6 +95,57 @@ final class TransactionsIT {
         "the transaction has released its locks",
         Duration.ofSeconds(20),
         () -> run("transaction list").isEmpty());
+  }
+
+  @Test
+  void writers_do_not_starve_a_transaction_that_scans_several_ranges() throws InterruptedException {
+    var keyspaces = List.of("scanned-1", "scanned-2");
+    keyspaces.forEach(name -> run("keyspace create " + name + " --transactions"));
+    try (var client = ConcordClient.open(plain(1), plain(2), plain(3))) {
+      var stop = new AtomicBoolean();
+      var commits = new AtomicInteger();
+      Runnable write =
+          () ->
+              client.transact(
+                  TransactionIsolation.SERIALIZABLE,
+                  tx -> {
+                    var value = Integer.toString(commits.incrementAndGet());
+                    keyspaces.forEach(
+                        name -> List.of("a/1", "b/1").forEach(key -> tx.put(name, key, value)));
+                    return value;
+                  });
+      write.run();
+      var writer =
+          Thread.startVirtualThread(() -> {
+            while (!stop.get()) {
+              write.run();
+            }
+          });
+      try {
+        for (int i = 0; i < 10; i++) {
+          var runs = new AtomicInteger();
+          var values =
+              client.transact(
+                  TransactionIsolation.SERIALIZABLE,
+                  tx -> {
+                    runs.incrementAndGet();
+                    return keyspaces.stream()
+                        .flatMap(
+                            name -> Stream.of("a/", "b/").map(each -> tx.scanPrefix(name, each)))
+                        .map(pairs -> pairs.firstEntry().getValue())
+                        .distinct()
+                        .toList();
+                  });
+          assertThat(values).as("all ranges at one point in time").hasSize(1);
+          assertThat(runs.get())
+              .as("one run for each range, and one if locks failed")
+              .isLessThanOrEqualTo(6);
+        }
+      } finally {
+        stop.set(true);
+        writer.join();
+      }
+    }
   }
 
   private void exampleOfLocks() {

@@ -20,6 +20,7 @@ final class ArrivingCall extends ServerStreamTracer {
 
   private final int headerBytes;
   private @Nullable ArrivingRequest arrival;
+  private Runnable refuse = () -> {};
   private boolean unary;
   private boolean refused;
 
@@ -42,15 +43,22 @@ final class ArrivingCall extends ServerStreamTracer {
     return refused;
   }
 
+  /// Runs `task` if the request is refused while it arrives.
+  void whenRefused(Runnable task) {
+    refuse = task;
+  }
+
   boolean unary() {
     return unary;
   }
 
   /// Ends the call with an exception if the limit does not permit more bytes. grpc-java then frees
-  /// the message and sends the status, without trailers: only the log names the limit.
+  /// the message and sends the status. Only a unary call gets the name of the limit: the handler of
+  /// a stream may be sending on another thread.
   @Override
   public void inboundWireSize(long bytes) {
     if (arrival != null && !arrival.add(Math.max(bytes, LEAST_PART_BYTES))) {
+      refuse.run();
       throw ErrorStatuses.of(ErrorCode.TOO_MANY_REQUESTS).asRuntimeException();
     }
   }

@@ -2,6 +2,7 @@ package io.concordkv.server.arrival;
 
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.grpc.Attributes;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
@@ -9,6 +10,8 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -54,8 +57,29 @@ public final class ArrivingCalls extends ServerStreamTracer.Factory implements S
       call.close(connection.refusal(KeyspaceMemory.CALL_BYTES), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    var listener = next.startCall(call, headers);
-    return arriving.unary() ? new UnaryListener<>(listener, arriving) : listener;
+    if (!arriving.unary()) {
+      return next.startCall(call, headers);
+    }
+    var once = new ClosedOnce<>(call);
+    arriving.whenRefused(
+        () -> once.close(connection.refusal(KeyspaceMemory.CALL_BYTES), new Metadata()));
+    return new UnaryListener<>(next.startCall(once, headers), arriving);
+  }
+
+  /// A handler may refuse a call before its request, too.
+  private static final class ClosedOnce<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    private final AtomicBoolean closed = new AtomicBoolean();
+
+    ClosedOnce(ServerCall<Q, A> call) {
+      super(call);
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      if (!closed.getAndSet(true)) {
+        super.close(status, trailers);
+      }
+    }
   }
 
   private static final class UnaryListener<Q> extends SimpleForwardingServerCallListener<Q> {

@@ -85,7 +85,10 @@ public abstract class LongCall<Q, A> extends ServerCall.Listener<ReceivedMessage
         return;
       }
       ended = true;
-      call.close(why, new Metadata());
+      // gRPC may have ended the call with a status of its own, which this one would overtake.
+      if (!call.isCancelled()) {
+        call.close(why, new Metadata());
+      }
     }
     streams.remove(this);
     ended();

@@ -156,8 +156,13 @@ public final class AssembledAnswer implements AutoCloseable {
   }
 
   /// Returns the memory that no part has.
-  public synchronized void trim() {
-    long spare = availableBytes - Math.max(usedBytes, AnswerMemory.SMALL_BYTES);
+  public void trim() {
+    trim(0);
+  }
+
+  /// As [#trim()], but keeps up to `keptBytes` for further parts.
+  public synchronized void trim(long keptBytes) {
+    long spare = availableBytes - Math.max(usedBytes + keptBytes, AnswerMemory.SMALL_BYTES);
     if (spare > 0) {
       availableBytes -= spare;
       reservation.release(spare);

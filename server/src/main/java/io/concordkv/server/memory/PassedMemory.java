@@ -1,11 +1,15 @@
 package io.concordkv.server.memory;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.node.requests.AnswerMemory;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.server.wire.ErrorStatuses;
+import io.concordkv.server.wire.KvRequests;
 import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -48,6 +52,7 @@ public final class PassedMemory<A> {
 
   // Guarded by `this`.
   private long requestBytes;
+  private byte @Nullable [] txn;
   private long arrivingBytes;
   private long stalls;
   private boolean stalled;
@@ -114,8 +119,11 @@ public final class PassedMemory<A> {
   }
 
   /// Holds the latest request.
-  private synchronized void request(long bytes) {
-    long more = bytes <= KeyspaceMemory.STREAM_BYTES ? 0 : bytes;
+  private synchronized void request(byte[] message) {
+    if (method.getFullMethodName().equals(KVGrpc.getTxnMethod().getFullMethodName())) {
+      txn = message;
+    }
+    long more = message.length <= KeyspaceMemory.STREAM_BYTES ? 0 : message.length;
     call.release(requestBytes);
     requestBytes = 0;
     if (more == 0 || call.tryAdd(more)) {
@@ -145,12 +153,22 @@ public final class PassedMemory<A> {
     var lack = answerAccount.refusal(more);
     if (KeyspaceMemory.waits(method) && !method.getType().serverSendsOneMessage()) {
       refuse(Status.UNAVAILABLE.withDescription(lack.getMessage()));
-    } else if (!KeyspaceMemory.onlyReads(method)) {
+    } else if (!onlyReads()) {
       refuse(ErrorStatuses.of(ErrorCode.ANSWER_LEFT_OUT).withCause(lack));
     } else if (arrivingBytes > answerAccount.limitBytes()) {
       refuse(ErrorStatuses.of(AnswerMemory.tooLarge(arrivingBytes, answerAccount.limitBytes())));
     } else {
       refuse(ErrorStatuses.of(lack));
+    }
+  }
+
+  private boolean onlyReads() {
+    try {
+      return txn == null
+          ? KeyspaceMemory.onlyReads(method)
+          : KvRequests.onlyReads(TxnRequest.parseFrom(txn));
+    } catch (InvalidProtocolBufferException e) {
+      return false;
     }
   }
 
@@ -221,7 +239,7 @@ public final class PassedMemory<A> {
 
     @Override
     public void sendMessage(byte[] message) {
-      PassedMemory.this.request(message.length);
+      PassedMemory.this.request(message);
       if (refusal == null) {
         super.sendMessage(message);
       }

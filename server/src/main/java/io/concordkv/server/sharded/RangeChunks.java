@@ -34,8 +34,9 @@ public final class RangeChunks {
       try {
         var spare = memory.part();
         spare.resize(STREAM_BYTES);
-        var scan = new MergedScan(requests, shards, plain, memory, false);
         spare.resize(2 * CHUNK_BYTES);
+        var scan = new MergedScan(requests, shards, plain, memory, false);
+        memory.trim(MergedScan.BYTES);
         return scan;
       } catch (ConcordException e) {
         memory.awaitRetry(ErrorStatuses.of(e));

@@ -1,0 +1,296 @@
+package io.concordkv.cli.overload;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.Message;
+import com.google.protobuf.MessageLite;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.concordkv.proto.authpb.Permission;
+import io.concordkv.proto.etcdserverpb.AuthRoleGetRequest;
+import io.concordkv.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
+import io.concordkv.proto.etcdserverpb.Compare;
+import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
+import io.concordkv.proto.etcdserverpb.LeaseKeepAliveRequest;
+import io.concordkv.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.etcdserverpb.RequestOp;
+import io.concordkv.proto.etcdserverpb.StatusRequest;
+import io.concordkv.proto.etcdserverpb.TxnRequest;
+import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
+import io.concordkv.proto.etcdserverpb.WatchRequest;
+import io.concordkv.proto.health.HealthCheckRequest;
+import io.concordkv.proto.v1.CommitRequest;
+import io.concordkv.proto.v1.KeyRange;
+import io.concordkv.proto.v1.LockRequest;
+import io.concordkv.proto.v1.ReadRequest;
+import io.concordkv.proto.v1.WatchRangeRequest;
+import io.concordkv.proto.v1.Write;
+import io.concordkv.proto.v3electionpb.CampaignRequest;
+import io.concordkv.proto.v3electionpb.LeaderRequest;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServiceDescriptor;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// The most expensive calls of each method, for a keyspace with the data of [SmallMembers].
+///
+/// Each method gets requests that fill its fields up to the size limit ([#shapes]). The table adds
+/// the valid requests with the largest answers or effects.
+final class WorstCalls {
+  /// Just below the limit of a request.
+  static final int LARGE_BYTES = 1_400_000;
+
+  /// The length of a list that the member can just hold once it is parsed.
+  private static final int ELEMENTS = 150_000;
+
+  private static final int STORED_KEY_BYTES = 64 << 10;
+
+  /// The default of `--max-txn-ops`.
+  private static final int OPERATIONS = 128;
+
+  private static final ByteString LARGE = ByteString.copyFromUtf8("x".repeat(LARGE_BYTES));
+  private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
+
+  /// A call with its requests.
+  ///
+  /// @param unread the number of further copies whose client never reads
+  /// @param waits whether the call takes too long to await, so that only these copies are sent
+  record Call(List<? extends MessageLite> requests, int unread, boolean waits) {
+    Call(List<? extends MessageLite> requests, int unread) {
+      this(requests, unread, false);
+    }
+  }
+
+  /// The methods whose requests and answers are small, except for texts and lists of the request.
+  private static final String SHAPES_ONLY =
+      """
+      KV/Compact Lease/LeaseGrant Lease/LeaseRevoke Cluster/MemberAdd Cluster/MemberRemove
+      Cluster/MemberUpdate Cluster/MemberList Cluster/MemberPromote Maintenance/Alarm
+      Maintenance/Status Maintenance/MoveLeader Maintenance/Downgrade Auth/AuthEnable
+      Auth/AuthDisable Auth/AuthStatus Auth/Authenticate Auth/UserAdd Auth/UserGet Auth/UserDelete
+      Auth/UserChangePassword Auth/UserGrantRole Auth/UserRevokeRole Auth/RoleAdd Auth/RoleDelete
+      Auth/RoleRevokePermission Election/Proclaim Election/Resign Lock/Unlock Health/Check
+      Health/List Members/Replace Placement/ListNodes Placement/AlterNode Placement/ListShards
+      Placement/MoveReplica Placement/Balance Snapshots/Save Store/Release Store/ListTransactions
+      Store/Identify Keyspaces/Create Keyspaces/List Keyspaces/Alter Keyspaces/Compact
+      Keyspaces/Drop Keyspaces/ResetRoot
+      """;
+
+  private WorstCalls() {}
+
+  /// All methods of all generated services.
+  static List<MethodDescriptor<?, ?>> methods() {
+    var methods = new ArrayList<MethodDescriptor<?, ?>>();
+    for (var type : new ClassFileImporter().importPackages("io.concordkv.proto")) {
+      if (type.getSimpleName().endsWith("Grpc")) {
+        try {
+          var service = type.reflect().getMethod("getServiceDescriptor").invoke(null);
+          methods.addAll(((ServiceDescriptor) service).getMethods());
+        } catch (ReflectiveOperationException e) {
+          throw new LinkageError(e.getMessage(), e);
+        }
+      }
+    }
+    methods.sort(Comparator.comparing(WorstCalls::name));
+    return methods;
+  }
+
+  /// The name without the package, such as `KV/Put`.
+  static String name(MethodDescriptor<?, ?> method) {
+    return method.getFullMethodName().replaceAll(".*\\.", "");
+  }
+
+  /// For each text and each list of a request, one request that is full of it.
+  static List<Message> shapes(MethodDescriptor<?, ?> method) {
+    var schema =
+        (ProtoMethodDescriptorSupplier) Objects.requireNonNull(method.getSchemaDescriptor());
+    var type = schema.getMethodDescriptor().getInputType();
+    var shapes = new ArrayList<Message>();
+    for (var field : type.getFields()) {
+      Object element =
+          switch (field.getJavaType()) {
+            case STRING -> field.isRepeated() ? "" : LARGE.toStringUtf8();
+            case BYTE_STRING -> field.isRepeated() ? ByteString.EMPTY : bytes(method, field);
+            case MESSAGE ->
+                field.isRepeated()
+                    ? DynamicMessage.getDefaultInstance(field.getMessageType())
+                    : null;
+            default -> null;
+          };
+      if (element != null) {
+        var value = field.isRepeated() ? Collections.nCopies(ELEMENTS, element) : element;
+        var shape = DynamicMessage.newBuilder(type).setField(field, value);
+        if (name(method).matches("Lock/Lock|Election/Campaign")) {
+          // With one lease, the copies do not wait for each other.
+          shape.setField(type.findFieldByName("lease"), SmallMembers.LEASE);
+        }
+        shapes.add(shape.build());
+      }
+    }
+    return shapes;
+  }
+
+  /// The index of a table has a copy of each version of a long key, and no limit covers it. So
+  /// stored keys are shorter.
+  private static ByteString bytes(MethodDescriptor<?, ?> method, FieldDescriptor field) {
+    boolean stored =
+        name(method).matches("KV/Put|Lock/Lock|Election/Campaign")
+            && !field.getName().equals("value");
+    return stored ? LARGE.substring(0, STORED_KEY_BYTES) : LARGE;
+  }
+
+  /// The valid calls of a method; null if nobody has considered the method.
+  static @Nullable List<Call> of(String method) {
+    return switch (method) {
+      case "KV/RangeStream" ->
+          List.of(
+              new Call(List.of(everything().build()), 100, true),
+              unread(30, SmallMembers.FITTING.toBuilder()),
+              unread(300, RangeRequest.newBuilder().setKey(SmallMembers.LARGE_KEY)));
+      case "KV/Range" ->
+          List.of(
+              unread(5, everything()),
+              unread(30, SmallMembers.FITTING.toBuilder()),
+              unread(0, everything().setLimit(1).setSortTarget(RangeRequest.SortTarget.VALUE)),
+              unread(300, RangeRequest.newBuilder().setKey(SmallMembers.LARGE_KEY)));
+      case "KV/Put" -> List.of(unread(100, put("again").setPrevKv(true)));
+      case "KV/DeleteRange" ->
+          List.of(
+              unread(
+                  5,
+                  DeleteRangeRequest.newBuilder().setKey(LARGE).setRangeEnd(ALL).setPrevKv(true)));
+      case "KV/Txn" -> List.of(unread(5, reads(OPERATIONS)), unread(30, reads(8)));
+      case "Watch/Watch" ->
+          List.of(
+              new Call(Collections.nCopies(5000, watch(text("quiet/"), 0)), 2),
+              new Call(Collections.nCopies(3, watch(LARGE, 0)), 0),
+              new Call(List.of(watch(SmallMembers.LARGE_KEY, 1)), 300),
+              new Call(List.of(watch(ALL, 0)), 2000));
+      case "Store/Watch" ->
+          List.of(unread(2000, WatchRangeRequest.newBuilder().setRange(all()).setPrevKv(true)));
+      case "Health/Watch" -> List.of(unread(10_000, HealthCheckRequest.newBuilder()));
+      case "Lease/LeaseKeepAlive" ->
+          List.of(
+              new Call(Collections.nCopies(100, LeaseKeepAliveRequest.getDefaultInstance()), 100));
+      case "Lease/LeaseTimeToLive" ->
+          List.of(
+              unread(
+                  300,
+                  LeaseTimeToLiveRequest.newBuilder().setID(SmallMembers.LEASE).setKeys(true)));
+      case "Store/Read" ->
+          List.of(
+              unread(5, ReadRequest.newBuilder().addRanges(all())),
+              unread(5, ReadRequest.newBuilder().addAllRanges(Collections.nCopies(1000, large()))),
+              unread(30, ReadRequest.newBuilder().addAllRanges(Collections.nCopies(8, large()))),
+              unread(
+                  0, ReadRequest.newBuilder().addAllRanges(Collections.nCopies(10_000, quiet()))));
+      case "Store/Lock" ->
+          List.of(
+              unread(
+                  5,
+                  LockRequest.newBuilder()
+                      .addRanges(large())
+                      .addAllReads(Collections.nCopies(1000, large()))));
+      case "Store/Commit" ->
+          List.of(
+              unread(
+                  30,
+                  CommitRequest.newBuilder()
+                      .setIdempotencyKey(ByteString.copyFrom(new byte[16]))
+                      .addWrites(Write.newBuilder().setPut(put("committed")))));
+      case "Lock/Lock" ->
+          List.of(
+              new Call(
+                  List.of(
+                      io.concordkv.proto.v3lockpb.LockRequest.newBuilder()
+                          .setName(text("waited"))
+                          .build()),
+                  300,
+                  true));
+      case "Election/Campaign" ->
+          List.of(
+              unread(
+                  30,
+                  CampaignRequest.newBuilder()
+                      .setName(text("large"))
+                      .setLease(SmallMembers.LEASE)
+                      .setValue(LARGE)));
+      case "Election/Leader", "Election/Observe" ->
+          List.of(unread(300, LeaderRequest.newBuilder().setName(text("large"))));
+      case "Auth/RoleGrantPermission" ->
+          List.of(
+              unread(
+                  0,
+                  AuthRoleGrantPermissionRequest.newBuilder()
+                      .setName(SmallMembers.ROLE)
+                      .setPerm(Permission.newBuilder().setKey(LARGE))));
+      case "Auth/RoleGet" ->
+          List.of(unread(300, AuthRoleGetRequest.newBuilder().setRole(SmallMembers.ROLE)));
+      case "Auth/RoleList", "Auth/UserList", "Lease/LeaseLeases", "Maintenance/Snapshot" ->
+          List.of(unread(300, StatusRequest.newBuilder()));
+      case "Maintenance/Hash", "Maintenance/HashKV", "Maintenance/Defragment" ->
+          List.of(unread(0, StatusRequest.newBuilder()));
+      default -> List.of(SHAPES_ONLY.split("\\s+")).contains(method) ? List.of() : null;
+    };
+  }
+
+  private static Call unread(int copies, MessageLite.Builder request) {
+    return new Call(List.of(request.build()), copies);
+  }
+
+  static ByteString text(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  static RangeRequest.Builder everything() {
+    return RangeRequest.newBuilder().setKey(ALL).setRangeEnd(ALL);
+  }
+
+  static KeyRange all() {
+    return KeyRange.newBuilder().setKey(ALL).setRangeEnd(ALL).build();
+  }
+
+  static KeyRange large() {
+    return KeyRange.newBuilder().setKey(SmallMembers.LARGE_KEY).build();
+  }
+
+  private static KeyRange quiet() {
+    return KeyRange.newBuilder().setKey(text("quiet/")).setRangeEnd(text("quiet0")).build();
+  }
+
+  private static PutRequest.Builder put(String key) {
+    return PutRequest.newBuilder().setKey(text(key)).setValue(LARGE);
+  }
+
+  private static TxnRequest.Builder reads(int count) {
+    var read =
+        RequestOp.newBuilder()
+            .setRequestRange(RangeRequest.newBuilder().setKey(SmallMembers.LARGE_KEY))
+            .build();
+    var compare =
+        Compare.newBuilder()
+            .setKey(SmallMembers.LARGE_KEY)
+            .setValue(ALL)
+            .setTarget(Compare.CompareTarget.VALUE)
+            .build();
+    return TxnRequest.newBuilder()
+        .addAllCompare(Collections.nCopies(count, compare))
+        .addAllFailure(Collections.nCopies(count, read));
+  }
+
+  /// Watches one key from a revision on, or else all keys from `key` on.
+  static WatchRequest watch(ByteString key, long revision) {
+    var watch =
+        WatchCreateRequest.newBuilder().setKey(key).setStartRevision(revision).setPrevKv(true);
+    return WatchRequest.newBuilder()
+        .setCreateRequest(revision == 0 ? watch.setRangeEnd(ALL) : watch)
+        .build();
+  }
+}
