@@ -93,7 +93,7 @@ final class NodeLimitsTest {
   }
 
   private long count(EtcdStore at) {
-    var query = RangeQuery.of(ALL);
+    var query = RangeQuery.of(ALL).limit(1);
     return nodes.<Result.Ranged>ask(reply -> at.range(query, false, reply)).count();
   }
 
