@@ -20,6 +20,7 @@ import io.concordkv.cli.shell.ShellCommand;
 import io.concordkv.cli.text.ProgramArguments;
 import io.concordkv.cli.training.TrainingCommands;
 import io.concordkv.cli.training.TrainingLoad;
+import io.concordkv.tls.TlsContext;
 import io.netty.util.internal.logging.InternalLoggerFactory;
 import io.netty.util.internal.logging.JdkLoggerFactory;
 import java.io.BufferedOutputStream;
@@ -36,6 +37,7 @@ public final class Concord {
   public static void main(String[] arguments) {
     var output = StandardOutput.install();
     LogProvider.install();
+    System.setProperty(TlsContext.LENIENT_PROPERTY, "true");
     List<String> words;
     try {
       words = SnapshotFiles.flagsLast(ProgramArguments.of(arguments));

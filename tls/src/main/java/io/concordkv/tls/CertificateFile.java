@@ -1,8 +1,6 @@
 package io.concordkv.tls;
 
-import java.io.ByteArrayInputStream;
 import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,15 +25,11 @@ final class CertificateFile {
   ///
   /// @param problems receives a message about each damaged one
   static List<X509Certificate> usable(PemFile file, Consumer<String> problems) {
-    LenientParsers.acceptMoreCertificates();
     var certificates = new ArrayList<X509Certificate>();
     var damaged = new ArrayList<String>();
     for (var block : file.blocks().stream().filter(PemFile.Block::isCertificate).toList()) {
       try {
-        certificates.add(
-            (X509Certificate)
-                CertificateFactory.getInstance("X.509")
-                    .generateCertificate(new ByteArrayInputStream(block.der())));
+        certificates.add(LenientParsers.parse(block.der()));
       } catch (CertificateException e) {
         damaged.add(
             "%s has a certificate that is damaged or of an unknown kind, number %d (%s): replace or remove it"

@@ -15,6 +15,7 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.CertificateFactorySpi;
+import java.security.cert.X509Certificate;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.Collection;
 import java.util.Iterator;
@@ -22,7 +23,8 @@ import java.util.List;
 import org.bouncycastle.asn1.ASN1InputStream;
 
 /// Makes the handshake of the JDK accept input that Go accepts. The JDK has no setting for a single
-/// context, so both changes hold for the whole process.
+/// context, so both changes hold for the whole process. A client is a part of another program, and
+/// makes them only if they are needed.
 final class LenientParsers {
   private static final String X509 = "X.509";
   private static final String PROVIDER = "ConcordCertificates";
@@ -30,6 +32,18 @@ final class LenientParsers {
   private static final String STRICT_EXTENSIONS = "server_name,session_ticket";
 
   private LenientParsers() {}
+
+  /// Parses the certificate of a file. If the JDK refuses it, its handshakes would fail, too: then
+  /// the process [accepts more certificates][#acceptMoreCertificates].
+  static X509Certificate parse(byte[] der) throws CertificateException {
+    var parsed =
+        new Factory(CertificateFactory.getInstance(X509))
+            .engineGenerateCertificate(new ByteArrayInputStream(der));
+    if (parsed instanceof LenientCertificate) {
+      acceptMoreCertificates();
+    }
+    return (X509Certificate) parsed;
+  }
 
   /// Makes servers ignore two extensions at which the JDK would end a handshake:
   ///

@@ -37,6 +37,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class TlsContext extends SslContext {
+  /// With `true` in this system property, clients accept all certificates of servers that Go can
+  /// parse. This adds a security provider to the process.
+  public static final String LENIENT_PROPERTY = "concord.tls.lenient";
+
   private static final String HTTP_2 = "h2";
   private static final String HTTP_1 = "http/1.1";
 
@@ -100,7 +104,9 @@ public final class TlsContext extends SslContext {
               ? "the key %s needs its certificate, too".formatted(settings.keyFile())
               : "the certificate %s needs its key, too".formatted(settings.certFile()));
     }
-    LenientParsers.acceptMoreCertificates();
+    if (side != Side.CLIENT || Boolean.getBoolean(LENIENT_PROPERTY)) {
+      LenientParsers.acceptMoreCertificates();
+    }
     if (side != Side.CLIENT) {
       LenientParsers.ignoreStrictExtensions();
     }
