@@ -4,21 +4,16 @@ import io.concordkv.cli.text.WordSplitter;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import org.jline.reader.impl.history.DefaultHistory;
 
 /// The history of the prompt. It leaves out each line that has a password or a token.
 final class PasswordFreeHistory extends DefaultHistory {
   /// Options with a secret value.
-  private static final List<String> SECRETS =
-      List.of(
-          "--password",
-          "--new-user-password",
-          "--root-password",
-          "--dest-password",
-          "--auth-jwt-token");
+  private static final Pattern SECRETS = Pattern.compile("--(.+-)?(password|token)");
 
   /// Options with a user name that a password may follow.
-  private static final List<String> USERS = List.of("--user", "--dest-user");
+  private static final Pattern USERS = Pattern.compile("--(.+-)?user");
 
   @Override
   public void add(Instant time, String text) {
@@ -33,7 +28,8 @@ final class PasswordFreeHistory extends DefaultHistory {
       var word = words.get(i);
       var option = word.replaceFirst("=.*", "");
       var value = word.equals(option) && i + 1 < words.size() ? words.get(i + 1) : word;
-      if (SECRETS.contains(option) || (USERS.contains(option) && value.contains(":"))) {
+      if (SECRETS.matcher(option).matches()
+          || (USERS.matcher(option).matches() && value.contains(":"))) {
         return true;
       }
     }

@@ -22,6 +22,9 @@ final class PasswordFreeHistoryTest {
         "user add alice --new-user-password secret",
         "make-mirror --dest-user=root:secret host:2379",
         "make-mirror --dest-password secret host:2379",
+        "migrate from-etcd --to-user=root:secret",
+        "migrate from-etcd --to-password secret",
+        "keyspace alter a --root-password=secret",
         "put a b\nuser add alice:secret\nget a"
       })
   void lines_with_a_password_are_left_out(String line) {
