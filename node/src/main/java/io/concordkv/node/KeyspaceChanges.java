@@ -98,7 +98,9 @@ public final class KeyspaceChanges {
     change(
         map -> {
           var keyspace = find(map, name);
-          var altered = keyspace.with(settings.apply(keyspace.settings()));
+          var wanted = settings.apply(keyspace.settings());
+          // A sharded keyspace is closed without this setting.
+          var altered = keyspace.with(keyspace.isSharded() ? wanted.withClosed(false) : wanted);
           checkClosed(altered);
           int replicas = altered.settings().replicas();
           if (keyspace.id() == KeyspaceDescriptor.DEFAULT.id() && replicas == 0) {

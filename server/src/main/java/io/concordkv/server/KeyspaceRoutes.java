@@ -84,6 +84,8 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
     this.create = create;
     this.refuse = refuse;
     keyspaces.observe(this::changed);
+    // Streams are checked at their start only, so their clients must start them again.
+    keyspaces.observeRevocations(name -> stop(routes.remove(name)));
   }
 
   private void changed() {

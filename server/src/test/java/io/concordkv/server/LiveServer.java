@@ -8,6 +8,8 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
 import io.concordkv.server.metrics.MeasuredEnv;
+import io.concordkv.transport.Frame;
+import io.concordkv.transport.Receiver;
 import io.concordkv.transport.SilentTransport;
 import io.concordkv.transport.Transport;
 import io.concordkv.transport.memory.MemoryNetwork;
@@ -25,6 +27,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
 import java.util.function.UnaryOperator;
 
 /// A node and its server, in this process.
@@ -33,6 +36,7 @@ public final class LiveServer implements AutoCloseable {
   private static final String NAME = "golden";
   private static final String PEER_URL = "http://127.0.0.1:27091";
   private static final String OTHER_PEER_URL = "http://127.0.0.1:27092";
+  private static final String THIRD_PEER_URL = "http://127.0.0.1:27093";
 
   private final IoLoop loop;
   private final RealEnv env;
@@ -58,18 +62,59 @@ public final class LiveServer implements AutoCloseable {
   static List<LiveServer> pair(Path directory, NodeConfig config) {
     var network = new MemoryNetwork();
     var members = Map.of("a", List.of(PEER_URL), "b", List.of(OTHER_PEER_URL));
-    var both =
+    return all(directory, config, members, network::open);
+  }
+
+  /// Starts a cluster of three members, and waits until they are ready.
+  ///
+  /// @param lost whether a frame to a member is lost
+  static List<LiveServer> three(Path directory, BiPredicate<Long, Frame> lost) {
+    var network = new MemoryNetwork();
+    var members =
+        Map.of("a", List.of(PEER_URL), "b", List.of(OTHER_PEER_URL), "c", List.of(THIRD_PEER_URL));
+    return all(
+        directory,
+        NodeConfig.DEFAULT,
+        members,
+        (id, loop) -> new LossyTransport(network.open(id, loop), lost));
+  }
+
+  private record LossyTransport(Transport inner, BiPredicate<Long, Frame> lost)
+      implements Transport {
+    @Override
+    public void send(long to, Frame frame) {
+      if (!lost.test(to, frame)) {
+        inner.send(to, frame);
+      }
+    }
+
+    @Override
+    public void onFrame(Receiver receiver) {
+      inner.onFrame(receiver);
+    }
+
+    @Override
+    public boolean connected(long node) {
+      return inner.connected(node);
+    }
+
+    @Override
+    public void close() {
+      inner.close();
+    }
+  }
+
+  private static List<LiveServer> all(
+      Path directory,
+      NodeConfig config,
+      Map<String, List<String>> members,
+      BiFunction<Long, Scheduler, Transport> transport) {
+    var started =
         members.keySet().stream()
             .map(name ->
-                start(
-                    directory.resolve(name),
-                    config,
-                    UnaryOperator.identity(),
-                    name,
-                    members,
-                    network::open))
+                start(directory.resolve(name), config, same -> same, name, members, transport))
             .toList();
-    return both.stream().map(LiveServer::ready).toList();
+    return started.stream().map(LiveServer::ready).toList();
   }
 
   private LiveServer ready() {

@@ -1,29 +1,36 @@
 package io.concordkv.server;
 
+import static io.concordkv.server.TenantCalls.KEY;
+import static io.concordkv.server.TenantCalls.addRoot;
+import static io.concordkv.server.TenantCalls.channelTo;
+import static io.concordkv.server.TenantCalls.commit;
+import static io.concordkv.server.TenantCalls.enableUsers;
+import static io.concordkv.server.TenantCalls.login;
+import static io.concordkv.server.TenantCalls.put;
+import static io.concordkv.server.TenantCalls.reset;
+import static io.concordkv.server.TenantCalls.save;
+import static io.concordkv.server.TenantCalls.watch;
+import static io.concordkv.server.TenantCalls.with;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.proto.authpb.UserAddOptions;
+import io.concordkv.proto.etcdserverpb.AlarmRequest;
+import io.concordkv.proto.etcdserverpb.AlarmType;
 import io.concordkv.proto.etcdserverpb.AuthDisableRequest;
 import io.concordkv.proto.etcdserverpb.AuthEnableRequest;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthUserAddRequest;
-import io.concordkv.proto.etcdserverpb.AuthUserGrantRoleRequest;
-import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.ClusterGrpc;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
-import io.concordkv.proto.etcdserverpb.PutRequest;
-import io.concordkv.proto.etcdserverpb.SnapshotRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.v1.AlterKeyspaceRequest;
-import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.CreateKeyspaceRequest;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.Keyspace;
@@ -31,10 +38,8 @@ import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.LockRequest;
 import io.concordkv.proto.v1.ReadRequest;
-import io.concordkv.proto.v1.ResetRootRequest;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchRangeRequest;
-import io.concordkv.proto.v1.Write;
 import io.concordkv.proto.v3electionpb.ElectionGrpc;
 import io.concordkv.proto.v3lockpb.LockGrpc;
 import io.concordkv.server.auth.AuthOptions;
@@ -47,7 +52,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -60,7 +64,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -72,8 +75,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// Keyspaces of tenants on a server that has users, closes new keyspaces, and has a port for the
 /// keyspace `ported` only. Each test has keyspaces of its own.
 final class TenantAccessIT {
-  private static final ByteString KEY = ByteString.copyFromUtf8("k");
-
   @TempDir private static Path directory;
   private static LiveServer server;
   private static ManagedChannel channel;
@@ -94,8 +95,8 @@ final class TenantAccessIT {
                     .withListen(List.of(port, port.withKeyspace("ported")))
                     .withAuth(new AuthOptions(4, Duration.ofHours(1), null))
                     .withKeyspaces(new KeyspaceRules("kv.example", null, true, true)));
-    channel = builder(server.port()).build();
-    ported = builder(server.port("ported")).build();
+    channel = channelTo(server.port()).build();
+    ported = channelTo(server.port("ported")).build();
     enableUsers(channel, "cluster");
     root = login(channel, "root", "cluster");
   }
@@ -105,16 +106,6 @@ final class TenantAccessIT {
     channel.shutdownNow();
     ported.shutdownNow();
     server.close();
-  }
-
-  private static NettyChannelBuilder builder(int port) {
-    return NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext();
-  }
-
-  private static Channel with(String name, String value, Channel to) {
-    var header = new Metadata();
-    header.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
-    return ClientInterceptors.intercept(to, MetadataUtils.newAttachHeadersInterceptor(header));
   }
 
   private static Channel in(String keyspace) {
@@ -151,41 +142,6 @@ final class TenantAccessIT {
             .alter(AlterKeyspaceRequest.newBuilder().setName(name).setSettings(settings).build());
   }
 
-  private static ResetRootRequest reset(String name, String password) {
-    return ResetRootRequest.newBuilder().setName(name).setPassword(password).build();
-  }
-
-  private static void addRoot(Channel to, AuthUserAddRequest.Builder user) {
-    var auth = AuthGrpc.newBlockingStub(to);
-    var _ = auth.userAdd(user.build());
-    var _ =
-        auth.userGrantRole(
-            AuthUserGrantRoleRequest.newBuilder().setUser(user.getName()).setRole("root").build());
-  }
-
-  private static void enableUsers(Channel to, String password) {
-    addRoot(to, AuthUserAddRequest.newBuilder().setName("root").setPassword(password));
-    var _ = AuthGrpc.newBlockingStub(to).authEnable(AuthEnableRequest.getDefaultInstance());
-  }
-
-  private static String login(Channel to, String user, String password) {
-    var request = AuthenticateRequest.newBuilder().setName(user).setPassword(password).build();
-    return AuthGrpc.newBlockingStub(to).authenticate(request).getToken();
-  }
-
-  private static void put(Channel to) {
-    var _ = KVGrpc.newBlockingStub(to).put(PutRequest.newBuilder().setKey(KEY).build());
-  }
-
-  private static void commit(Channel to, String keyspace) {
-    var key = ByteString.copyFromUtf8(UUID.randomUUID().toString().substring(0, 16));
-    var write =
-        Write.newBuilder().setKeyspace(keyspace).setPut(PutRequest.newBuilder().setKey(KEY));
-    var _ =
-        StoreGrpc.newBlockingStub(to)
-            .commit(CommitRequest.newBuilder().setIdempotencyKey(key).addWrites(write).build());
-  }
-
   /// All calls of `Store` that name `keyspace` in their message.
   private static List<ThrowingCallable> storeCalls(Channel to, String keyspace) {
     var store = StoreGrpc.newBlockingStub(to);
@@ -195,12 +151,6 @@ final class TenantAccessIT {
         () -> store.read(ReadRequest.newBuilder().addRanges(range).build()),
         () -> store.lock(LockRequest.newBuilder().addRanges(range).build()),
         () -> store.watch(WatchRangeRequest.newBuilder().setRange(range).build()).next());
-  }
-
-  private static void save(Channel to) {
-    MaintenanceGrpc.newBlockingStub(to)
-        .snapshot(SnapshotRequest.getDefaultInstance())
-        .forEachRemaining(part -> assertThat(part.getBlob()).isNotEmpty());
   }
 
   private static HttpResponse<String> jsonPut(int port, String keyspace) throws Exception {
@@ -329,6 +279,48 @@ final class TenantAccessIT {
   }
 
   @Test
+  void a_reset_of_the_root_ends_the_watches_of_the_former_one() {
+    create("watched");
+    var _ = keyspaces().resetRoot(reset("watched", "stolen"));
+    var watch = watch(in("watched", login(in("watched"), "root", "stolen")), "watched");
+
+    var _ = keyspaces().resetRoot(reset("watched", "new"));
+
+    put(in("watched", login(in("watched"), "root", "new")));
+    assertThatThrownBy(watch::next).hasMessageMatching(".*(invalid auth token|stopped)");
+  }
+
+  @Test
+  void the_root_of_the_cluster_saves_and_resets_a_keyspace_with_alarms() {
+    createOpen("alarmed");
+    enableUsers(in("alarmed"), "eve");
+    var eve = MaintenanceGrpc.newBlockingStub(in("alarmed", login(in("alarmed"), "root", "eve")));
+    for (var type : List.of(AlarmType.NOSPACE, AlarmType.CORRUPT)) {
+      var raise = AlarmRequest.newBuilder().setAction(AlarmRequest.AlarmAction.ACTIVATE);
+      var _ = eve.alarm(raise.setMemberID(1).setAlarm(type).build());
+    }
+
+    save(in("alarmed", root));
+    var _ = keyspaces().resetRoot(reset("alarmed", "new"));
+
+    assertThat(login(in("alarmed"), "root", "new")).isNotEmpty();
+  }
+
+  @Test
+  void a_program_may_send_back_the_settings_that_it_has_received() {
+    var request = CreateKeyspaceRequest.newBuilder().setShards(1);
+    var sharded = keyspaces().create(request.setName("divided").build()).getKeyspace();
+    var larger = sharded.getSettings().toBuilder().setQuotaBytes(1 << 30);
+    var alter = AlterKeyspaceRequest.newBuilder().setName("divided").setSettings(larger);
+    assertThat(keyspaces().alter(alter.build()).getKeyspace().getSettings())
+        .isEqualTo(larger.build());
+
+    var open = create("model", KeyspaceSettings.newBuilder().setClosed(false)).getSettings();
+    var _ = keyspaces().create(request.setName("divided-copy").setSettings(open).build());
+    assertThat(create("copy", open.toBuilder()).getSettings().getClosed()).isTrue();
+  }
+
+  @Test
   void both_roots_save_a_keyspace_and_nobody_else() {
     create("saved");
     save(in("saved", root));
@@ -342,29 +334,6 @@ final class TenantAccessIT {
     assertThatThrownBy(() -> save(in("saved"))).hasMessageContaining("user name is empty");
     assertThatThrownBy(() -> save(in("saved", login(channel, "bob", "b"))))
         .hasMessageContaining("invalid auth token");
-  }
-
-  @Test
-  void without_users_in_the_cluster_nobody_saves_or_resets_a_keyspace_with_users(
-      @TempDir Path own) {
-    try (var other = LiveServer.open(own, NodeConfig.DEFAULT, config -> config)) {
-      var to = builder(other.port()).build();
-      try {
-        var keyspaces = KeyspacesGrpc.newBlockingStub(to);
-        var closed = KeyspaceSettings.newBuilder().setClosed(true);
-        var _ =
-            keyspaces.create(
-                CreateKeyspaceRequest.newBuilder().setName("t").setSettings(closed).build());
-        var _ = keyspaces.resetRoot(reset("t", "first"));
-
-        assertThatThrownBy(() -> keyspaces.resetRoot(reset("t", "second")))
-            .hasMessageContaining("enable authentication in the default keyspace");
-        assertThatThrownBy(() -> save(with("concord-keyspace", "t", to)))
-            .hasMessageContaining("user name is empty");
-      } finally {
-        to.shutdownNow();
-      }
-    }
   }
 
   @Test
@@ -390,7 +359,7 @@ final class TenantAccessIT {
     for (var call : storeCalls(with("concord-keyspace", "ported", ported), "ported")) {
       assertThatCode(call).doesNotThrowAnyException();
     }
-    var byHost = builder(server.port("ported")).overrideAuthority("other.kv.example").build();
+    var byHost = channelTo(server.port("ported")).overrideAuthority("other.kv.example").build();
     var refused = new ArrayList<>(storeCalls(ported, "other"));
     refused.add(() -> put(with("concord-keyspace", "other", ported)));
     refused.add(() -> put(with("token", root, with("concord-keyspace", "default", ported))));

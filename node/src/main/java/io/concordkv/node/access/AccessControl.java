@@ -53,6 +53,11 @@ public final class AccessControl {
     requests.run(() -> auth.observe(observer));
   }
 
+  /// Runs `observer` on the loop at each reset of the user `root`.
+  public void observeResets(Runnable observer) {
+    requests.run(() -> auth.observeResets(observer));
+  }
+
   /// Tells `next` whether permissions are enforced after all changes that were acknowledged before
   /// the call, or fails `reply`. Any thread may call it.
   public void whetherEnforced(Reply<?> reply, Consumer<Boolean> next) {
@@ -77,6 +82,12 @@ public final class AccessControl {
         caller ->
             prove(
                 caller, () -> decide(caller, auth.rootRefusal(caller.caller().principal()), next)));
+  }
+
+  /// As [#requireRoot], after all changes that were acknowledged before the call. It is for
+  /// requests that no replica checks again.
+  public void requireLatestRoot(Reply<?> reply, Runnable next) {
+    whetherEnforced(reply, _ -> requireRoot(reply, next));
   }
 
   /// Runs `next` as soon as this member knows the session of the caller, if there is one. Later

@@ -38,6 +38,7 @@ public final class AuthStore {
   private boolean enabled;
   private long revision = FIRST_REVISION;
   private final List<Consumer<Boolean>> observers = new ArrayList<>();
+  private final List<Runnable> resetObservers = new ArrayList<>();
 
   public AuthStore(UserSessions sessions) {
     this.sessions = sessions;
@@ -86,6 +87,11 @@ public final class AuthStore {
   public void observe(Consumer<Boolean> observer) {
     observers.add(observer);
     observer.accept(enabled);
+  }
+
+  /// Runs `observer` at each [AuthChange.ResetRoot].
+  public void observeResets(Runnable observer) {
+    resetObservers.add(observer);
   }
 
   private void enabled(boolean now) {
@@ -344,7 +350,9 @@ public final class AuthStore {
     changed(batch);
     put(new AuthUser(AuthUser.ROOT, password, false, List.of(AuthRole.ROOT), revision), batch);
     List.copyOf(users.values()).forEach(user -> put(user.with(user.password(), revision), batch));
-    return enable(batch);
+    var refusal = enable(batch);
+    resetObservers.forEach(Runnable::run);
+    return refusal;
   }
 
   private @Nullable ErrorCode grantRole(String name, String role, WriteBatch batch) {

@@ -9,5 +9,8 @@ public enum CallPermission {
   /// Any user.
   USER,
   /// A user with the role `root`.
-  ROOT
+  ROOT,
+  /// As [#ROOT]. The member first learns all changes of users, since it may have missed that
+  /// permissions are enforced.
+  LATEST_ROOT
 }

@@ -2,6 +2,7 @@ package io.concordkv.server.auth;
 
 import static io.concordkv.server.auth.CallPermission.ANYBODY;
 import static io.concordkv.server.auth.CallPermission.CONTENT;
+import static io.concordkv.server.auth.CallPermission.LATEST_ROOT;
 import static io.concordkv.server.auth.CallPermission.ROOT;
 import static io.concordkv.server.auth.CallPermission.USER;
 
@@ -65,7 +66,8 @@ public final class CallPermissions {
     put("concordkv.v1.Members", ROOT, "Replace");
     put("concordkv.v1.Snapshots", ROOT, "Save");
     // The default keyspace serves them, so they take a `root` of the whole cluster.
-    put("concordkv.v1.Keyspaces", ROOT, "Create", "List", "Alter", "Compact", "Drop", "ResetRoot");
+    put("concordkv.v1.Keyspaces", ROOT, "List", "Compact");
+    put("concordkv.v1.Keyspaces", LATEST_ROOT, "Create", "Alter", "Drop", "ResetRoot");
     put(
         "concordkv.v1.Placement",
         ROOT,

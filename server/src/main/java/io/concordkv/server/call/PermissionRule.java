@@ -46,13 +46,18 @@ public final class PermissionRule {
             case CONTENT -> access.prepare(reply.caller(), next);
             case USER -> access.requireUser(reply, next);
             case ROOT -> access.requireRoot(reply, next);
+            case LATEST_ROOT -> access.requireLatestRoot(reply, next);
           }
         });
   }
 
   /// Whether the sender of a call must have `permission` before the call runs.
   boolean appliesTo(CallPermission permission) {
-    return enforced && (permission == CallPermission.USER || permission == CallPermission.ROOT);
+    return switch (permission) {
+      case ANYBODY, CONTENT -> false;
+      case USER, ROOT -> enforced;
+      case LATEST_ROOT -> true;
+    };
   }
 
   /// Runs `next` on the node's loop, or fails `reply`.

@@ -98,7 +98,7 @@ public final class TenantAccess {
                 late.start(
                     same(Objects.requireNonNull(defaults.find(LOGIN)).getServerCallHandler()));
               } else {
-                cluster.requireRoot(
+                cluster.requireLatestRoot(
                     late.check(headers, why -> late.refuse(explained(why))),
                     () -> late.startAsCluster(usual));
               }

@@ -43,6 +43,7 @@ public final class HostedKeyspaces {
   // Only the loop uses these fields.
   private final List<Waiting> waiting = new ArrayList<>();
   private long version;
+  private boolean clusterHasUsers;
 
   /// The shard map that `places` follows.
   private volatile ShardMap map = ShardMap.EMPTY;
@@ -51,6 +52,7 @@ public final class HostedKeyspaces {
   private volatile Set<String> opening = Set.of();
 
   private volatile Runnable changed = () -> {};
+  private volatile Consumer<String> revoked = _ -> {};
 
   /// A task that waits for a version of the shard map.
   private record Waiting(long version, Runnable task) {}
@@ -70,6 +72,7 @@ public final class HostedKeyspaces {
         hasLeader = known;
         changed.run();
       });
+      shard.access().observeResets(() -> revoked.accept(tokens.name()));
       shard.observeMemberType(type -> {
         if (votes != (type == MemberType.VOTER)) {
           votes = !votes;
@@ -82,6 +85,23 @@ public final class HostedKeyspaces {
   public HostedKeyspaces(Node node) {
     this.node = node;
     node.observeShardMap(this::follow);
+    node.access().observe(this::followUsers);
+  }
+
+  /// Tells `observer` each keyspace and shard whose clients may have lost their access: after a
+  /// reset of its root, and when the default keyspace gets authentication. It runs on the loop.
+  /// There is one observer at most.
+  public void observeRevocations(Consumer<String> observer) {
+    revoked = observer;
+  }
+
+  private void followUsers(boolean enforced) {
+    if (enforced && !clusterHasUsers) {
+      places.keySet().stream()
+          .filter(name -> mayBeClosed(ShardName.parse(name).keyspace()))
+          .forEach(revoked);
+    }
+    clusterHasUsers = enforced;
   }
 
   /// Runs `observer` after each change of the places, and when a replica finds or loses its leader.
@@ -274,7 +294,7 @@ public final class HostedKeyspaces {
   /// Whether a keyspace admits the cluster's root only, or is unknown.
   public boolean mayBeClosed(String name) {
     var keyspace = map.keyspace(name);
-    return keyspace == null || keyspace.settings().closed();
+    return keyspace == null || keyspace.settings().closed() || keyspace.isSharded();
   }
 
   /// Returns the keyspace of the tokens that a replica issues and accepts.

@@ -32,9 +32,12 @@ final class KeyspaceMessages {
                 KeyspaceSettings.newBuilder()
                     .setReplicas(settings.replicas())
                     .setQuotaBytes(settings.quotaBytes())
-                    .setTransactions(settings.transactions())
-                    .setClosed(settings.closed() || keyspace.isSharded()))
+                    .setTransactions(settings.transactions()))
             .setClosing(keyspace.closing());
+    // Programs send settings back, or copy them. The value false would then open a keyspace.
+    if (settings.closed() || keyspace.isSharded()) {
+      message.getSettingsBuilder().setClosed(true);
+    }
     if (keyspace.isSharded()) {
       message.setPartitioning(partitioning(keyspace.partitioning()));
     }

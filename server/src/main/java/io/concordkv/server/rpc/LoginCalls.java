@@ -156,7 +156,7 @@ final class LoginCalls {
     }
   }
 
-  private static Status statusOf(RuntimeException failure) {
+  static Status statusOf(RuntimeException failure) {
     return failure instanceof ConcordException known
         ? ErrorStatuses.of(known)
         : Status.INTERNAL.withDescription("auth: the call failed, see the log of the member");

@@ -52,7 +52,9 @@ final class RootReset {
     } else if (password.isEmpty() || password.size() > PasswordHasher.MAX_BYTES) {
       call.fail(BAD_PASSWORD);
     } else {
-      passwords.hash(password.toByteArray(), call::ended, hash -> close(hash, call));
+      passwords
+          .onFailure(e -> call.fail(LoginCalls.statusOf(e)))
+          .hash(password.toByteArray(), call::ended, hash -> close(hash, call));
     }
   }
 
