@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 /// makes room at once. The memory and the disk of the member are limits, too ([MemberLimits]).
 /// Their refusals name the limit, and end as soon as there is room.
 public final class StorageQuota implements ChangeGuard {
+  /// A full keyspace accepts users and roles up to this size, since etcd accepts them, too.
+  private static final long EXEMPT_USER_BYTES = 64 << 10;
+
   private final StateScans scans;
   private final ShardStateMachine shard;
   private final PendingWrites writes;
@@ -55,8 +58,10 @@ public final class StorageQuota implements ChangeGuard {
 
   @Override
   public boolean admitsUsers(long cost, Reply<?> reply) {
-    var alarmed = shard.notices().isFull() ? ErrorCode.NO_SPACE : null;
-    return admits(cost, alarmed, limits == null ? null : limits.usersRefusal(cost), reply);
+    boolean exempt = shard.auth().bytes() + cost <= EXEMPT_USER_BYTES;
+    var alarmed = !exempt && shard.notices().isFull() ? ErrorCode.NO_SPACE : null;
+    return admits(
+        exempt ? 0 : cost, alarmed, limits == null ? null : limits.usersRefusal(cost), reply);
   }
 
   private boolean admits(
