@@ -66,14 +66,12 @@ final class KeyspaceRemoval {
 
     /// The reason against the deletion; null: there is none. Asks for newer findings.
     @Nullable ConcordException obstacle() {
-      if (!map.hasTransactions()) {
-        // Members may not know the entries of transactions, so the check must not run.
-        return hasCommits(map, keyspace.id())
-            ? new ConcordException(ErrorCode.KEYSPACE_HAS_COMMITS)
-            : null;
-      }
       check.ask(isOlderThan(ANSWER));
-      return check.obstacle(isOlderThan(PATIENCE));
+      var found = check.obstacle(isOlderThan(PATIENCE));
+      // A leader of an older release answers no inquiry, but it reports its commits.
+      return found == null && !map.hasTransactions() && hasCommits(map, keyspace.id())
+          ? new ConcordException(ErrorCode.KEYSPACE_HAS_COMMITS)
+          : found;
     }
   }
 

@@ -26,27 +26,30 @@ public final class DropCheck {
   private static final int MAX_NAMED = 10;
 
   private final Supplier<ShardMap> map;
+  private final ShardMap closed;
   private final KeyspaceDescriptor keyspace;
   private final List<Long> own;
   private final ShardPolls.Poll poll;
 
-  /// The shards of keyspaces for which this one may have coordinated a commit.
+  /// The shards of keyspaces for which this one may have coordinated a commit. Their present
+  /// setting proves nothing: it can be turned off while a commit is open.
   private final List<Long> participants;
 
   /// @param closed a map in which the keyspace is closing
   DropCheck(
       ShardPolls polls, Supplier<ShardMap> map, ShardMap closed, KeyspaceDescriptor keyspace) {
     this.map = map;
+    this.closed = closed;
     this.keyspace = keyspace;
     own = shards(closed, keyspace).toList();
     var order = PartPlan.order(closed);
     participants =
         closed.keyspaces().stream()
             .filter(each -> order.compare(each.id(), keyspace.id()) < 0)
-            .filter(each -> each.settings().transactions())
             .flatMap(each -> shards(closed, each))
             .toList();
-    poll = polls.begin(closed.version(), own);
+    // If no keyspace has transactions, none begins, and members may not know the entry of a fence.
+    poll = polls.begin(closed.hasTransactions() ? closed.version() : 0, own);
   }
 
   private static Stream<Long> shards(ShardMap map, KeyspaceDescriptor keyspace) {
@@ -98,9 +101,15 @@ public final class DropCheck {
       if (!doubts.isEmpty()) {
         reasons.add("only it knows the outcome of the transactions " + some(doubts));
       }
-      var silent = remaining().filter(this::isSilent).map(this::name).distinct().toList();
-      // Most keyspaces without the setting never had it, and other failures must not hold them.
-      if (!silent.isEmpty() && (keyspace.settings().transactions() || !late)) {
+      // Most keyspaces without the setting never had it, and other failures must not hold a drop.
+      var silent =
+          remaining()
+              .filter(this::isSilent)
+              .filter(shard -> !late || (keyspace.settings().transactions() && hasSetting(shard)))
+              .map(this::name)
+              .distinct()
+              .toList();
+      if (!silent.isEmpty()) {
         reasons.add("keyspaces that may wait for its outcomes do not answer: " + some(silent));
       }
       if (!reasons.isEmpty()) {
@@ -110,6 +119,12 @@ public final class DropCheck {
     return own.stream().anyMatch(this::owes)
         ? new ConcordException(ErrorCode.KEYSPACE_HAS_COMMITS)
         : null;
+  }
+
+  private boolean hasSetting(long shard) {
+    var descriptor = closed.shard(shard);
+    var owner = descriptor == null ? null : closed.keyspace(descriptor.keyspace());
+    return owner != null && owner.settings().transactions();
   }
 
   private ConcordException inDoubt(String reason) {

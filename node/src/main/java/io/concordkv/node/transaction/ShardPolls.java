@@ -27,7 +27,7 @@ final class ShardPolls {
 
   /// A question for the leader of a shard. It answers when its log has a fence ([DropFence]).
   ///
-  /// @param mapVersion the version of the shard map for the fence
+  /// @param mapVersion the version of the shard map for the fence; 0: none is needed
   /// @param coordinators the shards whose transactions the findings list
   /// @param committed transactions that another shard knows as committed
   record Inquiry(

@@ -229,6 +229,40 @@ final class DeadKeyspaceTest {
     nodes.until("the drop ends", () -> map().keyspace("cache") == null);
   }
 
+  private void turnTransactionsOff(String... names) {
+    for (var name : names) {
+      assertThat(
+              this.<ShardMap>outcome(
+                  reply -> keyspaces().alter(name, old -> old.withTransactions(false), reply)))
+          .isInstanceOf(ShardMap.class);
+    }
+  }
+
+  @Test
+  void a_commit_stays_in_doubt_after_its_participants_have_turned_transactions_off() {
+    var id = applyInNone();
+    turnTransactionsOff("a", "b");
+
+    assertThat(drop("cache"))
+        .isInstanceOfSatisfying(
+            ConcordException.class,
+            refused -> assertThat(refused).hasMessageContainingAll(id + " in a", id + " in b"));
+  }
+
+  @Test
+  void a_commit_stays_in_doubt_when_no_keyspace_has_transactions_any_more() {
+    var id = applyInNone();
+    turnTransactionsOff("a", "b", "cache");
+
+    assertThat(drop("cache"))
+        .isInstanceOfSatisfying(
+            ConcordException.class,
+            refused -> assertThat(refused).hasMessageContainingAll(id + " in a", id + " in b"));
+    start("n3");
+    assertThat(List.of(count(a), count(b))).containsExactly(1L, 1L);
+    nodes.until("the drop ends", () -> map().keyspace("cache") == null);
+  }
+
   @Test
   void a_forced_drop_undoes_such_a_commit_in_all_participants() {
     var id = applyInNone();
