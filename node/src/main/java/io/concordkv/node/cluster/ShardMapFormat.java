@@ -140,11 +140,11 @@ final class ShardMapFormat {
   }
 
   /// It accepts malformed rows, too. The flags are the last byte of a keyspace.
-  static boolean isOfClosedKeyspace(Row row) {
+  static boolean isOfClosedOrRankedKeyspace(Row row) {
     var value = row.value();
     return row.key().startsWith(key(KEYSPACE).finish())
         && !value.isEmpty()
-        && (value.at(value.length() - 1) & CLOSED) != 0;
+        && (value.at(value.length() - 1) & (CLOSED | RANKED)) != 0;
   }
 
   private static int pathParts(KeyspaceDescriptor keyspace) {

@@ -17,8 +17,8 @@ public record ShardMapUpdate(long ifVersion, List<Row> rows) {
     rows = List.copyOf(rows);
   }
 
-  /// Whether a row is that of a [closed][KeyspaceSettings#closed] keyspace.
-  public boolean hasClosedKeyspace() {
-    return rows.stream().anyMatch(ShardMapFormat::isOfClosedKeyspace);
+  /// Whether a row is that of a [closed][KeyspaceSettings#closed] or a ranked keyspace.
+  public boolean hasClosedOrRankedKeyspace() {
+    return rows.stream().anyMatch(ShardMapFormat::isOfClosedOrRankedKeyspace);
   }
 }

@@ -41,8 +41,8 @@ public final class EnvelopeCodec {
   private static final int RESOLVE = 19;
   private static final int FORGET = 20;
 
-  /// As [#UPDATE_SHARD_MAP], with a closed keyspace. An older release must stop at this command: it
-  /// would refuse the row, and go on with another map than that of the other members.
+  /// As [#UPDATE_SHARD_MAP], with a closed or a ranked keyspace. An older release must stop at this
+  /// command: it would refuse the row, and go on with another map than that of the other members.
   private static final int CLOSED_SHARD_MAP = 21;
 
   /// The first byte of a notice about a downgrade. For an alarm it is 0 or 1.
@@ -228,7 +228,7 @@ public final class EnvelopeCodec {
       case Command.SetFlushPoint _ -> SET_FLUSH_POINT;
       case Command.Purge _ -> PURGE;
       case Command.UpdateShardMap(var update) ->
-          update.hasClosedKeyspace() ? CLOSED_SHARD_MAP : UPDATE_SHARD_MAP;
+          update.hasClosedOrRankedKeyspace() ? CLOSED_SHARD_MAP : UPDATE_SHARD_MAP;
       case Command.Prepare _ -> PREPARE;
       case Command.Decide _ -> DECIDE;
       case Command.Resolve _ -> RESOLVE;

@@ -177,4 +177,13 @@ class EnvelopeCodecTest {
       assertThat(EnvelopeCodec.shardMapUpdate(encoded)).isEqualTo(update);
     }
   }
+
+  @Test
+  void a_ranked_keyspace_has_that_kind_too() {
+    var update = ShardMap.ranked(ShardMap.EMPTY.create("a", KeyspaceSettings.DEFAULT, List.of(1L)));
+    var encoded =
+        EnvelopeCodec.encode(
+            CommandEnvelope.of(1, new RequestId(1, 1, 1), 0, new Command.UpdateShardMap(update)));
+    assertThat((int) encoded.at(17)).isEqualTo(21);
+  }
 }
