@@ -113,6 +113,10 @@ public final class TestNodes {
       this.removed = removed;
     }
 
+    public SimEnv env() {
+      return env;
+    }
+
     public Node node() {
       return Objects.requireNonNull(node);
     }

@@ -9,6 +9,7 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.limits.ShardAccount.KeyspaceSums;
 import io.concordkv.node.maintenance.ReplicatedMaintenance;
 import io.concordkv.node.maintenance.StorageQuota;
+import io.concordkv.node.shard.HashingLimit;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.replica.Replica;
 import io.concordkv.replica.ReplicaHost;
@@ -40,6 +41,7 @@ public final class NodeLimits {
   final StateMemory state;
   final DiskReserve disk;
   final RecentPairs.Pool recentPairs;
+  final HashingLimit hashing = new HashingLimit();
   private final MemoryCharge caches;
   private final long blockBytes;
   private final TreeMap<Long, ShardAccount> shards = new TreeMap<>();

@@ -1,6 +1,7 @@
 package io.concordkv.node.limits;
 
 import io.concordkv.base.ConcordException;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.maintenance.MemberLimits;
 import io.concordkv.node.maintenance.ReplicatedMaintenance;
 import io.concordkv.node.maintenance.StorageQuota;
@@ -55,6 +56,10 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
     node.state.add(0, 1);
     shard.pace().reportTo(this);
     shard.store().shareCache(node.recentPairs);
+    // The default keyspace keeps a limit of its own, so that tenants cannot take its turn.
+    if (keyspace != KeyspaceDescriptor.DEFAULT.id()) {
+      shard.purges().hashes().share(node.hashing);
+    }
     quota.obey(this);
     engine.observeFlushes(() -> node.env.loop().post(this::flushed));
     flushed();

@@ -7,6 +7,7 @@ import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.mvcc.store.MvccStore.KeyspaceHash;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -25,15 +26,23 @@ public final class CompactionHashes {
   private final TreeMap<Long, KeyspaceHash> known = new TreeMap<>();
 
   /// The hashes in progress by revision, with the tasks that wait for them.
-  private final TreeMap<Long, List<Runnable>> running = new TreeMap<>();
+  private final TreeMap<Long, Running> running = new TreeMap<>();
 
+  private HashingLimit limit = new HashingLimit();
   private long compactRevision;
   private long era;
   private boolean closed;
 
+  private record Running(HashingLimit limit, long storeBytes, List<Runnable> waiting) {}
+
   CompactionHashes(Env env, MvccStore store) {
     this.env = env;
     this.store = store;
+  }
+
+  /// Counts later hashes towards a limit that other stores have, too.
+  public void share(HashingLimit common) {
+    limit = common;
   }
 
   /// Starts a hash if the store has just been compacted. Call it after each change.
@@ -47,10 +56,15 @@ public final class CompactionHashes {
       return;
     }
     compactRevision = revision;
-    boolean affordable = running.size() < MAX_RUNNING && store.bytes() <= MAX_STORE_BYTES;
-    var hasher = affordable ? store.hashBeforeCompaction() : null;
-    if (hasher != null) {
-      running.put(revision, new ArrayList<>());
+    long bytes = store.bytes();
+    if (running.size() == MAX_RUNNING || bytes > MAX_STORE_BYTES || !limit.tryAcquire(bytes)) {
+      return;
+    }
+    var hasher = store.hashBeforeCompaction();
+    if (hasher == null) {
+      limit.release(bytes);
+    } else {
+      running.put(revision, new Running(limit, bytes, new ArrayList<>()));
       step(hasher, revision, era);
     }
   }
@@ -84,20 +98,21 @@ public final class CompactionHashes {
 
   private void end(KeyspaceHasher hasher, long revision) {
     hasher.close();
-    var waiting = running.remove(revision);
-    if (waiting != null && !closed) {
-      waiting.forEach(Runnable::run);
+    var ended = Objects.requireNonNull(running.remove(revision));
+    ended.limit.release(ended.storeBytes);
+    if (!closed) {
+      ended.waiting.forEach(Runnable::run);
     }
   }
 
   /// Runs `then` as soon as no hash at `revision` is in progress. False if too many tasks wait.
   public boolean await(long revision, Runnable then) {
-    var waiting = running.get(revision);
-    if (waiting == null) {
+    var hash = running.get(revision);
+    if (hash == null) {
       then.run();
       return true;
     }
-    return waiting.size() < MAX_WAITING && waiting.add(then);
+    return hash.waiting.size() < MAX_WAITING && hash.waiting.add(then);
   }
 
   /// The hash at `revision` before its compaction; null: unknown.
