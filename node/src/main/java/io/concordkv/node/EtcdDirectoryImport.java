@@ -109,7 +109,7 @@ public final class EtcdDirectoryImport {
     if (!files.exists(IMPORTING)) {
       if (!own.isEmpty()) {
         throw refused(
-            "%s has a restoration by etcdutl, and files of a node without its identity (%s): move \"member\" into an empty data directory"
+            "%s has a restoration by etcdutl, and files of a node without its identity (%s): move \"member\" into an empty data directory. A --wal-dir must not have the log of an earlier member"
                 .formatted(files.describe(""), own.getFirst()));
       }
       files.open(IMPORTING, FileSystem.Mode.CREATE).close();
