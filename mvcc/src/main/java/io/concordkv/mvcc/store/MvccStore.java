@@ -307,7 +307,10 @@ public final class MvccStore {
   }
 
   /// Freezes the current pairs and leases for a copy in another format.
-  ///
+  public KeyspaceExport export() {
+    return export(KeyspaceExport.MAX_CHUNK);
+  }
+
   /// @param chunk the number of versions that it holds in memory
   public KeyspaceExport export(int chunk) {
     available();

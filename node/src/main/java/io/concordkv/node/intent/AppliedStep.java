@@ -10,7 +10,7 @@ import java.util.List;
 /// @param writes the mutations that `changes` has the outcomes of
 public record AppliedStep(StepResult result, MvccStore.Applied changes, List<Mutation> writes) {
   /// A step that changes no key.
-  AppliedStep(StepResult result, MvccStore.Applied changes) {
+  public AppliedStep(StepResult result, MvccStore.Applied changes) {
     this(result, changes, List.of());
   }
 }

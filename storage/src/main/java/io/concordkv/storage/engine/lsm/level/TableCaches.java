@@ -8,12 +8,14 @@ import io.concordkv.storage.engine.lsm.table.TableFileCache;
 /// share them, so that their number does not multiply the limits.
 public record TableCaches(
     BlockCache blocks, TableFileCache files, WriterTurns flushes, WriterTurns compactions) {
+  /// Caches with turns of their own.
+  public TableCaches(BlockCache blocks, TableFileCache files) {
+    this(blocks, files, new WriterTurns(), new WriterTurns());
+  }
+
   public static TableCaches of(CacheOptions options) {
     return new TableCaches(
-        new BlockCache(options.blockBytes()),
-        new TableFileCache(options.openTables()),
-        new WriterTurns(),
-        new WriterTurns());
+        new BlockCache(options.blockBytes()), new TableFileCache(options.openTables()));
   }
 
   /// The same caches for another engine.
