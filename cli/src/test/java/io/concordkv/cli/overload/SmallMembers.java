@@ -78,7 +78,9 @@ final class SmallMembers implements AutoCloseable {
       succeeds(keyspace, LeaseGrpc.getLeaseGrantMethod(), lease);
       put(
           keyspace,
-          PutRequest.newBuilder().setKey(WorstCalls.text("leased").concat(VALUE)).setLease(LEASE));
+          PutRequest.newBuilder()
+              .setKey(WorstCalls.text("leased").concat(VALUE.substring(0, 100_000)))
+              .setLease(LEASE));
       var role = AuthRoleAddRequest.newBuilder().setName(ROLE).build();
       succeeds(keyspace, AuthGrpc.getRoleAddMethod(), role);
     }

@@ -45,12 +45,13 @@ import org.jspecify.annotations.Nullable;
 /// the valid requests with the largest answers or effects.
 final class WorstCalls {
   /// Just below the limit of a request.
-  static final int LARGE_BYTES = 1_400_000;
+  static final int LARGE_BYTES = 1_200_000;
 
   /// The length of a list that the member can just hold once it is parsed.
   private static final int ELEMENTS = 150_000;
 
-  private static final int STORED_KEY_BYTES = 64 << 10;
+  /// Just below the longest key that a member with the heap of the test stores.
+  private static final int STORED_KEY_BYTES = 400_000;
 
   /// The default of `--max-txn-ops`.
   private static final int OPERATIONS = 128;

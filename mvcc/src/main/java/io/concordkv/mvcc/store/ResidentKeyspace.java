@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The part of a keyspace that is kept in memory. All of it can be rebuilt from the engine.
 final class ResidentKeyspace {
+  /// Each version of a longer key needs memory, too: the engine keeps some as bounds of its tables.
+  private static final int LONG_KEY_BYTES = 16 << 10;
+
   final LiveIndex live;
   final RecentPairs recent;
   final LeaseTable leases = new LeaseTable();
@@ -90,6 +93,7 @@ final class ResidentKeyspace {
     var before = live.find(key);
     boolean attaches = lease != 0 && (before == null || before.lease() == 0);
     return (before == null ? LiveIndex.KEY_BYTES + key.length() : 0)
+        + (key.length() > LONG_KEY_BYTES ? key.length() / 3 : 0)
         + (attaches ? LeaseTable.memoryBytes(key) : 0);
   }
 

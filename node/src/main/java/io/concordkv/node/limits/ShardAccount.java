@@ -37,6 +37,7 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
   private long activeBytes;
   private long frozenBytes;
   private long stateBytes;
+  private long boundBytes;
   private long fileBytes;
   private long rewritableBytes;
   private boolean closed;
@@ -158,6 +159,7 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
 
   private long residentBytes() {
     return shard.store().residentBytes()
+        + boundBytes
         + shard.auth().memoryBytes()
         + shard.transactions().memoryBytes();
   }
@@ -166,6 +168,7 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
   private void flushed() {
     if (!closed) {
       setMemtables(engine.activeBytes(), engine.frozenBytes());
+      boundBytes = engine.boundBytes();
       long tables = engine.tableBytes();
       long values = engine.valueFileBytes();
       setFiles(tables + values, tables + values / 2);

@@ -1,7 +1,9 @@
 package io.concordkv.server.wire;
 
+import com.google.protobuf.ByteString;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;
@@ -13,6 +15,10 @@ import java.util.List;
 /// Validates requests as etcd does before it reads its data, in the same order. Each check throws a
 /// [ConcordException].
 public final class RequestChecks {
+  /// The longest key that this process stores. A flush and a compaction hold over 100 keys at once.
+  private static final long MAX_KEY_BYTES =
+      MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()).totalBytes() / 512;
+
   private RequestChecks() {}
 
   public static void check(RangeRequest request) {
@@ -35,6 +41,25 @@ public final class RequestChecks {
     if (request.getIgnoreLease() && request.getLease() != 0) {
       throw new ConcordException(ErrorCode.LEASE_PROVIDED);
     }
+    long stored = storedBytes(request.getKey());
+    if (stored > MAX_KEY_BYTES) {
+      throw new ConcordException(
+          ErrorCode.MEMORY_LIMIT,
+          ("%s: the limit for the length of a key is %d bytes, but the key takes %d. Use a shorter"
+                  + " one, or give the member more memory with CONCORD_JAVA_OPTS=-Xmx...")
+              .formatted(ErrorCode.MEMORY_LIMIT.message(), MAX_KEY_BYTES, stored));
+    }
+  }
+
+  /// A stored key has two bytes for each zero. They are counted only if they can exceed the limit.
+  private static long storedBytes(ByteString key) {
+    long bytes = key.size();
+    if (2 * bytes > MAX_KEY_BYTES) {
+      for (var each = key.iterator(); each.hasNext(); ) {
+        bytes += each.nextByte() == 0 ? 1 : 0;
+      }
+    }
+    return bytes;
   }
 
   public static void check(DeleteRangeRequest request) {

@@ -21,9 +21,18 @@ public record LsmFootprint(LsmEngine engine) {
     engine.whenDurable.observe(observer);
   }
 
-  /// Takes time for each table, as does [#valueFileBytes()].
+  /// Takes time for each table, as do the following methods.
   public long tableBytes() {
     return Levels.bytes(engine.levels().all());
+  }
+
+  /// The memory for the first and the last key of each table. It matters with long keys.
+  public long boundBytes() {
+    long sum = 0;
+    for (var table : engine.levels().all()) {
+      sum += 2L * table.info().smallest().length() + 3L * table.info().largest().length();
+    }
+    return sum;
   }
 
   public long valueFileBytes() {

@@ -84,7 +84,7 @@ public final class CompactionOutput {
   /// The table for the key `next`: a new one if the current is full.
   private TableWriter tableFor(Bytes next) {
     var open = writer;
-    if (open != null && open.bytes() + rangeBytes >= tableBytes) {
+    if (open != null && open.isFull(tableBytes - rangeBytes)) {
       end(open, next);
       open = null;
     }

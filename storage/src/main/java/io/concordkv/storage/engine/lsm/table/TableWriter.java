@@ -46,6 +46,18 @@ public final class TableWriter {
   /// @param limit the key of its last entry
   private record Partition(Bytes limit, Bytes block) {}
 
+  /// The index is in memory until the table is complete. With long keys, it is larger than the
+  /// compressed data. So a table is full with this size of its index, and [#MIN_INDEX_ENTRIES].
+  private static final int MAX_INDEX_BYTES = 4 << 20;
+
+  private static final int MIN_INDEX_ENTRIES = 16;
+
+  /// An index block with longer keys has [#MIN_PARTITION_ENTRIES]. Otherwise the top level would
+  /// repeat the whole index.
+  private static final int LONG_KEY_BYTES = 1024;
+
+  private static final int MIN_PARTITION_ENTRIES = 4;
+
   private final FileSystem files;
   private final String path;
   private final long id;
@@ -66,6 +78,9 @@ public final class TableWriter {
   /// The key of the last index entry.
   private Bytes limit = Bytes.EMPTY;
 
+  private long indexBytes;
+  private int indexEntries;
+  private int partitionEntries;
   private long entries;
   private long tombstones;
   private final TombstoneDensity tombstoneDensity = new TombstoneDensity();
@@ -144,6 +159,12 @@ public final class TableWriter {
   /// The size of the data blocks so far.
   public long bytes() {
     return file.position() + data.size();
+  }
+
+  /// Whether the next key belongs into a new table, if tables have `tableBytes` of data.
+  public boolean isFull(long tableBytes) {
+    return bytes() >= tableBytes
+        || (indexBytes >= MAX_INDEX_BYTES && indexEntries >= MIN_INDEX_ENTRIES);
   }
 
   /// Completes the table and makes the file durable, but not its name in the directory.
@@ -243,14 +264,19 @@ public final class TableWriter {
       limit = next == null ? endOfUnindexed : separator(endOfUnindexed, next);
       index.add(limit, handle.written());
       unindexed = null;
-      if (index.size() >= settings.indexBlockBytes()) {
+      indexBytes += limit.length();
+      indexEntries++;
+      partitionEntries++;
+      if (index.size() >= settings.indexBlockBytes()
+          && (limit.length() <= LONG_KEY_BYTES || partitionEntries >= MIN_PARTITION_ENTRIES)) {
         endPartition();
       }
     }
   }
 
   private void endPartition() {
-    partitions.add(new Partition(limit, index.finish()));
+    partitions.add(new Partition(limit.detached(), Bytes.wrap(index.finish().toArray())));
+    partitionEntries = 0;
   }
 
   /// Writes the index blocks. Several of them get a top level, which becomes one of `parts`.

@@ -46,7 +46,7 @@ public final class LsmReplacement implements Replacement {
       writer = store.create(Levels.BOTTOM, store.ids()::next);
     }
     values.add(writer, key, value);
-    if (writer.bytes() >= tableBytes) {
+    if (writer.isFull(tableBytes)) {
       finishTable(writer);
     }
   }

@@ -62,6 +62,24 @@ final class TableIndexTest {
   }
 
   @Test
+  void long_keys_fill_a_table_by_its_index_and_a_lookup_loads_a_part_of_it() {
+    var settings = new TableWriter.Settings(4096, 4096, 0, Compression.LZ4);
+    var writer = new TableWriter(files, "d", ++tables, settings);
+    var stem = "k".repeat(100_000);
+    for (int i = 100; i < 200 && !writer.isFull(64 << 20); i++) {
+      writer.add(Bytes.of(stem + i), Bytes.of("value"));
+    }
+    var info = writer.finish(1);
+    var cache = new BlockCache(1 << 30);
+    var key = Bytes.of(stem + 120);
+
+    assertThat(open(info, cache).get(key, BloomFilter.hash(key))).isEqualTo(Bytes.of("value"));
+
+    assertThat(info.entries()).isBetween(40L, 45L);
+    assertThat(cache.bytes()).isLessThan(2 << 20);
+  }
+
+  @Test
   void a_walk_over_any_index_goes_where_a_tree_map_does() {
     Gen.check(40, this::walk);
   }
