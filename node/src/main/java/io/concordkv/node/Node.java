@@ -77,6 +77,7 @@ public final class Node implements EtcdStore {
   private final HostedShards shards;
   private final HostedShard hosted;
   private final KeyspaceChanges keyspaces;
+  private final LostMapVersions lostVersions;
   private final TransactionDriver transactions;
   private final LoadSurvey survey;
   private final ClusterPlacement placement;
@@ -121,6 +122,7 @@ public final class Node implements EtcdStore {
             env, shards, transactions::owedCommits, transport, id(), config.leaders().priority());
     hosted.membership().explainWith(survey::stranded);
     keyspaces = new KeyspaceChanges(env, hosted, shards.levels(), survey, transactions);
+    lostVersions = new LostMapVersions(hosted, keyspaces);
     placement = new ClusterPlacement(env, hosted, keyspaces, survey);
     placementDriver =
         new PlacementDriver(
@@ -434,6 +436,7 @@ public final class Node implements EtcdStore {
       survey.capacity().sweep();
       placementDriver.sweep();
       due.forEach(shard -> transactions.sweep(HostedShards.local(shard)));
+      due.forEach(lostVersions::sweep);
       host.afterTicks(SWEEP, this::sweep);
     }
   }

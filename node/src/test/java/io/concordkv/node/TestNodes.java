@@ -64,6 +64,9 @@ public final class TestNodes {
     /// Whether the frames to this node are lost.
     boolean deaf;
 
+    /// The shard whose frames to this node are lost; -1: none.
+    long deafShard = -1;
+
     private One(MemoryNetwork network, SimEnv env) {
       this.network = network;
       this.env = env;
@@ -84,7 +87,7 @@ public final class TestNodes {
         @Override
         public void onFrame(Receiver receiver) {
           opened.onFrame((from, frame) -> {
-            if (!deaf) {
+            if (!deaf && frame.group() != deafShard) {
               receiver.receive(from, frame);
             }
           });
@@ -212,6 +215,11 @@ public final class TestNodes {
   /// Drops all further frames to a node. It stays connected.
   public void deafen(String name) {
     one(name).deaf = true;
+  }
+
+  /// Drops the further frames of one shard to a node, until its next start.
+  public void deafen(String name, long shard) {
+    one(name).deafShard = shard;
   }
 
   /// Ends a node as a power cut does.
