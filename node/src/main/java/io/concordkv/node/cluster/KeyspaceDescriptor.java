@@ -9,6 +9,7 @@ import java.util.regex.Pattern;
 /// @param closing whether the keyspace is being dropped and accepts no new work
 /// @param ranked whether it leaves the coordination of commits to keyspaces that had more copies at
 ///   their creation. It never changes
+/// @param hadTransactions whether the setting `transactions` is off, and was on before
 public record KeyspaceDescriptor(
     int id,
     String name,
@@ -16,7 +17,8 @@ public record KeyspaceDescriptor(
     Partitioning partitioning,
     KeyspaceSettings settings,
     boolean closing,
-    boolean ranked) {
+    boolean ranked,
+    boolean hadTransactions) {
   /// The keyspace of calls that select none. It exists without a row, and its shard is
   /// [ShardMap#DEFAULT_SHARD].
   public static final KeyspaceDescriptor DEFAULT =
@@ -32,7 +34,7 @@ public record KeyspaceDescriptor(
       Partitioning partitioning,
       KeyspaceSettings settings,
       boolean closing) {
-    this(id, name, kind, partitioning, settings, closing, false);
+    this(id, name, kind, partitioning, settings, closing, false, false);
   }
 
   /// The API of a keyspace.
@@ -77,7 +79,14 @@ public record KeyspaceDescriptor(
   }
 
   public KeyspaceDescriptor with(KeyspaceSettings changed) {
-    return new KeyspaceDescriptor(id, name, kind, partitioning, changed, closing, ranked);
+    boolean had = mayHaveCommits() && !changed.transactions();
+    return new KeyspaceDescriptor(id, name, kind, partitioning, changed, closing, ranked, had);
+  }
+
+  /// Whether it can be part of an open commit over several keyspaces. Such a commit outlasts the
+  /// setting.
+  public boolean mayHaveCommits() {
+    return settings.transactions() || hadTransactions;
   }
 
   public boolean isSharded() {
@@ -91,11 +100,13 @@ public record KeyspaceDescriptor(
 
   /// This keyspace at the begin of its removal.
   public KeyspaceDescriptor close() {
-    return new KeyspaceDescriptor(id, name, kind, partitioning, settings, true, ranked);
+    return new KeyspaceDescriptor(
+        id, name, kind, partitioning, settings, true, ranked, hadTransactions);
   }
 
   /// This keyspace as a ranked one. Only for its creation.
   KeyspaceDescriptor rank() {
-    return new KeyspaceDescriptor(id, name, kind, partitioning, settings, closing, true);
+    return new KeyspaceDescriptor(
+        id, name, kind, partitioning, settings, closing, true, hadTransactions);
   }
 }

@@ -134,9 +134,25 @@ final class ShardMapFormat {
             .u8(pathParts(keyspace))
             .u8(settings.replicas())
             .varint(settings.quotaBytes())
-            .varint(settings.flushBytes())
+            .raw(flushBytes(keyspace))
             .u8(flags);
     return new Row(keyspaceKey(keyspace.id()), out.finish());
+  }
+
+  /// A needless last byte 0 in this varint marks a keyspace that had transactions. A flag would
+  /// need the consent of all members, and the mark matters most while some are down. Older releases
+  /// read the same number.
+  private static Bytes flushBytes(KeyspaceDescriptor keyspace) {
+    var plain = new ByteWriter().varint(keyspace.settings().flushBytes()).finish();
+    if (!keyspace.hadTransactions()) {
+      return plain;
+    }
+    int last = plain.length() - 1;
+    return new ByteWriter()
+        .raw(plain.slice(0, last))
+        .u8((plain.at(last) & 0x7F) | 0x80)
+        .u8(0)
+        .finish();
   }
 
   /// It accepts malformed rows, too. The flags are the last byte of a keyspace.
@@ -196,7 +212,8 @@ final class ShardMapFormat {
             pinned,
             (flags & CLOSED) != 0),
         (flags & CLOSING) != 0,
-        (flags & RANKED) != 0);
+        (flags & RANKED) != 0,
+        value.at(value.length() - 2) == 0);
   }
 
   static Row row(ShardDescriptor shard) {

@@ -101,11 +101,11 @@ public final class DropCheck {
       if (!doubts.isEmpty()) {
         reasons.add("only it knows the outcome of the transactions " + some(doubts));
       }
-      // Most keyspaces without the setting never had it, and other failures must not hold a drop.
+      // The failure of a keyspace that never had transactions must not hold a drop.
       var silent =
           remaining()
               .filter(this::isSilent)
-              .filter(shard -> !late || (keyspace.settings().transactions() && hasSetting(shard)))
+              .filter(shard -> !late || (keyspace.mayHaveCommits() && mayHaveCommits(shard)))
               .map(this::name)
               .distinct()
               .toList();
@@ -121,10 +121,10 @@ public final class DropCheck {
         : null;
   }
 
-  private boolean hasSetting(long shard) {
+  private boolean mayHaveCommits(long shard) {
     var descriptor = closed.shard(shard);
     var owner = descriptor == null ? null : closed.keyspace(descriptor.keyspace());
-    return owner != null && owner.settings().transactions();
+    return owner != null && owner.mayHaveCommits();
   }
 
   private ConcordException inDoubt(String reason) {

@@ -184,6 +184,22 @@ final class ShardMapTest {
   }
 
   @Test
+  void a_row_tells_that_the_keyspace_had_transactions() {
+    for (long flushBytes : new long[] {1, 128, 1 << 20, Long.MAX_VALUE}) {
+      var off = new KeyspaceSettings(3, 0, flushBytes, false);
+      var never = KeyspaceDescriptor.DEFAULT.with(off);
+      var had = never.with(off.withTransactions(true)).with(off).with(off).close();
+
+      assertThat(List.of(never.mayHaveCommits(), had.mayHaveCommits()))
+          .containsExactly(false, true);
+      for (var each : List.of(never, had)) {
+        assertThat(ShardMapFormat.keyspace(each.id(), ShardMapFormat.row(each).value()))
+            .isEqualTo(each);
+      }
+    }
+  }
+
+  @Test
   void the_format_is_frozen() {
     var settings = new KeyspaceSettings(3, 300, 1 << 20, true);
     var hashed =

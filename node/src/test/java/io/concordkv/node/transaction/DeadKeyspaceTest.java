@@ -263,6 +263,37 @@ final class DeadKeyspaceTest {
     nodes.until("the drop ends", () -> map().keyspace("cache") == null);
   }
 
+  /// All members with an intent of an acknowledged commit are down, and so is the coordinator.
+  private void assertSilenceHoldsTheDrop(String... turnedOff) {
+    var _ = decide();
+    nodes.kill("n1");
+    nodes.kill("n2");
+    awaitAcknowledgement();
+    nodes.kill("n3");
+    nodes.simulation.runFor(ELECTIONS);
+    turnTransactionsOff(turnedOff);
+    // A further change of the rows must not lose their history.
+    turnTransactionsOff(turnedOff);
+
+    assertThat(drop("cache"))
+        .isInstanceOfSatisfying(
+            ConcordException.class,
+            refused -> assertThat(refused).hasMessageContaining("do not answer: a, b"));
+    List.of("n1", "n2", "n3").forEach(this::start);
+    assertThat(List.of(count(a), count(b))).containsExactly(1L, 1L);
+    nodes.until("the drop ends", () -> map().keyspace("cache") == null);
+  }
+
+  @Test
+  void silent_participants_hold_a_drop_after_they_have_turned_transactions_off() {
+    assertSilenceHoldsTheDrop("a", "b");
+  }
+
+  @Test
+  void silent_participants_hold_a_drop_after_the_coordinator_has_turned_transactions_off() {
+    assertSilenceHoldsTheDrop("cache");
+  }
+
   @Test
   void a_forced_drop_undoes_such_a_commit_in_all_participants() {
     var id = applyInNone();
