@@ -34,7 +34,7 @@ record ForcedReplicas(Env env, NodeConfig config, ReplicaHost host, long self, S
   ///
   /// @param stored the applied position of its state; null: none
   List<Entry> forceDefault(ConfigurationEntry first, @Nullable SnapshotMark stored) {
-    return host.force(
+    return host.forceAndRead(
         replica(Node.GROUP, first), applied(first, stored), alone(Node.GROUP), _ -> {});
   }
 

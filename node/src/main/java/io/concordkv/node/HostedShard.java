@@ -180,7 +180,8 @@ public final class HostedShard implements EtcdStore {
     accounts =
         new UserAccounts(requests, access, stateMachine, reads, writes, quota, headers::latest);
     var keyspaceWrites =
-        new KeyspaceWrites(config.mvcc(), store, keyspaceReads, writes, quota, this::isWitness);
+        new KeyspaceWrites(
+            config.mvcc(), store, keyspaceReads.answers(), writes, quota, this::isWitness);
     compactionWaiters = new CompactionWaiters(config, clock, stateMachine);
     keyspace =
         new KeyspaceRequests(

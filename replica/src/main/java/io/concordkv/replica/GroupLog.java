@@ -223,4 +223,11 @@ final class GroupLog {
     return new CorruptionError(
         "the log of group %x does not fit together: %s. Replace this member".formatted(group, why));
   }
+
+  /// Whether the log has a start whose configuration has another voter than `self`.
+  boolean startsWithOtherVoters(long self) {
+    var first = start();
+    return first != null
+        && first.configuration().voters().stream().anyMatch(voter -> voter != self);
+  }
 }

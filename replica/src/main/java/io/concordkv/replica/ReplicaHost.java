@@ -4,8 +4,6 @@ import io.concordkv.base.Check;
 import io.concordkv.base.env.Env;
 import io.concordkv.raft.ConfigurationEntry;
 import io.concordkv.raft.Entry;
-import io.concordkv.raft.HardState;
-import io.concordkv.raft.LogPosition;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.memory.LogMemory;
 import io.concordkv.replica.memory.ReplayLimit;
@@ -157,8 +155,13 @@ public final class ReplicaHost implements AutoCloseable {
   /// without a quorum. Use it only after the permanent loss of the quorum. Entries that only the
   /// lost members had are lost. If those members return, the group has two different histories.
   /// Call it instead of [#start]; `then` receives the index of the entry after it is durable.
-  /// Returns the entries of the log.
-  public List<Entry> force(
+  public void force(
+      ReplicaConfig config, SnapshotMark applied, ConfigurationEntry next, LongConsumer then) {
+    var _ = forceAndRead(config, applied, next, then);
+  }
+
+  /// As [#force], and returns the entries of the log.
+  public List<Entry> forceAndRead(
       ReplicaConfig config, SnapshotMark applied, ConfigurationEntry next, LongConsumer then) {
     var forced = recovery(config, applied).force(next, 0);
     forced.repair().forEach(record -> wal.append(record.encode(config.group())));
@@ -189,9 +192,7 @@ public final class ReplicaHost implements AutoCloseable {
   /// [#start]; `then` runs after the log is durable.
   public void found(long group, SnapshotMark mark, Runnable then) {
     Check.that(!has(group), "a group is founded once");
-    var hardState = new HardState(mark.last().term(), 0, mark.last().index());
-    wal.append(new LogRecord.Start(mark).encode(group));
-    wal.append(new LogRecord.Append(hardState, LogPosition.START, List.of()).encode(group));
+    ReplicaRecovery.founding(mark).forEach(record -> wal.append(record.encode(group)));
     wal.sync(wal.end(), then);
   }
 
@@ -221,9 +222,7 @@ public final class ReplicaHost implements AutoCloseable {
   /// Whether `group`, which is not started yet, has other voters that can send their state.
   public boolean mayRenew(long group) {
     var log = logs.get(group);
-    var start = log == null ? null : log.start();
-    return start != null
-        && start.configuration().voters().stream().anyMatch(voter -> voter != config.node());
+    return log != null && log.startsWithOtherVoters(config.node());
   }
 
   /// Starts the replica of a group from its log. Once per group, on the loop.

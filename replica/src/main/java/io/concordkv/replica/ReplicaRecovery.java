@@ -49,6 +49,13 @@ record ReplicaRecovery(
     return new ReplicaRecovery(start, entries, hardState, suspect, false, repair, List.of());
   }
 
+  /// The records of a log that begins behind an existing state.
+  static List<LogRecord> founding(SnapshotMark mark) {
+    var hardState = new HardState(mark.last().term(), 0, mark.last().index());
+    return List.of(
+        new LogRecord.Start(mark), new LogRecord.Append(hardState, LogPosition.START, List.of()));
+  }
+
   /// A replica on a node that had one before. The old one may have voted and acknowledged entries
   /// up to the term `removedIn`. So this one begins in the next term, and promises nothing until a
   /// leader has restored it.

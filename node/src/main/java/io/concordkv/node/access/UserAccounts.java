@@ -69,6 +69,17 @@ public final class UserAccounts {
     this.header = header;
   }
 
+  /// Without a quota for users and roles.
+  public UserAccounts(
+      RequestDispatcher requests,
+      AccessControl access,
+      ShardStateMachine shard,
+      LinearizableReads reads,
+      PendingWrites writes,
+      Supplier<Header> header) {
+    this(requests, access, shard, reads, writes, (_, _) -> true, header);
+  }
+
   /// Changes users or roles. Needs the role `root` once permissions are enforced.
   public void change(AuthChange change, Reply<Header> reply) {
     requests.start(reply, caller -> access.prove(caller, () -> submit(change, caller)));

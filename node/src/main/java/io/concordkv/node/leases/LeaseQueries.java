@@ -26,6 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Questions about leases that only the leader can answer: renewals and the remaining time.
@@ -44,7 +45,7 @@ public final class LeaseQueries {
   private static final Duration RESEND = Duration.ofMillis(500);
 
   private final NodeConfig config;
-  private final Env env;
+  private final ObjLongConsumer<Measure> measures;
   private final Clock clock;
   private final long group;
   private final ShardStateMachine shard;
@@ -89,9 +90,35 @@ public final class LeaseQueries {
       Replica replica,
       Transport transport,
       PendingWrites writes) {
+    this(config, env.clock(), env::measure, group, first, shard, replica, transport, writes);
+  }
+
+  /// Reports no metrics.
+  public LeaseQueries(
+      NodeConfig config,
+      Clock clock,
+      long group,
+      long first,
+      ShardStateMachine shard,
+      Replica replica,
+      Transport transport,
+      PendingWrites writes) {
+    this(config, clock, (_, _) -> {}, group, first, shard, replica, transport, writes);
+  }
+
+  private LeaseQueries(
+      NodeConfig config,
+      Clock clock,
+      ObjLongConsumer<Measure> measures,
+      long group,
+      long first,
+      ShardStateMachine shard,
+      Replica replica,
+      Transport transport,
+      PendingWrites writes) {
     this.config = config;
-    this.env = env;
-    clock = env.clock();
+    this.measures = measures;
+    this.clock = clock;
     this.group = group;
     sequence = first;
     this.shard = shard;
@@ -177,7 +204,7 @@ public final class LeaseQueries {
       }
       long ttl = shard.lessor().renew(lease);
       if (ttl > 0) {
-        env.measure(Measure.LEASE_RENEWED, 1);
+        measures.accept(Measure.LEASE_RENEWED, 1);
       }
       return ttl == Lessor.ENDING ? null : new LeaseState(lease, ttl, ttl, List.of());
     }

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -48,7 +49,8 @@ public final class NodeSnapshots {
   private final Env env;
   private final String directory;
   private final LsmEngine engine;
-  private final ShardStateMachine shard;
+  private final Runnable flush;
+  private final Supplier<List<String>> omitted;
   private final Replica replica;
   private final BooleanSupplier witness;
   private @Nullable Consumer<ConcordException> underWay;
@@ -57,10 +59,42 @@ public final class NodeSnapshots {
   /// @param parent the directory of the shard in the data directory: empty, or with a final slash
   public NodeSnapshots(
       Env env, String parent, ShardStateMachine shard, Replica replica, BooleanSupplier witness) {
+    this(
+        env,
+        parent,
+        shard.engine(),
+        shard::flush,
+        () -> OmittedData.of(shard).keyspaces(),
+        replica,
+        witness);
+  }
+
+  /// Its snapshots do not name the keyspaces that they lack.
+  ///
+  /// @param flush requests that all applied entries are written to tables
+  public NodeSnapshots(
+      Env env,
+      String parent,
+      LsmEngine engine,
+      Runnable flush,
+      Replica replica,
+      BooleanSupplier witness) {
+    this(env, parent, engine, flush, List::of, replica, witness);
+  }
+
+  private NodeSnapshots(
+      Env env,
+      String parent,
+      LsmEngine engine,
+      Runnable flush,
+      Supplier<List<String>> omitted,
+      Replica replica,
+      BooleanSupplier witness) {
     this.env = env;
     directory = parent + SNAPSHOTS;
-    this.shard = shard;
-    engine = shard.engine();
+    this.engine = engine;
+    this.flush = flush;
+    this.omitted = omitted;
     this.replica = replica;
     this.witness = witness;
   }
@@ -138,12 +172,12 @@ public final class NodeSnapshots {
         checkpoint -> {
           if (!closed) {
             underWay = null;
-            var keyspaces = OmittedData.of(shard).keyspaces();
+            var keyspaces = omitted.get();
             reply.done(Saved.of(env.files().describe(directory + name), checkpoint, keyspaces));
           }
         },
         failed -> refuse(error(failed)));
-    shard.flush();
+    flush.run();
   }
 
   private void refuse(ConcordException why) {

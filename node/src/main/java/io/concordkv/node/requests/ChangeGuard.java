@@ -8,6 +8,9 @@ public interface ChangeGuard {
   /// Whether `change` may be proposed. If not, `reply` fails.
   boolean admits(Mutation change, Reply<?> reply);
 
-  /// Whether the users and roles may grow by `cost` bytes. If not, `reply` fails.
-  boolean admitsUsers(long cost, Reply<?> reply);
+  /// Whether the users and roles may grow by `cost` bytes. If not, `reply` fails. By default they
+  /// have no limit.
+  default boolean admitsUsers(long cost, Reply<?> reply) {
+    return true;
+  }
 }

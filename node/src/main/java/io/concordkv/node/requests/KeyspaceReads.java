@@ -14,6 +14,7 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestDelay;
 import io.concordkv.node.api.RequestStep;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.intent.StoredTransactions;
 import io.concordkv.node.shard.ShardStateMachine;
 import java.util.List;
@@ -38,6 +39,12 @@ public final class KeyspaceReads {
 
   private final Consumer<CorruptionError> damaged;
 
+  /// For the default keyspace.
+  public KeyspaceReads(
+      Env env, NodeConfig config, ShardStateMachine shard, Consumer<CorruptionError> damaged) {
+    this(env, config, KeyspaceDescriptor.DEFAULT.id(), shard, damaged);
+  }
+
   /// @param keyspace the id of the keyspace, which owns the memory of the answers
   /// @param damaged receives the error if a read finds damaged data; the request fails
   public KeyspaceReads(
@@ -56,7 +63,7 @@ public final class KeyspaceReads {
   }
 
   /// The memory for all large answers of this shard.
-  AnswerMemory answers() {
+  public AnswerMemory answers() {
     return memory;
   }
 

@@ -23,13 +23,13 @@ public final class KeyspaceWrites {
   public KeyspaceWrites(
       MvccOptions options,
       MvccStore store,
-      KeyspaceReads reads,
+      AnswerMemory memory,
       PendingWrites writes,
       ChangeGuard guard,
       BooleanSupplier witness) {
     this.options = options;
     this.store = store;
-    memory = reads.answers();
+    this.memory = memory;
     this.writes = writes;
     this.guard = guard;
     this.witness = witness;

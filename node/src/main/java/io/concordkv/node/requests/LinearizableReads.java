@@ -11,6 +11,7 @@ import io.concordkv.node.api.RequestDelay;
 import io.concordkv.replica.Replica;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Linearizable reads: they see all writes acknowledged before them (ReadIndex, Ongaro 2014,
@@ -20,7 +21,7 @@ public final class LinearizableReads {
   private static final long SLOW_NANOS = 500_000_000;
 
   private final NodeConfig config;
-  private final Env env;
+  private final ObjLongConsumer<Measure> measures;
   private final Clock clock;
   private final Replica replica;
 
@@ -57,9 +58,9 @@ public final class LinearizableReads {
       open--;
       long nanos = clock.nanos() - startNanos;
       if (nanos > SLOW_NANOS) {
-        env.measure(Measure.SLOW_READ_INDEX, 1);
+        measures.accept(Measure.SLOW_READ_INDEX, 1);
         if (refusal != null) {
-          env.measure(Measure.FAILED_READ_INDEX, 1);
+          measures.accept(Measure.FAILED_READ_INDEX, 1);
         }
       }
       if (refusal != null) {
@@ -83,9 +84,19 @@ public final class LinearizableReads {
   }
 
   public LinearizableReads(NodeConfig config, Env env, Replica replica) {
+    this(config, env.clock(), env::measure, replica);
+  }
+
+  /// Reports no metrics.
+  public LinearizableReads(NodeConfig config, Clock clock, Replica replica) {
+    this(config, clock, (_, _) -> {}, replica);
+  }
+
+  private LinearizableReads(
+      NodeConfig config, Clock clock, ObjLongConsumer<Measure> measures, Replica replica) {
     this.config = config;
-    this.env = env;
-    clock = env.clock();
+    this.measures = measures;
+    this.clock = clock;
     this.replica = replica;
   }
 

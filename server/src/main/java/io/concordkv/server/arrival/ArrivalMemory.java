@@ -41,6 +41,11 @@ public final class ArrivalMemory {
     periodStartNanos = nanos.getAsLong();
   }
 
+  /// With a budget of its own, for the whole heap.
+  public static ArrivalMemory ofHeap() {
+    return of(MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()));
+  }
+
   /// Reserves from the limit for requests.
   public static ArrivalMemory of(MemoryBudget budget) {
     return new ArrivalMemory(budget, System::nanoTime);

@@ -17,6 +17,12 @@ public record ProcessLimits(
     UnsentAnswers unsentEvents,
     PasswordHasher passwords,
     SlowCalls slowCalls) {
+  /// With a budget of its own, for the whole heap.
+  public static ProcessLimits of(
+      AuthOptions auth, SlowCallRules slowCalls, Consumer<SocketAddress> disconnect) {
+    return of(MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()), auth, slowCalls, disconnect);
+  }
+
   /// @param disconnect closes the connection of a client that does not read its answers
   public static ProcessLimits of(
       MemoryBudget budget,

@@ -6,7 +6,11 @@ import io.grpc.Status;
 public sealed interface ReceivedMessage<Q> {
   /// @param bytes size on the wire
   /// @param memoryBytes estimated size in the heap
-  record Message<Q>(Q value, int bytes, long memoryBytes) implements ReceivedMessage<Q> {}
+  record Message<Q>(Q value, int bytes, long memoryBytes) implements ReceivedMessage<Q> {
+    public Message(Q value, int bytes) {
+      this(value, bytes, bytes);
+    }
+  }
 
   record Refused<Q>(Status why) implements ReceivedMessage<Q> {}
 }

@@ -4,6 +4,7 @@ import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.grpc.Grpc;
 import io.grpc.ServerCall;
 import java.net.SocketAddress;
@@ -76,6 +77,11 @@ public final class UnsentAnswers {
     return Math.clamp(limitBytes / (calls + 1), least, most);
   }
 
+  /// For a call to the default keyspace.
+  public void add(ServerCall<?, ?> call, long size) {
+    add(KeyspaceDescriptor.DEFAULT.name(), call, size);
+  }
+
   /// Adds an answer of `size` bytes to the unread ones of `call`.
   public synchronized void add(String keyspace, ServerCall<?, ?> call, long size) {
     var backlog = backlogs.computeIfAbsent(keyspace, Backlog::new);
@@ -84,6 +90,11 @@ public final class UnsentAnswers {
         new Unsent(size, nanos.getAsLong()),
         (before, more) -> new Unsent(before.bytes + more.bytes, before.sinceNanos));
     backlog.memory.charge(size);
+  }
+
+  /// For a call to the default keyspace.
+  public void remove(ServerCall<?, ?> call) {
+    remove(KeyspaceDescriptor.DEFAULT.name(), call);
   }
 
   /// Removes all answers of `call`: its client has read them, or the call has ended.
@@ -107,6 +118,11 @@ public final class UnsentAnswers {
       }
     }
     resumed.forEach(Runnable::run);
+  }
+
+  /// For a call to the default keyspace.
+  public boolean full(ServerCall<?, ?> call, Runnable resume) {
+    return full(KeyspaceDescriptor.DEFAULT.name(), call, resume);
   }
 
   /// Returns whether `call` must pause. If so, `resume` runs on any thread when there is room

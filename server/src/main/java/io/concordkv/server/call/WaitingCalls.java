@@ -2,6 +2,8 @@ package io.concordkv.server.call;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.server.coordination.CallerRequests;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -21,6 +23,14 @@ public final class WaitingCalls {
   private final LocalMethods methods;
   private final OpenStreams streams;
   private final MemoryAccount memory;
+
+  /// With a budget of its own, for the whole heap.
+  public WaitingCalls(LocalMethods methods, OpenStreams streams) {
+    this(
+        methods,
+        streams,
+        MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()).account(MemoryUse.WATCHES, ""));
+  }
 
   public WaitingCalls(LocalMethods methods, OpenStreams streams, MemoryAccount memory) {
     this.memory = memory;

@@ -5,7 +5,9 @@ import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryReservation;
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.server.local.LocalAnswers;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -44,9 +46,14 @@ public final class JsonGateway {
   /// A sequence of requests.
   public interface Requests {
     /// Waits for the next request. Returns null at the end.
+    @Nullable Message next(Descriptor type) throws JsonException;
+
+    /// As [#next(Descriptor)]. Requests whose texts still arrive override it.
     ///
-    /// @param admit gets each text before it is parsed, and may throw [ConcordException]
-    @Nullable Message next(Descriptor type, Consumer<byte[]> admit) throws JsonException;
+    /// @param admit gets each new text before it is parsed, and may throw [ConcordException]
+    default @Nullable Message next(Descriptor type, Consumer<byte[]> admit) throws JsonException {
+      return next(type);
+    }
   }
 
   private final LocalMethods methods;
@@ -60,6 +67,15 @@ public final class JsonGateway {
     public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
       return new ServerStreamTracer() {};
     }
+  }
+
+  /// With a budget of its own, for the whole heap.
+  public JsonGateway(LocalMethods methods, int messageBytes, BiConsumer<Duration, Runnable> timer) {
+    this(
+        methods,
+        messageBytes,
+        MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()).account(MemoryUse.REQUESTS, ""),
+        timer);
   }
 
   /// @param messageBytes limit of a message of the methods
@@ -95,8 +111,7 @@ public final class JsonGateway {
       GatewayErrors.send(response, ErrorStatuses.of(e));
       return;
     }
-    var requests = new JsonRequests(body);
-    serve(request, (type, _) -> requests.next(type), response, held);
+    serve(request, new JsonRequests(body)::next, response, held);
   }
 
   /// Replaces the memory of the previous body by that of `body`.

@@ -34,6 +34,11 @@ public final class MessageRequests implements JsonGateway.Requests {
     messages.add(END);
   }
 
+  @Override
+  public Message next(Descriptor type) throws JsonException {
+    return next(type, _ -> {});
+  }
+
   /// Fails at the end. So a call without any request does not start with an empty one.
   @Override
   public Message next(Descriptor type, Consumer<byte[]> admit) throws JsonException {

@@ -37,6 +37,11 @@ public final class RequestProxy {
   private final BiFunction<ServerServiceDefinition, String, ServerServiceDefinition> audited;
   private final LongAdder calls = new LongAdder();
 
+  /// With a budget of its own, for the whole heap.
+  public RequestProxy(NodeChannels channels) {
+    this(channels, MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()));
+  }
+
   public RequestProxy(NodeChannels channels, MemoryBudget budget) {
     this(channels, budget, (_, _) -> {}, (service, _) -> service);
   }

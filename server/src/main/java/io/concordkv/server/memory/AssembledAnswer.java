@@ -4,7 +4,9 @@ import com.google.protobuf.MessageLite;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryReservation;
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.node.requests.AnswerMemory;
 import io.concordkv.proto.etcdserverpb.DeleteRangeResponse;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
@@ -58,6 +60,12 @@ public final class AssembledAnswer implements AutoCloseable {
   public AssembledAnswer(MemoryAccount account) {
     this.account = account;
     reservation = account.open();
+  }
+
+  /// With a budget of its own, for the whole heap.
+  public static AssembledAnswer ofHeap() {
+    return new AssembledAnswer(
+        MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()).account(MemoryUse.ANSWERS, ""));
   }
 
   /// The memory of one answer of a shard.

@@ -11,8 +11,10 @@ public interface KeyspaceCounts {
   /// Replicas that know no leader.
   int leaderless();
 
-  /// Whether a replica of this keyspace knows no leader.
-  boolean isLeaderless(String keyspace);
+  /// Whether a replica of this keyspace knows no leader. By default, none is reported.
+  default boolean isLeaderless(String keyspace) {
+    return false;
+  }
 
   /// The calls that this member has passed on to a member with a replica.
   long passedCalls();

@@ -10,6 +10,7 @@ import io.concordkv.node.command.MemberType;
 import io.concordkv.node.shard.Member;
 import io.concordkv.server.wire.ApiLevel;
 import io.concordkv.server.wire.SlowCallRules;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,7 @@ public final class MetricsPage {
   private final Node node;
   private final CallCounts calls;
   private final MemberMetrics member;
+  private final LongSupplier quota;
   private final HealthCounts health = new HealthCounts();
 
   private volatile @Nullable KeyspaceCounts keyspaces;
@@ -30,6 +32,17 @@ public final class MetricsPage {
   private long leaderChanges;
 
   public MetricsPage(Node node, CallCounts calls, MemberMetrics member, SlowCallRules slow) {
+    this(node, calls, member, slow, node::quotaBytes);
+  }
+
+  /// Shows this quota in place of that of the node.
+  public MetricsPage(Node node, CallCounts calls, MemberMetrics member, long quotaBytes) {
+    this(node, calls, member, SlowCallRules.DEFAULT, () -> quotaBytes);
+  }
+
+  private MetricsPage(
+      Node node, CallCounts calls, MemberMetrics member, SlowCallRules slow, LongSupplier quota) {
+    this.quota = quota;
     this.node = node;
     this.calls = calls;
     this.member = member;
@@ -92,7 +105,7 @@ public final class MetricsPage {
     long quiesced = node.hosted().stream().filter(HostedShard::isIdle).count();
     var replicas = new KeyspaceMetrics(node);
     var members = node.shard().members().stream().map(Member::id).toList();
-    long quotaBytes = node.quotaBytes();
+    long quotaBytes = quota.getAsLong();
     return () -> {
       // Alert rules for etcd compare the size with this value, so it must be a real limit.
       text.gauge(

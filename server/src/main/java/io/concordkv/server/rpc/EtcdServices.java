@@ -351,6 +351,11 @@ public final class EtcdServices implements KeyspaceStreams {
     return RequestParser.hardLimitBytes(limits.receiveBytes());
   }
 
+  /// Whether a leader is known. The value may be slightly out of date.
+  public boolean hasLeader() {
+    return leaderRule.hasLeader();
+  }
+
   /// Call it once per election timeout, always on the same thread. Ends streams that require a
   /// leader if there is none, and closes connections of clients that do not read their answers.
   public void tick() {

@@ -20,6 +20,15 @@ public final class MergedDelete {
 
   private MergedDelete() {}
 
+  /// With a budget of its own, for the whole heap. Blocks.
+  public static DeleteRangeResponse run(
+      ShardRequests requests, List<Long> shards, DeleteRangeRequest request)
+      throws StatusException {
+    try (var memory = AssembledAnswer.ofHeap()) {
+      return run(requests, shards, request, memory);
+    }
+  }
+
   /// Blocks, so use it on a virtual thread.
   public static DeleteRangeResponse run(
       ShardRequests requests, List<Long> shards, DeleteRangeRequest request, AssembledAnswer memory)

@@ -46,6 +46,15 @@ public final class RangeChunks {
     }
   }
 
+  /// With a budget of its own, for the whole heap. Blocks.
+  public static void read(
+      ShardRequests requests, List<Long> shards, RangeRequest request, Sink sink)
+      throws StatusException {
+    try (var memory = AssembledAnswer.ofHeap()) {
+      read(requests, shards, request, memory, sink);
+    }
+  }
+
   /// Blocks, so use it on a virtual thread.
   public static void read(
       ShardRequests requests,

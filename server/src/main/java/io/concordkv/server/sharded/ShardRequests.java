@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The requests of one client call to the shards of a keyspace, with the headers and the connection
@@ -98,6 +99,16 @@ public final class ShardRequests {
   }
 
   /// Sends a request with one answer. Returns at once.
+  public <A> void pass(
+      long shard,
+      MethodDescriptor<?, A> method,
+      MessageLite request,
+      Consumer<A> done,
+      Consumer<Status> failed) {
+    pass(shard, method, request, new OneAnswer<>(done, failed));
+  }
+
+  /// Sends a request whose one answer goes to `answer`. Returns at once.
   public <A> void pass(
       long shard, MethodDescriptor<?, A> method, MessageLite request, OneAnswer<A> answer) {
     methods.find(

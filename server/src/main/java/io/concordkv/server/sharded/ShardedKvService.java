@@ -4,6 +4,7 @@ import com.google.protobuf.MessageLite;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.DeleteRangeResponse;
@@ -52,6 +53,17 @@ public final class ShardedKvService {
   /// The work of a call that needs several shards. It blocks.
   private interface Work<A> {
     A run(ShardRequests requests, AssembledAnswer memory) throws StatusException;
+  }
+
+  /// With a budget of its own, for the whole heap.
+  public ShardedKvService(
+      ShardedRules rules, ShardedCalls calls, RequestLimits limits, OpenStreams streams) {
+    this(
+        rules,
+        calls,
+        limits,
+        streams,
+        new KeyspaceMemory(MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()), ""));
   }
 
   public ShardedKvService(

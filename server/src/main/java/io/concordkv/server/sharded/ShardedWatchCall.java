@@ -2,7 +2,9 @@ package io.concordkv.server.sharded;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryReservation;
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
@@ -59,6 +61,22 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
 
   /// The id of the latest watch in the shards. A client may use its own ids again.
   private long serial;
+
+  /// With a budget of its own, for the whole heap.
+  public ShardedWatchCall(
+      ServerCall<ReceivedMessage<WatchRequest>, WatchResponse> call,
+      Metadata headers,
+      OpenStreams streams,
+      ShardedRules rules,
+      ShardedCalls calls) {
+    this(
+        call,
+        headers,
+        streams,
+        rules,
+        calls,
+        MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()).account(MemoryUse.WATCHES, ""));
+  }
 
   public ShardedWatchCall(
       ServerCall<ReceivedMessage<WatchRequest>, WatchResponse> call,

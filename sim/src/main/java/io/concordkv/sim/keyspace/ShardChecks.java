@@ -78,6 +78,11 @@ public final class ShardChecks implements FrameObserver {
   }
 
   /// Whether no transaction holds locks, or waits for other shards, after the committed log.
+  public boolean hasNoTransactions() {
+    return hasNoTransactions(_ -> true);
+  }
+
+  /// As [#hasNoTransactions()], for some shards.
   ///
   /// @param exists false for dropped shards
   public boolean hasNoTransactions(LongPredicate exists) {
