@@ -33,6 +33,7 @@ import io.concordkv.node.members.ClusterMembership;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.members.MemberIntroductions;
 import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.node.transaction.LostMapVersions;
 import io.concordkv.node.transaction.TransactionDriver;
 import io.concordkv.node.transaction.Transactions;
 import io.concordkv.raft.RaftStatus;
@@ -122,7 +123,7 @@ public final class Node implements EtcdStore {
             env, shards, transactions::owedCommits, transport, id(), config.leaders().priority());
     hosted.membership().explainWith(survey::stranded);
     keyspaces = new KeyspaceChanges(env, hosted, shards.levels(), survey, transactions);
-    lostVersions = new LostMapVersions(hosted, keyspaces);
+    lostVersions = new LostMapVersions(hosted.stateMachine()::shardMap, keyspaces::change);
     placement = new ClusterPlacement(env, hosted, keyspaces, survey);
     placementDriver =
         new PlacementDriver(
@@ -436,7 +437,7 @@ public final class Node implements EtcdStore {
       survey.capacity().sweep();
       placementDriver.sweep();
       due.forEach(shard -> transactions.sweep(HostedShards.local(shard)));
-      due.forEach(lostVersions::sweep);
+      due.forEach(shard -> lostVersions.sweep(HostedShards.local(shard)));
       host.afterTicks(SWEEP, this::sweep);
     }
   }

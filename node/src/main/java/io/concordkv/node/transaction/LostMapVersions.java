@@ -1,10 +1,14 @@
-package io.concordkv.node;
+package io.concordkv.node.transaction;
 
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
 /// Raises the version of the shard map to the fences of the shards that this node leads. On the
 /// loop.
@@ -12,20 +16,24 @@ import java.util.List;
 /// A fence names a committed version, and the leader takes part in no commit until its map has
 /// reached it. An unsafe recovery can lose that version. Each change begins with a linearizable
 /// read of the map, so a node that only lags changes nothing.
-final class LostMapVersions {
-  private final HostedShard defaultShard;
-  private final KeyspaceChanges keyspaces;
+public final class LostMapVersions {
+  private final Supplier<ShardMap> local;
+  private final BiConsumer<Function<ShardMap, ShardMapUpdate>, Reply<ShardMap>> change;
   private boolean raising;
 
-  LostMapVersions(HostedShard defaultShard, KeyspaceChanges keyspaces) {
-    this.defaultShard = defaultShard;
-    this.keyspaces = keyspaces;
+  /// @param local returns the latest known shard map
+  /// @param change applies the update that a function computes from the current map
+  public LostMapVersions(
+      Supplier<ShardMap> local,
+      BiConsumer<Function<ShardMap, ShardMapUpdate>, Reply<ShardMap>> change) {
+    this.local = local;
+    this.change = change;
   }
 
   /// Call it periodically for each shard with a replica here.
-  void sweep(HostedShard shard) {
+  public void sweep(LocalShard shard) {
     if (!raising && shard.steps().leadership().here()) {
-      raise(defaultShard.stateMachine().shardMap(), shard.stateMachine().transactions().fence());
+      raise(local.get(), shard.state().fence());
     }
   }
 
@@ -33,7 +41,7 @@ final class LostMapVersions {
     raising = known.version() < fence;
     if (raising) {
       // After a failure, the next sweep tries again.
-      keyspaces.change(
+      change.accept(
           map -> step(map, fence), Reply.from(map -> raise(map, fence), _ -> raising = false));
     }
   }
@@ -41,7 +49,7 @@ final class LostMapVersions {
   /// Writes a row again as it is, which counts as a change.
   private static ShardMapUpdate step(ShardMap map, long fence) {
     return map.version() < fence
-        ? map.put(KeyspaceChanges.find(map, KeyspaceDescriptor.DEFAULT.name()))
+        ? map.put(Objects.requireNonNull(map.keyspace(KeyspaceDescriptor.DEFAULT.id())))
         : new ShardMapUpdate(map.version(), List.of());
   }
 }
