@@ -268,9 +268,13 @@ final class CallRoutingTest {
     try (var first = new TestMember();
         var second = new TestMember();
         var relay = new Relay(first.port());
-        var calls = new CallRouter(ClientOptions.of(relay.endpoint(), second.endpoint()))) {
+        var spare = new Relay(second.port());
+        var calls = new CallRouter(ClientOptions.of(relay.endpoint(), spare.endpoint()))) {
       var kv = new KvClient(calls);
+      // On a busy machine, the second member could otherwise answer first.
+      spare.freeze();
       kv.put("k", "1");
+      spare.thaw();
       assertThat(first.writes).hasValue(1);
       while (calls.members().getFirst().fresh()) {
         Thread.onSpinWait();

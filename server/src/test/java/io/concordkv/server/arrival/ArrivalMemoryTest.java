@@ -123,10 +123,14 @@ final class ArrivalMemoryTest {
     var connection = connection("http1");
     var headers = new HttpHeaderBytes(connection);
     var channel = new EmbeddedChannel(headers);
+    int included = 2 << 10;
+    send(channel, Unpooled.wrappedBuffer(new byte[included]));
+    assertThat(connection.bytes()).as("the size of a probe").isZero();
     send(channel, Unpooled.wrappedBuffer(new byte[400]));
+    assertThat(connection.bytes()).isEqualTo(400);
     headers.decoded();
     assertThat(connection.bytes()).isZero();
-    send(channel, Unpooled.wrappedBuffer(new byte[600]));
+    send(channel, Unpooled.wrappedBuffer(new byte[included + 600]));
     assertThat(written(channel)).startsWith("HTTP/1.1 429 ");
     assertThat(channel.isOpen()).isFalse();
     assertThat(connection.bytes()).isZero();
