@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 /// Builds a block. A key is stored without the prefix that it shares with the previous one, except
 /// at restart points.
 public final class BlockWriter {
+  /// A block is not expected to be as large as the previous one if that was larger than this.
+  private static final int MAX_CAPACITY = 1 << 20;
+
   private final int interval;
   private ByteWriter out;
   private int[] restarts = new int[16];
@@ -62,7 +65,7 @@ public final class BlockWriter {
     }
     out.u32(restartCount);
     var block = out.finish();
-    out = new ByteWriter(block.sharedArray().length);
+    out = new ByteWriter(Math.min(block.sharedArray().length, MAX_CAPACITY));
     restartCount = 0;
     entries = 0;
     last = Bytes.EMPTY;

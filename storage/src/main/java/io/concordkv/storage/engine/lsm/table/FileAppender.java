@@ -10,9 +10,15 @@ final class FileAppender {
   /// The size of the write buffer.
   private static final int WRITE_BYTES = 256 << 10;
 
+  private static final int MAX_HELD_BYTES = 8 * WRITE_BYTES;
+
   private final StoredFile file;
   private final List<ByteBuffer> pending = new ArrayList<>();
   private long pendingBytes;
+
+  /// The memory of the pending buffers. That of a compressed block has its original size.
+  private long heldBytes;
+
   private long position;
 
   FileAppender(StoredFile file) {
@@ -29,7 +35,8 @@ final class FileAppender {
     pending.add(bytes);
     pendingBytes += bytes.remaining();
     position += bytes.remaining();
-    if (pendingBytes >= WRITE_BYTES) {
+    heldBytes += bytes.capacity();
+    if (pendingBytes >= WRITE_BYTES || heldBytes >= MAX_HELD_BYTES) {
       write();
     }
   }
@@ -50,5 +57,6 @@ final class FileAppender {
     file.write(position - pendingBytes, pending.toArray(ByteBuffer[]::new));
     pending.clear();
     pendingBytes = 0;
+    heldBytes = 0;
   }
 }

@@ -1,5 +1,6 @@
 package io.concordkv.storage.engine.lsm.table;
 
+import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
@@ -41,11 +42,6 @@ public final class TableWriter {
     }
   }
 
-  /// An index block, which is written after all data blocks.
-  ///
-  /// @param limit the key of its last entry
-  private record Partition(Bytes limit, Bytes block) {}
-
   /// The index is in memory until the table is complete. With long keys, it is larger than the
   /// compressed data. So a table is full with this size of its index, and [#MIN_INDEX_ENTRIES].
   private static final int MAX_INDEX_BYTES = 4 << 20;
@@ -58,6 +54,10 @@ public final class TableWriter {
 
   private static final int MIN_PARTITION_ENTRIES = 4;
 
+  /// For the density, a tombstone counts once more for each of this many bytes of its key. Tables
+  /// of long keys have few entries, and their bounds take memory until the tombstones meet them.
+  private static final int TOMBSTONE_KEY_BYTES = 2048;
+
   private final FileSystem files;
   private final String path;
   private final long id;
@@ -65,8 +65,11 @@ public final class TableWriter {
   private final FileAppender file;
   private final BlockCodec codec;
   private final BlockWriter data;
-  private final BlockWriter index = new BlockWriter(1, 4096);
-  private final List<Partition> partitions = new ArrayList<>();
+
+  /// The entries of the index, each without the prefix that it shares with the previous one. Index
+  /// blocks have whole keys, which may be as large as a memtable.
+  private final ByteWriter index = new ByteWriter(4096);
+
   private final BloomFilter filter = new BloomFilter();
   private final BloomFilter prefixFilter = new BloomFilter();
   private @Nullable Bytes prefix;
@@ -80,7 +83,6 @@ public final class TableWriter {
 
   private long indexBytes;
   private int indexEntries;
-  private int partitionEntries;
   private long entries;
   private long tombstones;
   private final TombstoneDensity tombstoneDensity = new TombstoneDensity();
@@ -115,7 +117,10 @@ public final class TableWriter {
     begin(key);
     data.add(key, value);
     tombstones += value == null ? 1 : 0;
-    tombstoneDensity.add(value == null);
+    int weight = value == null ? 1 + key.length() / TOMBSTONE_KEY_BYTES : 1;
+    for (int i = 0; i < weight; i++) {
+      tombstoneDensity.add(value == null);
+    }
     end(key);
   }
 
@@ -261,37 +266,43 @@ public final class TableWriter {
   private void indexUpTo(@Nullable Bytes next) {
     var handle = unindexed;
     if (handle != null) {
-      limit = next == null ? endOfUnindexed : separator(endOfUnindexed, next);
-      index.add(limit, handle.written());
+      var key = next == null ? endOfUnindexed : separator(endOfUnindexed, next);
+      int shared = BlockWriter.shared(limit, key);
+      index.varint(shared).bytes(key.slice(shared)).bytes(handle.written());
+      limit = key;
       unindexed = null;
       indexBytes += limit.length();
       indexEntries++;
-      partitionEntries++;
-      if (index.size() >= settings.indexBlockBytes()
-          && (limit.length() <= LONG_KEY_BYTES || partitionEntries >= MIN_PARTITION_ENTRIES)) {
-        endPartition();
-      }
     }
-  }
-
-  private void endPartition() {
-    partitions.add(new Partition(limit.detached(), Bytes.wrap(index.finish().toArray())));
-    partitionEntries = 0;
   }
 
   /// Writes the index blocks. Several of them get a top level, which becomes one of `parts`.
   private BlockHandle appendIndex(List<TableProperties.Part> parts) {
-    // A table without keys has an empty index block.
-    if (!index.isEmpty() || partitions.isEmpty()) {
-      endPartition();
-    }
     long from = file.position();
+    var in = new ByteReader(index.finish());
+    var partition = new BlockWriter(1, 4096);
     var top = new BlockWriter(1, 4096);
-    for (var each : partitions) {
-      top.add(each.limit, append(each.block, false).written());
+    var key = Bytes.EMPTY;
+    int partitions = 0;
+    int inPartition = 0;
+    for (int i = 0; i < indexEntries; i++) {
+      key = new ByteWriter(64).raw(key.slice(0, (int) in.varint())).raw(in.bytes()).finish();
+      partition.add(key, in.bytes());
+      inPartition++;
+      if (partition.size() >= settings.indexBlockBytes()
+          && (key.length() <= LONG_KEY_BYTES || inPartition >= MIN_PARTITION_ENTRIES)) {
+        top.add(key, append(partition.finish(), false).written());
+        partitions++;
+        inPartition = 0;
+      }
+    }
+    // A table without keys has an empty index block.
+    if (inPartition > 0 || partitions == 0) {
+      top.add(key, append(partition.finish(), false).written());
+      partitions++;
     }
     var all = new BlockHandle(from, Math.toIntExact(file.position() - from));
-    if (partitions.size() > 1) {
+    if (partitions > 1) {
       var block = append(top.finish(), false);
       parts.add(new TableProperties.Part(TableProperties.TOP_LEVEL, block));
     }
