@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 final class BatchEvaluation {
   private static final long MAX_TTL_SECONDS = 9_000_000_000L;
 
+  /// A lease with keys of this total length ends with [DeletionRows], which do not copy them.
+  private static final long COMPUTED_KEY_BYTES = 4 << 20;
+
   private final ResidentKeyspace keyspace;
   private final KeyspaceFormat format;
   private final BatchReads reads;
@@ -276,7 +279,7 @@ final class BatchEvaluation {
       return new Outcome.Rejected(ErrorCode.LEASE_NOT_FOUND);
     }
     var keys = keyspace.leases.keys(revoke.id());
-    if (keys.size() >= computedFrom) {
+    if (keys.size() >= computedFrom || (!reads.tracksVersions() && areLong(keys))) {
       var before = keyspace.live.freeze();
       var sorted = SortedKeys.of(keys);
       keyspace.live.removeAll(sorted);
@@ -293,6 +296,10 @@ final class BatchEvaluation {
     keyspace.leases.revoke(revoke.id());
     batch.delete(format.leaseKey(revoke.id()));
     return new Outcome.Done(new Result.Revoked(keyspace.revision()));
+  }
+
+  private static boolean areLong(List<Bytes> keys) {
+    return keys.stream().mapToLong(Bytes::length).sum() >= COMPUTED_KEY_BYTES;
   }
 
   /// The revision of the current mutation, allocated by its first change.

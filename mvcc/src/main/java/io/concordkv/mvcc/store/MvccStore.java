@@ -352,6 +352,11 @@ public final class MvccStore {
   /// only on the step and the stored rows. Null if the step belongs to another compaction, or all
   /// its rows are deleted.
   public @Nullable Supplier<PurgeRows> purge(PurgeStep step) {
+    return purge(step, false);
+  }
+
+  /// As [#purge(PurgeStep)]. With `shortens`, long keys end it early: see [PurgeRows#step()].
+  public @Nullable Supplier<PurgeRows> purge(PurgeStep step, boolean shortens) {
     Check.that(!reloading, "no row is purged while the store reloads");
     if (step.target() != keyspace.compactRevision || keyspace.purgedRevision >= step.target()) {
       return null;
@@ -360,7 +365,7 @@ public final class MvccStore {
     var view = engine.view();
     return () -> {
       try (view) {
-        return PurgeRows.find(view, format, step, kept);
+        return PurgeRows.find(view, format, step, kept, shortens);
       }
     };
   }

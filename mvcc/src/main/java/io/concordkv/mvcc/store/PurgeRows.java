@@ -28,6 +28,10 @@ import org.jspecify.annotations.Nullable;
 /// No later write changes rows up to the compact revision. So the result is the same whether the
 /// rows are searched for before or after the writes that precede the step in the log.
 public final class PurgeRows {
+  /// A step that may still be shortened ends with this size of its keys. Its search and its
+  /// deletions take several times as much memory.
+  private static final int STEP_KEY_BYTES = 1 << 20;
+
   final long target;
   final List<Bytes> deletions = new ArrayList<>();
 
@@ -37,11 +41,18 @@ public final class PurgeRows {
   /// Whether the scan reached its end.
   boolean complete;
 
+  private PurgeStep step;
   private int historyRows;
   private int versions;
 
-  private PurgeRows(long target) {
-    this.target = target;
+  private PurgeRows(PurgeStep step) {
+    this.step = step;
+    target = step.target();
+  }
+
+  /// The step that deletes exactly these rows.
+  public PurgeStep step() {
+    return step;
   }
 
   /// The number of versions of keys that the step deletes.
@@ -64,20 +75,27 @@ public final class PurgeRows {
   }
 
   /// @param kept no version behind this revision lost its history row to an earlier purge
-  static PurgeRows find(View view, KeyspaceFormat format, PurgeStep step, long kept) {
-    var found = new PurgeRows(step.target());
+  /// @param shortens whether the result may be that of a step with fewer rows
+  static PurgeRows find(
+      View view, KeyspaceFormat format, PurgeStep step, long kept, boolean shortens) {
+    var found = new PurgeRows(step);
+    long keyBytes = 0;
     // There are no rows at revision 0.
     var from = format.historyKey(step.main(), step.sub()).successor();
     var range = new KeyRange(from, format.historyKey(step.target() + 1, 0));
     var rows = new ArrayList<Row>();
     try (var cursor = view.scan(range, Order.ASCENDING)) {
-      while (rows.size() < step.rows() && cursor.next()) {
+      while (rows.size() < found.step.rows() && cursor.next()) {
         var at = format.readHistoryKey(cursor.key());
         found.last = at;
         rows.add(new Row(cursor.value(), at, cursor.key()));
+        keyBytes += rows.getLast().key.length();
+        if (shortens && keyBytes >= STEP_KEY_BYTES) {
+          found.step = new PurgeStep(step.target(), step.main(), step.sub(), rows.size());
+        }
       }
     }
-    found.complete = rows.size() < step.rows();
+    found.complete = rows.size() < found.step.rows();
     rows.sort(Row.ORDER);
     for (int i = 0; i < rows.size(); ) {
       int end = i + 1;

@@ -71,7 +71,7 @@ public final class ReplicatedMaintenance {
         .purges()
         .await(() -> {
           long began = env.clock().nanos();
-          var step = shard.store().purgeStep();
+          var step = shard.purges().next();
           if (closed || step == null) {
             purging = false;
           } else {

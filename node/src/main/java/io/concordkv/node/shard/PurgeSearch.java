@@ -47,7 +47,7 @@ public final class PurgeSearch {
     step = next;
     era = store.era();
     found = null;
-    var find = store.purge(next);
+    var find = store.purge(next, true);
     if (find != null) {
       searching = true;
       StateReads.run(env, Lane.BACKGROUND, find, this::found, this::failed);
@@ -83,6 +83,7 @@ public final class PurgeSearch {
 
   /// Runs `then` as soon as no search is in progress. One caller waits at a time.
   public void await(Runnable then) {
+    start();
     if (searching) {
       whenFound = then;
     } else {
@@ -90,16 +91,25 @@ public final class PurgeSearch {
     }
   }
 
+  /// The step to propose after [#await]: the next one of the store, with fewer rows if its keys are
+  /// long. Null if none is left.
+  public @Nullable PurgeStep next() {
+    var known = known();
+    return known == null ? store.purgeStep() : known.step();
+  }
+
+  /// The rows of the next step, if they have been found.
+  private @Nullable PurgeRows known() {
+    return step != null && era == store.era() && step.equals(store.purgeStep()) ? found : null;
+  }
+
   /// Passes the rows of `wanted` to `then`: at once if they are known, else after a search. False
   /// if the step has nothing to delete.
   ///
   /// @param damaged called instead if the search meets damaged data
   boolean find(PurgeStep wanted, Consumer<PurgeRows> then, Consumer<CorruptionError> damaged) {
-    var known = found;
-    if (known != null
-        && wanted.equals(step)
-        && era == store.era()
-        && wanted.equals(store.purgeStep())) {
+    var known = known();
+    if (known != null && wanted.equals(known.step())) {
       found = null;
       then.accept(known);
       return true;

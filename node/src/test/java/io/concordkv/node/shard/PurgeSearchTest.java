@@ -6,8 +6,10 @@ import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.PurgeStep;
 import io.concordkv.mvcc.store.LoadedValues;
 import io.concordkv.mvcc.store.MvccStore;
+import io.concordkv.mvcc.store.PurgeRows;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.lsm.LsmEngine;
@@ -31,7 +33,7 @@ final class PurgeSearchTest {
 
   @Test
   void no_search_begins_after_the_end() {
-    compactTwentyRevisions();
+    compactTwentyRevisions("k");
     search.start();
     var step = Objects.requireNonNull(store.purgeStep());
     var batch = new WriteBatch();
@@ -43,6 +45,33 @@ final class PurgeSearchTest {
     simulation.runFor(Duration.ofSeconds(10));
     assertThat(store.purgeStep()).isNotNull().isNotEqualTo(step);
     assertThat(views).hasValue(before);
+  }
+
+  @Test
+  void long_keys_shorten_a_step_and_a_member_without_a_search_finds_the_same_rows() {
+    compactTwentyRevisions("k".repeat(600_000));
+    var proposed = new ArrayList<PurgeStep>();
+    int versions = 0;
+    while (store.purgeStep() != null) {
+      search.await(() -> proposed.add(Objects.requireNonNull(search.next())));
+      simulation.runFor(Duration.ofSeconds(10));
+      var step = proposed.getLast();
+      var expected = Objects.requireNonNull(store.purge(step)).get();
+      var found = new ArrayList<PurgeRows>();
+      assertThat(search.find(step, found::add, _ -> {})).isTrue();
+
+      assertThat(found)
+          .singleElement()
+          .usingRecursiveComparison()
+          .withEqualsForType(Bytes::equals, Bytes.class)
+          .isEqualTo(expected);
+      var batch = new WriteBatch();
+      store.purged(found.getFirst(), batch);
+      engine.write(batch);
+      versions += expected.versions();
+    }
+    assertThat(proposed.subList(0, 9)).allMatch(step -> step.rows() == 2);
+    assertThat(versions).isEqualTo(18);
   }
 
   /// The engine, with a count of its views.
@@ -59,10 +88,10 @@ final class PurgeSearchTest {
             });
   }
 
-  private void compactTwentyRevisions() {
+  private void compactTwentyRevisions(String key) {
     var mutations = new ArrayList<Mutation>();
     for (int i = 0; i < 20; i++) {
-      mutations.add(new Operation.Put(Bytes.of("k"), Bytes.of("v"), 0, false, false, false));
+      mutations.add(new Operation.Put(Bytes.of(key), Bytes.of("v"), 0, false, false, false));
     }
     mutations.add(new Mutation.Compact(20));
     var batch = new WriteBatch();
