@@ -100,6 +100,9 @@ public final class NodeLimits {
     if (disk.sweep() && disk.isTight()) {
       shards.values().forEach(ShardAccount::reclaimSpace);
     }
+    if (state.hasLargeBounds()) {
+      shards.values().forEach(ShardAccount::reclaimBounds);
+    }
   }
 
   /// Ends all shards, because the node stops.

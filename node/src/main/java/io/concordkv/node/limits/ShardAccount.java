@@ -23,6 +23,9 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
     long diskBytes;
   }
 
+  /// Bounds below this part of the margin of the memory are not worth a compaction.
+  private static final int BOUNDS_SHARE = 64;
+
   final int keyspace;
   private final NodeLimits node;
   private final KeyspaceSums sums;
@@ -72,6 +75,7 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
     shard.store().shareCache(null);
     node.memtables.forget(this);
     setMemtables(0, 0);
+    setBounds(0);
     setState(0);
     setFiles(0, 0);
     node.state.add(0, -1);
@@ -103,6 +107,13 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
 
   void reclaimSpace() {
     maintenance.reclaimSpace();
+  }
+
+  /// Frees the memory that long keys hold as bounds of tables, once a compaction has deleted them.
+  void reclaimBounds() {
+    if (boundBytes > node.state.marginBytes() / BOUNDS_SHARE) {
+      reclaimSpace();
+    }
   }
 
   @Override
@@ -168,7 +179,7 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
   private void flushed() {
     if (!closed) {
       setMemtables(engine.activeBytes(), engine.frozenBytes());
-      boundBytes = engine.boundBytes();
+      setBounds(engine.boundBytes());
       long tables = engine.tableBytes();
       long values = engine.valueFileBytes();
       setFiles(tables + values, tables + values / 2);
@@ -180,6 +191,17 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
     node.memtables.add(active - activeBytes, frozen - frozenBytes);
     activeBytes = active;
     frozenBytes = frozen;
+  }
+
+  /// Growth counts with the next batch, where it may raise an alarm. Freed memory counts at once,
+  /// since no batch follows while all writes are refused.
+  private void setBounds(long bytes) {
+    node.state.boundBytes += bytes - boundBytes;
+    boolean shrunk = bytes < boundBytes;
+    boundBytes = bytes;
+    if (shrunk && !closed && !shard.store().reloading()) {
+      setState(residentBytes());
+    }
   }
 
   private void setState(long bytes) {

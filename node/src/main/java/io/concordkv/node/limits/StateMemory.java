@@ -30,6 +30,9 @@ final class StateMemory extends GrowthLimit {
   private long dataBytes;
   private long replicas;
 
+  /// The part of the data that the bounds of tables take.
+  long boundBytes;
+
   StateMemory(MemoryBudget budget) {
     this.budget = budget;
     charge = new MemoryCharge(budget, MemoryUse.STATE);
@@ -80,6 +83,11 @@ final class StateMemory extends GrowthLimit {
                 .formatted(ErrorCode.MEMORY_LIMIT.message(), most, heldBytes));
   }
 
+  /// Whether a compaction of the history may free a notable part of the limit.
+  boolean hasLargeBounds() {
+    return boundBytes > marginBytes();
+  }
+
   @Override
   long marginBytes() {
     return limitBytes / 16;
@@ -90,13 +98,14 @@ final class StateMemory extends GrowthLimit {
     return new ConcordException(
         ErrorCode.MEMORY_LIMIT,
         ("%s: the limit for %s is %d bytes, of which %d are in use, %d of them by this keyspace."
-                + " Delete keys, leases or keyspaces, or give the member more memory with"
+                + " Delete keys, leases or keyspaces,%s or give the member more memory with"
                 + " CONCORD_JAVA_OPTS=-Xmx...")
             .formatted(
                 ErrorCode.MEMORY_LIMIT.message(),
                 MemoryUse.STATE.label(),
                 limitBytes(heldBytes),
                 usedBytes(),
-                heldBytes));
+                heldBytes,
+                hasLargeBounds() ? " compact the history of long keys," : ""));
   }
 }

@@ -200,6 +200,25 @@ final class NodeLimitsTest {
   }
 
   @Test
+  void versions_of_a_long_key_are_refused_until_a_compaction_frees_their_memory() {
+    nodes.heaps.put("n0", 2 * SMALL_HEAP);
+    restart("n0");
+    var full = node("n0");
+    var key = "k".repeat(100_000);
+
+    var refusal = firstRefusal(_ -> put(full, key, 1));
+
+    assertThat(refusal)
+        .hasMessageContaining("limit for keys, leases, users and replicas")
+        .hasMessageContaining("compact the history");
+    var memory = node("n0").memory();
+    long used = memory.usedBytes(MemoryUse.STATE);
+    long revision = full.shard().store().revision();
+    nodes.<Result>ask(reply -> full.compact(revision, true, reply));
+    nodes.until("the memory is free", () -> memory.usedBytes(MemoryUse.STATE) < used / 2);
+  }
+
+  @Test
   void a_follower_with_a_small_heap_stops_the_keyspace_with_an_alarm() {
     nodes = TestNodes.found(3, NodeConfig.DEFAULT);
     shrink("n2");
