@@ -2,13 +2,19 @@ package io.concordkv.cli.overload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.etcdserverpb.RequestOp;
+import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.health.HealthGrpc;
+import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.ReadRequest;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchRangeRequest;
+import io.concordkv.proto.v1.Write;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.ArrayList;
@@ -55,8 +61,35 @@ final class WorstCallsIT {
       assertThat(calls.run("sharded", StoreGrpc.getWatchMethod(), more).text())
           .startsWith("etcdserver: too many requests")
           .contains("the limit for watches");
+      refusesLongKeys(calls, "default");
+      refusesLongKeys(calls, "sharded");
       members.stillServes();
     }
+  }
+
+  /// The limit is about 200 KB here. The zeros are below it, but take twice their length.
+  private static void refusesLongKeys(RawCalls calls, String keyspace) {
+    var zeros = ByteString.copyFrom(new byte[150_000]);
+    for (var key : List.of(WorstCalls.text("k".repeat(300_000)), zeros)) {
+      var put = PutRequest.newBuilder().setKey(key).build();
+      var txn = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestPut(put));
+      var commit =
+          CommitRequest.newBuilder()
+              .setIdempotencyKey(ByteString.copyFrom(new byte[16]))
+              .addWrites(Write.newBuilder().setPut(put));
+      assertThat(
+              List.of(
+                  calls.run(keyspace, KVGrpc.getPutMethod(), put),
+                  calls.run(keyspace, KVGrpc.getTxnMethod(), txn.build()),
+                  calls.run(keyspace, StoreGrpc.getCommitMethod(), commit.build())))
+          .allSatisfy(each -> {
+            assertThat(each.code()).as(each.text()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+            assertThat(each.text()).contains("the limit for the length of a key", "takes 300000");
+          });
+    }
+    var fitting = PutRequest.newBuilder().setKey(WorstCalls.text("k".repeat(150_000))).build();
+    assertThat(calls.run(keyspace, KVGrpc.getPutMethod(), fitting).code())
+        .isEqualTo(Status.Code.OK);
   }
 
   /// Of two members, each has half of the shards, and one of the etcd keyspaces. So the first one
