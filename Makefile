@@ -99,13 +99,13 @@ test: ## run the tests of all features, in less than 15 minutes
 	@$(maven) verify
 
 # The tests of `stress` are in the packages of the classes that they test.
-tests-of = $(if $(filter stress,$1),**/*Stress,io/concordkv/$1/**/*)
-only-module = -pl $1 -am -Dtest='$(tests-of)Test,$(tests-of)Property' -Dit.test='$(tests-of)IT' \
+folder = $(if $(filter stress,$(MODULE)),**/*Stress,io/concordkv/$(MODULE)/**/)
+only-module = -pl $(MODULE) -am -Dtest='$(folder)*Test,$(folder)*Property' -Dit.test='$(folder)*IT' \
   -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
 test-long: ## run the long tests: more seeds, crashes at every disk operation, data races, chaos; MODULE=storage
 	@rm -rf */target/*-reports
-	@$(maven) $(if $(MODULE),$(call only-module,$(MODULE))) -Dgroups=long -DexcludedGroups= verify
+	@$(maven) $(if $(MODULE),$(only-module)) -Dgroups=long -DexcludedGroups= verify
 
 lint: ## check the code with Error Prone and NullAway, and its format
 	@$(maven) -Plint process-test-classes
