@@ -93,7 +93,7 @@ final class ResidentKeyspace {
     var before = live.find(key);
     boolean attaches = lease != 0 && (before == null || before.lease() == 0);
     return (before == null ? LiveIndex.KEY_BYTES + key.length() : 0)
-        + (key.length() > LONG_KEY_BYTES ? key.length() / 3 : 0)
+        + (key.length() > LONG_KEY_BYTES ? 2L * key.length() / 3 : 0)
         + (attaches ? LeaseTable.memoryBytes(key) : 0);
   }
 

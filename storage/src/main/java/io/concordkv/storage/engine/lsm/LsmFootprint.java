@@ -26,11 +26,12 @@ public record LsmFootprint(LsmEngine engine) {
     return Levels.bytes(engine.levels().all());
   }
 
-  /// The memory for the first and the last key of each table. It matters with long keys.
+  /// The memory for the first and the last key of each table. It matters with long keys. The
+  /// manifest holds them, too, and is in memory while it is read or replaced.
   public long boundBytes() {
     long sum = 0;
     for (var table : engine.levels().all()) {
-      sum += 2L * table.info().smallest().length() + 3L * table.info().largest().length();
+      sum += 5L * table.info().smallest().length() + 5L * table.info().largest().length();
     }
     return sum;
   }

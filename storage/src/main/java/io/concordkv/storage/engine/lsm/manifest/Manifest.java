@@ -29,6 +29,10 @@ public final class Manifest implements AutoCloseable {
 
   private static final int REWRITE_FACTOR = 8;
 
+  /// A start reads the whole file, which is large with long keys. So it grows by at most this, or
+  /// by half.
+  private static final long MAX_GROWTH_BYTES = 4 << 20;
+
   private final ReentrantLock lock = new ReentrantLock();
   private final FileSystem files;
   private final String directory;
@@ -295,7 +299,8 @@ public final class Manifest implements AutoCloseable {
       files.syncDirectory(directory);
       CurrentFile.write(files, directory, number);
       size = end;
-      rewriteAt = Math.max(REWRITE_BYTES, REWRITE_FACTOR * size);
+      long most = size + Math.max(MAX_GROWTH_BYTES, size / 2);
+      rewriteAt = Math.clamp(REWRITE_FACTOR * size, REWRITE_BYTES, most);
       return fresh;
     } catch (FileException failed) {
       fresh.close();

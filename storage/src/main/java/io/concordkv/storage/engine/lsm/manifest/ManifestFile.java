@@ -9,6 +9,7 @@ import io.concordkv.base.env.FileSystem;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// The format of a manifest file: a header, then records. The checksum of a record covers its
@@ -60,7 +61,14 @@ final class ManifestFile {
   }
 
   static Bytes edit(ManifestEdit edit, long number, long position) {
-    var out = new ByteWriter(256).u32(0).u8(edit.hasParts() ? EDIT_WITH_PARTS : EDIT);
+    long keyBytes = 0;
+    for (var added : edit.added()) {
+      keyBytes += added.table().smallest().length() + added.table().largest().length() + 128;
+    }
+    var out =
+        new ByteWriter(Math.toIntExact(256 + keyBytes))
+            .u32(0)
+            .u8(edit.hasParts() ? EDIT_WITH_PARTS : EDIT);
     edit.write(out);
     return close(out, number, position);
   }
@@ -173,14 +181,18 @@ final class ManifestFile {
   private static Bytes close(ByteWriter out, long number, long position) {
     int length = out.size() - 4;
     out.patchU32(0, length);
-    int crc = crc(out.toBytes().slice(4), number, position);
-    return out.u32(crc).finish();
+    var record = out.u32(0).finish();
+    int crc = crc(record.slice(4, 4 + length), number, position);
+    ByteBuffer.wrap(record.sharedArray()).putInt(record.sharedOffset() + 4 + length, crc);
+    return record;
   }
 
   private static int crc(Bytes payload, long number, long position) {
-    var out = new ByteWriter(payload.length() + 20);
-    out.u64(number).u64(position).bytes(payload);
-    return out.crc(0);
+    var head = new ByteWriter(32).u64(number).u64(position).varint(payload.length()).finish();
+    var crc = new CRC32C();
+    crc.update(head.sharedArray(), head.sharedOffset(), head.length());
+    crc.update(payload.sharedArray(), payload.sharedOffset(), payload.length());
+    return (int) crc.getValue();
   }
 
   private static Bytes load(FileSystem files, String path) {
