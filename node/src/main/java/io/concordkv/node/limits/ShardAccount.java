@@ -41,6 +41,7 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
   private long frozenBytes;
   private long stateBytes;
   private long boundBytes;
+  private long countedBoundBytes;
   private long fileBytes;
   private long rewritableBytes;
   private boolean closed;
@@ -126,7 +127,9 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
     if (closed) {
       return;
     }
-    long before = stateBytes;
+    // Bounds grow in leaps, and also by a purge. Only writes that go on without room need an alarm.
+    boolean overruns = addedBytes > 0 && node.state.roomBytes(sums.stateBytes) < 0;
+    long before = stateBytes + (overruns ? 0 : boundBytes - countedBoundBytes);
     setState(residentBytes());
     setMemtables(engine.activeBytes(), engine.frozenBytes());
     node.memtables.relieve();
@@ -208,6 +211,7 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
     sums.stateBytes += bytes - stateBytes;
     node.state.add(bytes - stateBytes, 0);
     stateBytes = bytes;
+    countedBoundBytes = boundBytes;
   }
 
   private void setFiles(long all, long rewritable) {

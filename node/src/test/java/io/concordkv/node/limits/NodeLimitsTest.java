@@ -195,6 +195,7 @@ final class NodeLimitsTest {
     put(full, longKey(0), 100);
     put(other, longKey(0), 1);
     deleteAll(full);
+    nodes.until("the deletion is flushed", () -> node("n0").memory().unusedBytes() > 0);
     put(full, longKey(1), 1);
     assertThat(full.stateMachine().notices().alarms()).isEmpty();
   }
@@ -216,6 +217,7 @@ final class NodeLimitsTest {
     long revision = full.shard().store().revision();
     nodes.<Result>ask(reply -> full.compact(revision, true, reply));
     nodes.until("the memory is free", () -> memory.usedBytes(MemoryUse.STATE) < used / 2);
+    assertThat(full.shard().notices().alarms()).isEmpty();
   }
 
   @Test
