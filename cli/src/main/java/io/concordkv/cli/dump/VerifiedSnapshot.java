@@ -1,6 +1,5 @@
 package io.concordkv.cli.dump;
 
-import io.concordkv.node.SnapshotRestoration;
 import io.concordkv.node.shard.OmittedData;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import io.concordkv.storage.engine.lsm.options.LsmOptions;
@@ -10,7 +9,7 @@ import java.util.Objects;
 
 /// A directory snapshot whose files are whole.
 ///
-/// @param omitted the data that a [SnapshotRestoration] of it lacks
+/// @param omitted the data that a restoration of it lacks
 public record VerifiedSnapshot(LsmCheckpoint checkpoint, OmittedData omitted) {
   /// No snapshot has this name.
   private static final String STATE = ".verified";
