@@ -26,13 +26,23 @@ final class JdkLogBridge extends Handler {
     var log = LoggerFactory.getLogger(Objects.requireNonNullElse(record.getLoggerName(), "jdk"));
     var message = new SimpleFormatter().formatMessage(record);
     int level = record.getLevel().intValue();
-    if (level >= Level.SEVERE.intValue()) {
+    if (isCancellation(record)) {
+      log.debug(message, record.getThrown());
+    } else if (level >= Level.SEVERE.intValue()) {
       log.error(message, record.getThrown());
     } else if (level >= Level.WARNING.intValue()) {
       log.warn(message, record.getThrown());
     } else {
       log.info(message, record.getThrown());
     }
+  }
+
+  /// gRPC warns with a stack trace of each unsent answer of a cancelled call. Any client could fill
+  /// the log with them.
+  static boolean isCancellation(LogRecord record) {
+    var thrown = record.getThrown();
+    return thrown != null
+        && "Stream closed before write could take place".equals(thrown.getMessage());
   }
 
   @Override
