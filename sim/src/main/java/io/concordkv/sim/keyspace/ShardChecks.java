@@ -120,7 +120,11 @@ public final class ShardChecks implements FrameObserver {
       expectNoMember(node, shard, checks);
       checks.lastIndex.remove(node.id());
       checks.removedIn.put(node.id(), term);
-      checks.oracle.forget(node.id());
+      if (node.defaultShard().stateMachine().shardMap().wasDropped(shard)) {
+        checks.oracle.forgetDropped(node.id());
+      } else {
+        checks.oracle.forget(node.id());
+      }
     }
   }
 

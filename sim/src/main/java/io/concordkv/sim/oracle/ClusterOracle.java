@@ -26,6 +26,7 @@ public final class ClusterOracle implements FrameObserver {
   private final LogFacts facts;
   private final ConfigurationCheck configurations;
   private final TreeMap<Long, ObservedMember> witnesses = new TreeMap<>();
+  private final TreeSet<Long> dropped = new TreeSet<>();
   private final TreeMap<Long, Long> leaderOfTerm = new TreeMap<>();
   private final TreeMap<Long, TreeMap<Long, Long>> votes = new TreeMap<>();
   private final Function<String, FileSystem> media;
@@ -97,6 +98,13 @@ public final class ClusterOracle implements FrameObserver {
   /// The replica of `member` was removed, with all its entries. Its votes still count.
   public void forget(long member) {
     witnesses.remove(member);
+  }
+
+  /// The replica of `member` was deleted with its shard. An acknowledgement of it may still arrive
+  /// at a leader that has not heard of the deletion.
+  public void forgetDropped(long member) {
+    forget(member);
+    dropped.add(member);
   }
 
   /// Checks I2: a vote that any other member has heard of survives a crash.
@@ -180,7 +188,7 @@ public final class ClusterOracle implements FrameObserver {
   private void committedBy(ObservedMember leader, RaftStatus now, @Nullable RaftStatus then) {
     long index = now.hardState().committed();
     var position = new LogPosition(index, leader.term(index));
-    var holders = new TreeSet<Long>();
+    var holders = new TreeSet<>(dropped);
     for (var entry : witnesses.entrySet()) {
       if (entry.getValue().holds(position)) {
         entry.getValue().holdTo(index);

@@ -19,6 +19,11 @@ public final class QueueBoundsCheck {
 
   private final NodeConfig config;
   private final long largestEntry;
+
+  /// Steps of transactions wait in a queue of their own, so that writes of clients cannot starve
+  /// them.
+  private final int writeQueues;
+
   private final HashMap<String, Last> last = new HashMap<>();
 
   /// The state of a node at the last look.
@@ -30,6 +35,7 @@ public final class QueueBoundsCheck {
   public QueueBoundsCheck(NodeConfig config, boolean keyspaces) {
     this.config = config;
     largestEntry = keyspaces ? LARGEST_MAP_CHANGE : LARGEST_ENTRY;
+    writeQueues = keyspaces ? 2 : 1;
   }
 
   /// Checks a node. Call this after every event of its loop.
@@ -55,7 +61,7 @@ public final class QueueBoundsCheck {
     int pending = config.maxPending();
     var raft = config.raft();
     boolean within =
-        backlog.writes() <= pending
+        backlog.writes() <= writeQueues * pending
             && backlog.unsent() <= pending
             && backlog.reads() <= pending
             && backlog.questions() <= pending
