@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.Eventually;
 import io.concordkv.cli.LocalCommand;
+import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.Ran;
 import io.concordkv.cli.ServerUnderTest;
 import io.concordkv.client.ClientOptions;
@@ -243,6 +244,9 @@ final class PassedCallsIT {
             run("root", "--keyspace=one put k v --command-timeout=2s")
                 .err()
                 .matches("(?s).*was not sent.*revoked.*"));
-    assertThat(servers.getFirst().output()).contains("cannot pass calls on to member=etcd_1");
+    Eventually.holds(
+        "the cause is logged",
+        ProcessCluster.READY,
+        () -> servers.getFirst().output().contains("cannot pass calls on to member=etcd_1"));
   }
 }

@@ -3,6 +3,7 @@ package io.concordkv.cli.secure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.Etcdctl;
+import io.concordkv.cli.Eventually;
 import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.Ran;
@@ -131,9 +132,11 @@ final class SecureClusterIT {
         // A Unix socket may lose the TLS alert that the server sends before it closes.
         assertThat(concord(secure.replace("unixs", "unix"), List.of(), "get", "a").err())
             .contains("the server speaks TLS", "use unixs://");
-        assertThat(cluster.server(0).output())
-            .contains("rejected client=" + directory.resolve("t"))
-            .doesNotContain("SO_KEEPALIVE");
+        Eventually.holds(
+            "the refusal is logged",
+            ProcessCluster.READY,
+            () -> cluster.server(0).output().contains("rejected client=" + directory.resolve("t")));
+        assertThat(cluster.server(0).output()).doesNotContain("SO_KEEPALIVE");
         cluster.server(0).kill();
       }
     }
