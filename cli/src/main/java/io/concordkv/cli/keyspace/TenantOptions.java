@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/// The options of `keyspace create` and `keyspace alter` that decide who may use a keyspace.
+/// The options of `keyspace create` and `keyspace alter` that control access to a keyspace.
 final class TenantOptions {
   /// The value of `--root-password` without an argument. No command line can contain it.
   private static final String ASK = "\0";
@@ -103,7 +103,7 @@ final class TenantOptions {
     }
   }
 
-  /// Says who can use a new keyspace without a root.
+  /// Prints whether a new keyspace without a root is open or closed.
   static void explainAccess(ConcordClient cluster, Keyspace created, PrintStream err) {
     if (created.hasPartitioning()) {
       return;
