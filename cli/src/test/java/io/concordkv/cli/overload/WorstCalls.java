@@ -215,12 +215,13 @@ final class WorstCalls {
                           .build()),
                   300,
                   true));
+      // A cancelled campaign deletes its key, so it must not be the leader of `large`.
       case "Election/Campaign" ->
           List.of(
               unread(
                   30,
                   CampaignRequest.newBuilder()
-                      .setName(text("large"))
+                      .setName(text("contested"))
                       .setLease(SmallMembers.LEASE)
                       .setValue(LARGE)));
       case "Election/Leader", "Election/Observe" ->
