@@ -32,16 +32,20 @@ sources := pom.xml $(wildcard */pom.xml) $(shell find */src/main -type f 2>/dev/
 # Maven with a suitable JDK, or one clear message if there is none.
 maven = JAVA_HOME=$$(bin/find-jdk) && MAVEN_OPTS="$${MAVEN_OPTS--XX:+UseSerialGC}" && export JAVA_HOME MAVEN_OPTS && \
   $(MVN) -B -ntp
+java = home=$$(bin/find-jdk) && "$$home/bin/java" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
+bench = -Dconcord.root=. -cp bench/target/concord-bench.jar
+sim = -cp sim/target/concord-sim.jar
 # Also runs tests with the tag `long`.
 every-tag = -DexcludedGroups=
 only-its = -Dtest=NoUnitTest -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
-.PHONY: help build cache dist deb install deps server client cluster stop-cluster stop clean-data clean test test-long lint test-unit \
-  test-integration test-e2e test-go test-cpp test-package lint-deploy test-clients test-benchmark test-all bench bench-groups bench-keyspaces bench-engines bench-catch-up bench-stalls bench-log-size bench-memtables sim sim-engines \
-  bench-transactions sim-shards sim-scale sim-stores sim-determinism mutants mutants-by-tests bench-shards chaos bank crash crash-points every-byte fuzz stress format
+# Each target with a plain name.
+.PHONY: $(shell sed -n 's/^\([a-z][a-z0-9-]*\):.*/\1/p' Makefile)
+
+##@ Build
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  make %-17s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^##@ / {print substr($$0, 5)} /^[a-z0-9-]+:.*## / {printf "  make %-19s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: $(jar) ## compile and package all modules without tests
 	@bin/start-up-cache once
@@ -72,6 +76,14 @@ install: ## install the Java client and the embedded store in the local Maven re
 deps: ## download all dependencies
 	@$(maven) -q dependency:go-offline -DexcludeGroupIds=io.concordkv
 
+format: ## format the code
+	@$(maven) -q spotless:apply
+
+clean: ## delete all build results
+	rm -rf target */target
+
+##@ Run
+
 server: cache ## run a single node in the foreground, with data in ./data
 	@bin/concord server
 
@@ -90,8 +102,7 @@ clean-data: ## stop the cluster, and delete its data and that of the single node
 	@if [ -r $(jar) ]; then bin/concord cluster delete; fi
 	rm -rf .cluster data
 
-clean: ## delete all build results
-	rm -rf target */target
+##@ Test
 
 # Failsafe takes the summary of an earlier run as its own if a module has no test to run.
 test: ## run the tests of all features, in less than 15 minutes
@@ -110,6 +121,8 @@ test-long: ## run the long tests: more seeds, crashes at every disk operation, d
 lint: ## check the code with Error Prone and NullAway, and its format
 	@$(maven) -Plint process-test-classes
 
+test-all: lint test test-long test-clients sim ## run all checks and tests, then many simulated clusters
+
 test-unit: ## run the fast tests
 	@$(maven) test
 
@@ -125,133 +138,65 @@ test-go: build ## lint and test the Go client with this build, and with ETCD=pat
 test-cpp: build ## lint and test the C++ client with this build, and with ETCD=path or the etcd in the PATH
 	@clients/cpp/check.sh '$(ETCD)'
 
+test-clients: test-go test-cpp ## run the tests of the clients in Go and C++
+
 test-package: dist ## build programs in Java, Go and C++ from the archive and from a Git URL, and kill their leader
 	@packaging/check.sh
-
-lint-deploy: ## lint the Dockerfile and the manifests for Kubernetes
-	@deploy/check.sh
-
-test-clients: test-go test-cpp ## run the tests of the clients in Go and C++
 
 test-benchmark: ROUNDS = 1
 test-benchmark: bench ## run a short benchmark, to check that it works
 
-test-all: lint test test-long test-clients sim ## run all checks and tests, then many simulated clusters
+lint-deploy: ## lint the Dockerfile and the manifests for Kubernetes
+	@deploy/check.sh
 
-bench-groups: build ## measure idle and active Raft groups
-	@bench/groups.sh
-
-bench-keyspaces: cache ## measure COUNT=1000 small keyspaces on three nodes; with ETCD=path, 20 beside as many etcd clusters
-	@home=$$(bin/find-jdk) && ETCD='$(ETCD)' COUNT='$(COUNT)' "$$home/bin/java" -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED \
-	  --sun-misc-unsafe-memory-access=allow -Dconcord.root=. -cp bench/target/concord-bench.jar \
-	  io.concordkv.bench.KeyspacesBench
-
-bench-shards: cache ## measure COUNT=64 shards beside one, and the balancing after a fourth node joins
-	@home=$$(bin/find-jdk) && COUNT='$(COUNT)' "$$home/bin/java" -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED \
-	  --sun-misc-unsafe-memory-access=allow -Dconcord.root=. -cp bench/target/concord-bench.jar \
-	  io.concordkv.bench.ShardsBench
-
-bench-stalls: cache ## measure what other clients notice of long operations: COUNT=1000000 WORKLOADS=lease-expiry,delete-range ETCD=path
-	@home=$$(bin/find-jdk) && ETCD='$(ETCD)' COUNT='$(COUNT)' WORKLOADS='$(WORKLOADS)' "$$home/bin/java" -XX:+UseSerialGC \
-	  -Xmn640m -Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -Dconcord.root=. \
-	  -cp bench/target/concord-bench.jar io.concordkv.bench.stalls.StallsBench
-
-bench-transactions: cache ## measure transactions over two keyspaces beside their goals
-	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED \
-	  --sun-misc-unsafe-memory-access=allow -Dconcord.root=. -cp bench/target/concord-bench.jar \
-	  io.concordkv.bench.TransactionsBench
-
-bench-catch-up: build ## measure the recovery of a node that missed MB=1024 megabytes
-	@home=$$(bin/find-jdk) && "$$home/bin/java" -Dconcord.root=. -cp bench/target/concord-bench.jar \
-	  io.concordkv.bench.CatchUp '$(MB)'
-
-bench-log-size: build ## measure the log compression of the embedded store
-	@home=$$(bin/find-jdk) && "$$home/bin/java" --enable-native-access=ALL-UNNAMED \
-	  --sun-misc-unsafe-memory-access=allow -cp bench/target/concord-bench.jar io.concordkv.bench.LogSize
-
-bench-memtables: build ## measure memtables alone
-	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseParallelGC -Xms2g -Xmx2g -XX:+UseTransparentHugePages --enable-native-access=ALL-UNNAMED \
-	  -cp bench/target/concord-bench.jar io.concordkv.bench.engines.MemtableBench
-
-bench-engines: build ## compare storage engines with RocksDB, LMDB and others: COUNT=1000000 ROUNDS=3 TARGETS=lsm,rocksdb CACHE=512
-	@bench/engines.sh $(if $(COUNT),COUNT=$(COUNT)) $(if $(ROUNDS),ROUNDS=$(ROUNDS)) $(if $(TARGETS),TARGETS=$(TARGETS)) \
-	  $(if $(CACHE),CACHE=$(CACHE)) $(if $(WORKLOADS),WORKLOADS=$(WORKLOADS))
-
-bench: cache ## measure a cluster; ETCD=path compares it with that etcd binary
-	@ETCD='$(ETCD)' ROUNDS='$(ROUNDS)' bench/run.sh
-
-differential: REQUESTS = 10000
-differential: SEED = 1
-differential: cache ## compare the answers to REQUESTS=10000 generated requests with those of ETCD=path
-	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC -Xmx512m --enable-native-access=ALL-UNNAMED \
-	  --sun-misc-unsafe-memory-access=allow -Dio.netty.leakDetection.level=disabled -cp bench/target/concord-bench.jar \
-	  io.concordkv.bench.differential.DifferentialRun '$(ETCD)' "$$PWD/bin/etcd" '$(REQUESTS)' '$(SEED)'
+##@ Search for faults
 
 sim: build ## simulate a cluster for each of SEEDS=1-100; a single seed repeats its run
-	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC -Xmx2g --enable-native-access=ALL-UNNAMED \
-	  --sun-misc-unsafe-memory-access=allow -jar sim/target/concord-sim.jar '$(SEEDS)' \
-	  'NODES=$(NODES)' 'SECONDS=$(SECONDS)' 'CLIENTS=$(CLIENTS)' 'KEEP=$(KEEP)' 'ON=$(ON)' 'OFF=$(OFF)' 'BEYOND=$(BEYOND)'
+	@$(java) -XX:+UseSerialGC -Xmx2g -jar sim/target/concord-sim.jar '$(SEEDS)' 'NODES=$(NODES)' 'SECONDS=$(SECONDS)' \
+	  'CLIENTS=$(CLIENTS)' 'KEEP=$(KEEP)' 'ON=$(ON)' 'OFF=$(OFF)' 'BEYOND=$(BEYOND)'
 
 sim-shards: ## the same with keyspaces and transactions in every seed, under all faults
 	@$(MAKE) --no-print-directory sim ON='keyspaces,transactions,all_faults,$(ON)'
 
-sim-scale: NODES = 3,12,48,96
-sim-scale: SEED = 1
-sim-scale: build ## compare the writes of simulated clusters with NODES=3,12,48,96
-	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC -Xmx4g --enable-native-access=ALL-UNNAMED \
-	  --sun-misc-unsafe-memory-access=allow -cp sim/target/concord-sim.jar io.concordkv.sim.scale.ScaleSim \
-	  '$(NODES)' '$(SEED)'
-
 sim-engines: SEEDS = 1-1000
 sim-engines: build ## simulate an engine on a failing disk for each of SEEDS=1-1000; ENGINE=lsm tests only that one
-	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED \
-	  --sun-misc-unsafe-memory-access=allow -cp sim/target/concord-sim.jar io.concordkv.sim.engine.EngineSim \
-	  '$(SEEDS)' '$(ENGINE)'
+	@$(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.engine.EngineSim '$(SEEDS)' '$(ENGINE)'
 
 sim-stores: SEEDS = 1-1000
 sim-stores: build ## simulate an embedded store with crashes and disk failures for each of SEEDS=1-1000; ENGINE=lsm
-	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED \
-	  --sun-misc-unsafe-memory-access=allow -cp sim/target/concord-sim.jar io.concordkv.sim.store.StoreSim \
-	  '$(SEEDS)' '$(ENGINE)'
+	@$(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.store.StoreSim '$(SEEDS)' '$(ENGINE)'
 
 sim-determinism: build ## check that two garbage collectors and the interpreter give equal runs
-	@home=$$(bin/find-jdk) && mkdir -p sim/target/traces && \
+	@mkdir -p sim/target/traces && \
 	for way in -XX:+UseSerialGC -XX:+UseParallelGC -Xint; do \
-	  "$$home/bin/java" $$way -Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow \
-	    -jar sim/target/concord-sim.jar '$(SEEDS)' 'SECONDS=$(SECONDS)' TRACES=1 | grep '^trace' \
+	  $(java) $$way -Xmx1g -jar sim/target/concord-sim.jar '$(SEEDS)' 'SECONDS=$(SECONDS)' TRACES=1 | grep '^trace' \
 	    > "sim/target/traces/$${way#-}" || exit 1; \
 	  cmp "sim/target/traces/XX:+UseSerialGC" "sim/target/traces/$${way#-}" || exit 1; \
 	done && echo "the same runs"
 
-crash: MINUTES = 10
-crash: build ## kill processes with an embedded store for MINUTES=10, from SEED on
-	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC -Xmx512m --enable-native-access=ALL-UNNAMED \
-	  --sun-misc-unsafe-memory-access=allow -cp sim/target/concord-sim.jar io.concordkv.sim.crash.CrashSeries \
-	  '$(MINUTES)' '$(SEED)' target/crash
-
-chaos: SECONDS = 60
-chaos: build ## disturb real clusters: RUNS=10 of SECONDS=60, from SEED on
-	@home=$$(bin/find-jdk) && CONCORD_JAVA_OPTS='-Xmx512m' "$$home/bin/java" -XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED \
-	  -cp sim/target/concord-sim.jar io.concordkv.sim.chaos.ChaosSeries \
-	  '$(RUNS)' '$(SECONDS)' '$(SEED)' target/chaos "$$PWD/bin/concord" server
-
-bank: SECONDS = 60
-bank: build ## move money between keyspaces of a real cluster under faults: SECONDS=60, SEED
-	@home=$$(bin/find-jdk) && CONCORD_JAVA_OPTS='-Xmx512m' "$$home/bin/java" -XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED \
-	  -cp sim/target/concord-sim.jar io.concordkv.sim.chaos.BankRun \
-	  '$(SECONDS)' '$(SEED)' target/bank "$$PWD/bin/concord" server
-
 mutants: SEEDS = 1-200
 mutants: build ## plant known bugs one by one and check that the simulator notices them: ROWS=R1,R4 or all
-	@home=$$(bin/find-jdk) && "$$home/bin/java" -XX:+UseSerialGC -Xmx2g --enable-native-access=ALL-UNNAMED \
-	  --sun-misc-unsafe-memory-access=allow -cp sim/target/concord-sim.jar io.concordkv.sim.mutant.MutantSeries \
-	  '$(SEEDS)' '$(SECONDS)' '$(ROWS)'
+	@$(java) -XX:+UseSerialGC -Xmx2g $(sim) io.concordkv.sim.mutant.MutantSeries '$(SEEDS)' '$(SECONDS)' '$(ROWS)'
 
 mutants-by-tests: ## plant the known bugs that name a test, and check that it fails: ROWS=T7,K4 or all
 	@$(maven) -q -pl server,client,embedded -am test-compile dependency:build-classpath -Dmdep.outputFile=target/test-classpath
 	@$(maven) -q -N dependency:copy -DoutputDirectory=target/mutants -Dmdep.stripVersion \
 	  -Dartifact='org.junit.platform:junit-platform-console-standalone:$${junit.version}'
 	@sim/mutants/by-tests.sh '$(ROWS)'
+
+chaos: SECONDS = 60
+chaos: build ## disturb real clusters: RUNS=10 of SECONDS=60, from SEED on
+	@export CONCORD_JAVA_OPTS='-Xmx512m' && $(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.chaos.ChaosSeries \
+	  '$(RUNS)' '$(SECONDS)' '$(SEED)' target/chaos "$$PWD/bin/concord" server
+
+bank: SECONDS = 60
+bank: build ## move money between keyspaces of a real cluster under faults: SECONDS=60, SEED
+	@export CONCORD_JAVA_OPTS='-Xmx512m' && $(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.chaos.BankRun \
+	  '$(SECONDS)' '$(SEED)' target/bank "$$PWD/bin/concord" server
+
+crash: MINUTES = 10
+crash: build ## kill processes with an embedded store for MINUTES=10, from SEED on
+	@$(java) -XX:+UseSerialGC -Xmx512m $(sim) io.concordkv.sim.crash.CrashSeries '$(MINUTES)' '$(SEED)' target/crash
 
 crash-points: DRAWS = 3
 crash-points: ## cut the power after each disk operation of 2,000 changes, with DRAWS=3 random outcomes; ENGINE=Lsm
@@ -272,5 +217,48 @@ stress: TIMES = 20
 stress: ## search for data races with TIMES=20 times the runs of a build
 	@$(maven) $(every-tag) -pl stress -am test -Dtest='*StressTest' -Dstress.times='$(TIMES)' -Dsurefire.failIfNoSpecifiedTests=false
 
-format: ## format the code
-	@$(maven) -q spotless:apply
+differential: REQUESTS = 10000
+differential: SEED = 1
+differential: cache ## compare the answers to REQUESTS=10000 generated requests with those of ETCD=path
+	@$(java) -XX:+UseSerialGC -Xmx512m -Dio.netty.leakDetection.level=disabled $(bench) \
+	  io.concordkv.bench.differential.DifferentialRun '$(ETCD)' "$$PWD/bin/etcd" '$(REQUESTS)' '$(SEED)'
+
+##@ Measure
+
+bench: cache ## measure a cluster; ETCD=path compares it with that etcd binary
+	@ETCD='$(ETCD)' ROUNDS='$(ROUNDS)' bench/run.sh
+
+bench-transactions: cache ## measure transactions over two keyspaces
+	@$(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.TransactionsBench
+
+bench-stalls: cache ## measure what other clients notice of long operations: COUNT=1000000 WORKLOADS=lease-expiry,delete-range ETCD=path
+	@export ETCD='$(ETCD)' COUNT='$(COUNT)' WORKLOADS='$(WORKLOADS)' && $(java) -XX:+UseSerialGC -Xmn640m -Xmx1g \
+	  $(bench) io.concordkv.bench.stalls.StallsBench
+
+bench-catch-up: build ## measure the recovery of a node that missed MB=1024 megabytes
+	@$(java) $(bench) io.concordkv.bench.CatchUp '$(MB)'
+
+bench-groups: build ## measure idle and active Raft groups
+	@bench/groups.sh
+
+bench-keyspaces: cache ## measure COUNT=1000 small keyspaces on three nodes; with ETCD=path, 20 beside as many etcd clusters
+	@export ETCD='$(ETCD)' COUNT='$(COUNT)' && $(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.KeyspacesBench
+
+bench-shards: cache ## measure COUNT=64 shards beside one, and the balancing after a fourth node joins
+	@export COUNT='$(COUNT)' && $(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.ShardsBench
+
+sim-scale: NODES = 3,12,48,96
+sim-scale: SEED = 1
+sim-scale: build ## compare the writes of simulated clusters with NODES=3,12,48,96
+	@$(java) -XX:+UseSerialGC -Xmx4g $(sim) io.concordkv.sim.scale.ScaleSim '$(NODES)' '$(SEED)'
+
+bench-engines: build ## compare storage engines with RocksDB, LMDB and others: COUNT=1000000 ROUNDS=3 TARGETS=lsm,rocksdb CACHE=512
+	@bench/engines.sh $(if $(COUNT),COUNT=$(COUNT)) $(if $(ROUNDS),ROUNDS=$(ROUNDS)) $(if $(TARGETS),TARGETS=$(TARGETS)) \
+	  $(if $(CACHE),CACHE=$(CACHE)) $(if $(WORKLOADS),WORKLOADS=$(WORKLOADS))
+
+bench-memtables: build ## measure memtables alone
+	@$(java) -XX:+UseParallelGC -Xms2g -Xmx2g -XX:+UseTransparentHugePages $(bench) \
+	  io.concordkv.bench.engines.MemtableBench
+
+bench-log-size: build ## measure the log compression of the embedded store
+	@$(java) $(bench) io.concordkv.bench.LogSize
