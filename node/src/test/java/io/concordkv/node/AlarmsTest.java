@@ -12,6 +12,7 @@ import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.TestNodes.One;
 import io.concordkv.node.api.Answer;
+import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.NodeStatus;
 import io.concordkv.node.api.Reply;
@@ -29,7 +30,10 @@ final class AlarmsTest {
 
   private final TestNodes nodes =
       TestNodes.found(
-          3, NodeConfig.DEFAULT.withBackground(NodeConfig.DEFAULT.background().withQuota(QUOTA)));
+          3,
+          NodeConfig.builder()
+              .background(BackgroundLimits.builder().quotaBytes(QUOTA).build())
+              .build());
 
   private static Operation.Put put(String key) {
     return new Operation.Put(Bytes.of(key), VALUE, 0, false, false, false);
@@ -117,7 +121,9 @@ final class AlarmsTest {
     nodes.kill(name);
     nodes.configs.put(
         name,
-        NodeConfig.DEFAULT.withBackground(NodeConfig.DEFAULT.background().withQuota(QUOTA / 2)));
+        NodeConfig.builder()
+            .background(BackgroundLimits.builder().quotaBytes(QUOTA / 2).build())
+            .build());
     var small = nodes.start(name);
     nodes.settle();
     for (int i = 0; i < 6; i++) {

@@ -19,7 +19,11 @@ final class AutoCompactionTest {
   private void found(HistoryRetention retention) {
     var defaults = NodeConfig.DEFAULT;
     founded =
-        TestNodes.found(3, defaults.withBackground(defaults.background().withRetention(retention)));
+        TestNodes.found(
+            3,
+            defaults.toBuilder()
+                .background(defaults.background().toBuilder().retention(retention).build())
+                .build());
   }
 
   private TestNodes nodes() {

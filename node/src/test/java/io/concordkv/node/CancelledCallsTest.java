@@ -9,6 +9,7 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Span;
+import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.MemberType;
@@ -152,8 +153,8 @@ final class CancelledCallsTest {
 
   @Test
   void a_write_that_exceeds_the_quota_does_not_outlive_its_call() {
-    var quota = NodeConfig.DEFAULT.background().withQuota(1);
-    nodes = TestNodes.found(3, NodeConfig.DEFAULT.withBackground(quota));
+    var quota = BackgroundLimits.builder().quotaBytes(1).build();
+    nodes = TestNodes.found(3, NodeConfig.builder().background(quota).build());
     var left = alone();
     left.node().write(put(), caller());
     nodes.simulation.runFor(Duration.ofMillis(300));

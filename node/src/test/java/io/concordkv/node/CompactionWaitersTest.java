@@ -26,25 +26,7 @@ final class CompactionWaitersTest {
   private final List<ConcordException> failed = new ArrayList<>();
 
   private static NodeConfig config() {
-    var usual = NodeConfig.DEFAULT;
-    return new NodeConfig(
-        usual.tick(),
-        usual.electionTicks(),
-        usual.snapshotEntries(),
-        usual.catchUpEntries(),
-        usual.catchUpBytes(),
-        usual.maxEntryBytes(),
-        usual.maxApplyLag(),
-        MAX_PENDING,
-        usual.quiesceTicks(),
-        usual.raft(),
-        usual.wal(),
-        usual.lsm(),
-        usual.mvcc(),
-        usual.watch(),
-        usual.members(),
-        usual.leaders(),
-        usual.background());
+    return NodeConfig.builder().maxPending(MAX_PENDING).build();
   }
 
   private void compact() {

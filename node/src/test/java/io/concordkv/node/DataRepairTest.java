@@ -14,7 +14,6 @@ import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.store.MvccStore.KeyspaceHash;
 import io.concordkv.mvcc.watch.WatchAnswer;
-import io.concordkv.mvcc.watch.WatchOptions;
 import io.concordkv.mvcc.watch.WatchRequest;
 import io.concordkv.mvcc.watch.WatchSink;
 import io.concordkv.node.api.Answer;
@@ -56,32 +55,34 @@ final class DataRepairTest {
   private boolean scrubs = true;
 
   private NodeConfig config() {
-    var defaults = NodeConfig.DEFAULT;
-    return new NodeConfig(
-        Duration.ofMillis(10),
-        10,
-        200,
-        50,
-        1 << 20,
-        defaults.maxEntryBytes(),
-        defaults.maxApplyLag(),
-        defaults.maxPending(),
-        defaults.quiesceTicks(),
-        defaults.raft(),
-        new WalOptions(32 << 10, Long.MAX_VALUE, 4 << 20, 16 << 20),
-        LsmOptions.of(
-            Map.of(
-                "memtable-bytes", "16KiB",
-                "block-bytes", "1KiB",
-                "level1-bytes", "64KiB",
-                "table-bytes", "16KiB",
-                "block-cache-bytes", "0",
-                "compression", "none")),
-        scrubs ? MvccOptions.DEFAULT : MvccOptions.DEFAULT.withRecentPairs(4).withLongDeletion(100),
-        WatchOptions.DEFAULT,
-        defaults.members(),
-        defaults.leaders(),
-        new BackgroundLimits(0, 64 << 10, scrubs ? 1 << 20 : 0, Duration.ofMillis(200)));
+    return NodeConfig.builder()
+        .tick(Duration.ofMillis(10))
+        .electionTicks(10)
+        .snapshotEntries(200)
+        .catchUpEntries(50)
+        .catchUpBytes(1 << 20)
+        .wal(new WalOptions(32 << 10, Long.MAX_VALUE, 4 << 20, 16 << 20))
+        .lsm(
+            LsmOptions.of(
+                Map.of(
+                    "memtable-bytes", "16KiB",
+                    "block-bytes", "1KiB",
+                    "level1-bytes", "64KiB",
+                    "table-bytes", "16KiB",
+                    "block-cache-bytes", "0",
+                    "compression", "none")))
+        .mvcc(
+            scrubs
+                ? MvccOptions.DEFAULT
+                : MvccOptions.DEFAULT.withRecentPairs(4).withLongDeletion(100))
+        .background(
+            BackgroundLimits.builder()
+                .snapshotBytesPerSecond(0)
+                .snapshotChunkBytes(64 << 10)
+                .scrubBytesPerSecond(scrubs ? 1 << 20 : 0)
+                .scrubPause(Duration.ofMillis(200))
+                .build())
+        .build();
   }
 
   private void start(int size) {

@@ -49,24 +49,7 @@ final class LargeAnswerTest {
 
   private static NodeConfig config() {
     var usual = NodeConfig.DEFAULT;
-    return new NodeConfig(
-        usual.tick(),
-        usual.electionTicks(),
-        usual.snapshotEntries(),
-        usual.catchUpEntries(),
-        usual.catchUpBytes(),
-        usual.maxEntryBytes(),
-        usual.maxApplyLag(),
-        usual.maxPending(),
-        usual.quiesceTicks(),
-        usual.raft(),
-        usual.wal(),
-        usual.lsm(),
-        usual.mvcc().withMaxAnswerBytes(ANSWER_BYTES),
-        usual.watch(),
-        usual.members(),
-        usual.leaders(),
-        usual.background());
+    return NodeConfig.builder().mvcc(usual.mvcc().withMaxAnswerBytes(ANSWER_BYTES)).build();
   }
 
   private static Operation.Put put(String key, int bytes) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /// limits of their own.
 final class LargeRequestTest {
   private static final int LARGEST = NodeConfig.MAX_REQUEST_BYTES;
-  private static final NodeConfig LARGE = NodeConfig.DEFAULT.withRequests(LARGEST, 128);
+  private static final NodeConfig LARGE = NodeConfig.builder().acceptRequests(LARGEST, 128).build();
 
   private final TestNodes nodes = TestNodes.found(3, NodeConfig.DEFAULT);
 

@@ -24,7 +24,7 @@ class LeaderRulesTest {
   private static final NodeConfig PLAIN = NodeConfig.DEFAULT;
 
   private static NodeConfig priority(int priority) {
-    return PLAIN.withLeaders(new LeaderRules(0, priority));
+    return PLAIN.toBuilder().leaders(new LeaderRules(0, priority)).build();
   }
 
   private static List<Object> read(TestNodes nodes, TestNodes.One at) {
@@ -81,7 +81,7 @@ class LeaderRulesTest {
 
   @Test
   void a_learner_that_keeps_up_gets_its_vote_without_being_told() {
-    var nodes = TestNodes.found(1, PLAIN.withMembers(new MemberRules(true, 1, 10)));
+    var nodes = TestNodes.found(1, PLAIN.toBuilder().members(new MemberRules(true, 1, 10)).build());
     var first = nodes.leader();
     for (int i = 0; i < 30; i++) {
       nodes.put(first, "k" + i);
@@ -112,7 +112,7 @@ class LeaderRulesTest {
 
   @Test
   void under_a_lease_a_leader_reads_without_the_others_and_no_longer() {
-    var nodes = TestNodes.found(3, PLAIN.withLeaders(new LeaderRules(10, 10)));
+    var nodes = TestNodes.found(3, PLAIN.toBuilder().leaders(new LeaderRules(10, 10)).build());
     nodes.put(nodes.leader(), "k");
     nodes.simulation.runFor(Duration.ofSeconds(1));
     var leader = nodes.leader();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Result;
+import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.NodeConfig;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -16,8 +17,9 @@ final class LeaseCheckpointsTest {
   private final TestNodes nodes =
       TestNodes.found(
           3,
-          NodeConfig.DEFAULT.withBackground(
-              NodeConfig.DEFAULT.background().withLeaseCheckpoints(true)));
+          NodeConfig.builder()
+              .background(BackgroundLimits.builder().leaseCheckpoints(true).build())
+              .build());
 
   private void grant() {
     nodes.<Result>ask(reply -> nodes.leader().node().grantLease(LEASE, TTL_MINUTES * 60L, reply));

@@ -24,7 +24,11 @@ final class MemberComparisonTest {
   private static TestNodes found(ComparisonRules rules) {
     var config = NodeConfig.DEFAULT;
     var nodes =
-        TestNodes.found(3, config.withBackground(config.background().withComparison(rules)));
+        TestNodes.found(
+            3,
+            config.toBuilder()
+                .background(config.background().toBuilder().comparison(rules).build())
+                .build());
     nodes.put(nodes.leader(), "a");
     nodes.put(nodes.leader(), "a");
     nodes.settle();

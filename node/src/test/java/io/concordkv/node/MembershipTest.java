@@ -22,33 +22,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class MembershipTest {
-  static final NodeConfig SMALL_LOG = small(NodeConfig.DEFAULT);
+  static final NodeConfig SMALL_LOG = small();
 
   /// With so few log entries in memory that a late member needs a snapshot.
-  private static NodeConfig small(NodeConfig config) {
-    return new NodeConfig(
-        config.tick(),
-        config.electionTicks(),
-        10,
-        0,
-        0,
-        config.maxEntryBytes(),
-        config.maxApplyLag(),
-        config.maxPending(),
-        config.quiesceTicks(),
-        config.raft(),
-        config.wal(),
-        config.lsm(),
-        config.mvcc(),
-        config.watch(),
-        config.members(),
-        config.leaders(),
-        config.background());
+  private static NodeConfig small() {
+    return NodeConfig.builder().snapshotEntries(10).catchUpEntries(0).catchUpBytes(0).build();
   }
 
   /// With room for two learners.
   private static final NodeConfig LEARNERS =
-      NodeConfig.DEFAULT.withMembers(new MemberRules(true, 2, 0));
+      NodeConfig.builder().members(new MemberRules(true, 2, 0)).build();
 
   private TestNodes nodes = TestNodes.found(1, NodeConfig.DEFAULT);
 

@@ -33,8 +33,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Replicas of keyspaces while members join, leave and die.
 final class PlacementDriverTest {
   private static final NodeConfig CONFIG =
-      NodeConfig.DEFAULT.withMembers(
-          new MemberRules(true, 1, 0, Duration.ofSeconds(20), BalancingStrategy.LOAD));
+      NodeConfig.builder()
+          .members(new MemberRules(true, 1, 0, Duration.ofSeconds(20), BalancingStrategy.LOAD))
+          .build();
 
   private TestNodes nodes = TestNodes.found(3, CONFIG);
   private final TreeSet<String> names = new TreeSet<>(List.of("n0", "n1", "n2"));

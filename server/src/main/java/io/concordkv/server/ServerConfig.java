@@ -5,8 +5,8 @@ import io.concordkv.server.auth.AuthOptions;
 import io.concordkv.server.keyspace.KeyspaceRules;
 import io.concordkv.server.secure.ServerTls;
 import io.concordkv.server.wire.RequestLimits;
+import io.concordkv.server.wire.SettingValue;
 import io.concordkv.server.wire.SlowCallRules;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 /// @param httpRules rules for HTTP requests
 /// @param keyspaces how calls select a keyspace
 /// @param slowCalls the calls that the log reports as slow
+/// @param settings all settings that the server was started with, for display
 public record ServerConfig(
     List<ListenAddress> listen,
     List<ListenAddress> http,
@@ -37,10 +38,12 @@ public record ServerConfig(
     AuthOptions auth,
     HttpRules httpRules,
     KeyspaceRules keyspaces,
-    SlowCallRules slowCalls) {
+    SlowCallRules slowCalls,
+    List<SettingValue> settings) {
   public ServerConfig {
     listen = List.copyOf(listen);
     http = List.copyOf(http);
+    settings = List.copyOf(settings);
     Check.that(!listen.isEmpty(), "a server needs a listen address");
     Check.that(
         tls != null
@@ -49,193 +52,102 @@ public record ServerConfig(
     Check.that(electionTimeout.isPositive(), "the election timeout must be positive");
   }
 
-  /// Uses the default rules for HTTP.
-  public ServerConfig(
-      List<ListenAddress> listen,
-      List<ListenAddress> http,
-      RequestLimits limits,
-      ConnectionRules connections,
-      Duration electionTimeout,
-      Duration drain,
-      @Nullable ServerTls tls,
-      AuthOptions auth) {
-    this(
-        listen,
-        http,
-        limits,
-        connections,
-        electionTimeout,
-        drain,
-        tls,
-        auth,
-        HttpRules.DEFAULT,
-        KeyspaceRules.DEFAULT,
-        SlowCallRules.DEFAULT);
+  /// Returns a builder with the default values.
+  public static Builder builder() {
+    return new Builder();
   }
 
-  /// Uses the default connection limits, no additional HTTP addresses and no TLS.
-  public ServerConfig(
-      List<ListenAddress> listen, RequestLimits limits, Duration electionTimeout, Duration drain) {
-    this(
-        listen,
-        List.of(),
-        limits,
-        ConnectionRules.DEFAULT,
-        electionTimeout,
-        drain,
-        null,
-        AuthOptions.DEFAULT);
-  }
+  /// Each method sets the component of the same name. [#build] checks the values.
+  public static final class Builder {
+    private List<ListenAddress> listen = List.of();
+    private List<ListenAddress> http = List.of();
+    private RequestLimits limits = RequestLimits.DEFAULT;
+    private ConnectionRules connections = ConnectionRules.DEFAULT;
+    private Duration electionTimeout = Duration.ofSeconds(1);
+    private Duration drain = Duration.ofSeconds(2);
+    private @Nullable ServerTls tls;
+    private AuthOptions auth = AuthOptions.DEFAULT;
+    private HttpRules httpRules = HttpRules.DEFAULT;
+    private KeyspaceRules keyspaces = KeyspaceRules.DEFAULT;
+    private SlowCallRules slowCalls = SlowCallRules.DEFAULT;
+    private List<SettingValue> settings = List.of();
 
-  /// @param tls certificates for the secure addresses; null if there are none
-  public static ServerConfig of(List<ListenAddress> listen, @Nullable ServerTls tls) {
-    return new ServerConfig(
-        listen,
-        List.of(),
-        RequestLimits.DEFAULT,
-        ConnectionRules.DEFAULT,
-        Duration.ofSeconds(1),
-        Duration.ofSeconds(2),
-        tls,
-        AuthOptions.DEFAULT);
-  }
+    private Builder() {}
 
-  public static ServerConfig at(InetSocketAddress... listen) {
-    return of(Stream.of(listen).map(ListenAddress::plain).toList(), null);
-  }
+    public Builder listen(List<ListenAddress> listen) {
+      this.listen = listen;
+      return this;
+    }
 
-  public ServerConfig withHttp(List<ListenAddress> http) {
-    return new ServerConfig(
-        listen,
-        http,
-        limits,
-        connections,
-        electionTimeout,
-        drain,
-        tls,
-        auth,
-        httpRules,
-        keyspaces,
-        slowCalls);
-  }
+    public Builder http(List<ListenAddress> http) {
+      this.http = http;
+      return this;
+    }
 
-  public ServerConfig withLimits(RequestLimits limits) {
-    return new ServerConfig(
-        listen,
-        http,
-        limits,
-        connections,
-        electionTimeout,
-        drain,
-        tls,
-        auth,
-        httpRules,
-        keyspaces,
-        slowCalls);
-  }
+    public Builder limits(RequestLimits limits) {
+      this.limits = limits;
+      return this;
+    }
 
-  public ServerConfig withConnections(ConnectionRules connections) {
-    return new ServerConfig(
-        listen,
-        http,
-        limits,
-        connections,
-        electionTimeout,
-        drain,
-        tls,
-        auth,
-        httpRules,
-        keyspaces,
-        slowCalls);
-  }
+    public Builder connections(ConnectionRules connections) {
+      this.connections = connections;
+      return this;
+    }
 
-  public ServerConfig withElectionTimeout(Duration electionTimeout) {
-    return new ServerConfig(
-        listen,
-        http,
-        limits,
-        connections,
-        electionTimeout,
-        drain,
-        tls,
-        auth,
-        httpRules,
-        keyspaces,
-        slowCalls);
-  }
+    public Builder electionTimeout(Duration electionTimeout) {
+      this.electionTimeout = electionTimeout;
+      return this;
+    }
 
-  public ServerConfig withAuth(AuthOptions auth) {
-    return new ServerConfig(
-        listen,
-        http,
-        limits,
-        connections,
-        electionTimeout,
-        drain,
-        tls,
-        auth,
-        httpRules,
-        keyspaces,
-        slowCalls);
-  }
+    public Builder drain(Duration drain) {
+      this.drain = drain;
+      return this;
+    }
 
-  public ServerConfig withHttpRules(HttpRules httpRules) {
-    return new ServerConfig(
-        listen,
-        http,
-        limits,
-        connections,
-        electionTimeout,
-        drain,
-        tls,
-        auth,
-        httpRules,
-        keyspaces,
-        slowCalls);
-  }
+    public Builder tls(@Nullable ServerTls tls) {
+      this.tls = tls;
+      return this;
+    }
 
-  public ServerConfig withListen(List<ListenAddress> listen) {
-    return new ServerConfig(
-        listen,
-        http,
-        limits,
-        connections,
-        electionTimeout,
-        drain,
-        tls,
-        auth,
-        httpRules,
-        keyspaces,
-        slowCalls);
-  }
+    public Builder auth(AuthOptions auth) {
+      this.auth = auth;
+      return this;
+    }
 
-  public ServerConfig withKeyspaces(KeyspaceRules keyspaces) {
-    return new ServerConfig(
-        listen,
-        http,
-        limits,
-        connections,
-        electionTimeout,
-        drain,
-        tls,
-        auth,
-        httpRules,
-        keyspaces,
-        slowCalls);
-  }
+    public Builder httpRules(HttpRules httpRules) {
+      this.httpRules = httpRules;
+      return this;
+    }
 
-  public ServerConfig withSlowCalls(SlowCallRules slowCalls) {
-    return new ServerConfig(
-        listen,
-        http,
-        limits,
-        connections,
-        electionTimeout,
-        drain,
-        tls,
-        auth,
-        httpRules,
-        keyspaces,
-        slowCalls);
+    public Builder keyspaces(KeyspaceRules keyspaces) {
+      this.keyspaces = keyspaces;
+      return this;
+    }
+
+    public Builder slowCalls(SlowCallRules slowCalls) {
+      this.slowCalls = slowCalls;
+      return this;
+    }
+
+    public Builder settings(List<SettingValue> settings) {
+      this.settings = settings;
+      return this;
+    }
+
+    public ServerConfig build() {
+      return new ServerConfig(
+          listen,
+          http,
+          limits,
+          connections,
+          electionTimeout,
+          drain,
+          tls,
+          auth,
+          httpRules,
+          keyspaces,
+          slowCalls,
+          settings);
+    }
   }
 }

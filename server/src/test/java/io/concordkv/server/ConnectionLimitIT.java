@@ -49,9 +49,9 @@ final class ConnectionLimitIT {
             NodeConfig.DEFAULT,
             config ->
                 config
-                    .withListen(listen)
-                    .withHttp(List.of(any))
-                    .withHttpRules(HttpRules.DEFAULT.withListen(List.of(any))));
+                    .listen(listen)
+                    .http(List.of(any))
+                    .httpRules(HttpRules.DEFAULT.withListen(List.of(any))));
     probes = loopback(server.httpPort());
     clients =
         List.of(

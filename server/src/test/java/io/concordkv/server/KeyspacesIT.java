@@ -87,13 +87,13 @@ final class KeyspacesIT {
             NodeConfig.DEFAULT,
             config ->
                 config
-                    .withListen(
+                    .listen(
                         List.of(
-                            config.listen().getFirst(),
+                            config.build().listen().getFirst(),
                             ListenAddress.plain(
                                     new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                                 .withKeyspace("listening")))
-                    .withKeyspaces(new KeyspaceRules("kv.example", null)));
+                    .keyspaces(new KeyspaceRules("kv.example", null)));
     channel = channel(server.port(), "");
   }
 

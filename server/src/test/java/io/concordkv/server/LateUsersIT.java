@@ -64,7 +64,7 @@ final class LateUsersIT {
   void the_first_users_of_the_cluster_end_the_access_of_earlier_clients(
       int shards, @TempDir Path own) {
     var auth = new AuthOptions(4, Duration.ofHours(1), null);
-    try (var other = LiveServer.open(own, NodeConfig.DEFAULT, config -> config.withAuth(auth))) {
+    try (var other = LiveServer.open(own, NodeConfig.DEFAULT, config -> config.auth(auth))) {
       var to = channelTo(other.port()).build();
       try {
         var closed = KeyspaceSettings.newBuilder().setClosed(true).setTransactions(true);

@@ -53,7 +53,7 @@ public final class LiveServer implements AutoCloseable {
 
   /// Starts both and waits until the node is ready.
   public static LiveServer open(
-      Path directory, NodeConfig config, UnaryOperator<ServerConfig> change) {
+      Path directory, NodeConfig config, UnaryOperator<ServerConfig.Builder> change) {
     var members = Map.of(NAME, List.of(PEER_URL));
     return start(directory, config, change, NAME, members, (_, _) -> new SilentTransport()).ready();
   }
@@ -125,7 +125,7 @@ public final class LiveServer implements AutoCloseable {
   }
 
   /// Starts both. The second member of the cluster never runs, so no write succeeds.
-  static LiveServer withoutQuorum(Path directory, UnaryOperator<ServerConfig> change) {
+  static LiveServer withoutQuorum(Path directory, UnaryOperator<ServerConfig.Builder> change) {
     var members = Map.of(NAME, List.of(PEER_URL), "absent", List.of(OTHER_PEER_URL));
     return start(
         directory, NodeConfig.DEFAULT, change, NAME, members, (_, _) -> new SilentTransport());
@@ -134,7 +134,7 @@ public final class LiveServer implements AutoCloseable {
   private static LiveServer start(
       Path directory,
       NodeConfig config,
-      UnaryOperator<ServerConfig> change,
+      UnaryOperator<ServerConfig.Builder> change,
       String name,
       Map<String, List<String>> members,
       BiFunction<Long, Scheduler, Transport> transport) {
@@ -145,7 +145,8 @@ public final class LiveServer implements AutoCloseable {
     var loop = IoLoop.open(opened::completeExceptionally);
     var env = RealEnv.on(loop, directory, "node", opened::completeExceptionally);
     var listen = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    var edge = change.apply(ServerConfig.at(listen));
+    var edge =
+        change.apply(ServerConfig.builder().listen(List.of(ListenAddress.plain(listen)))).build();
     var measured = new MeasuredEnv(env, edge.httpRules().metrics());
     env.loop()
         .post(() ->

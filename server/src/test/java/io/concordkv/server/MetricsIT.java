@@ -48,7 +48,7 @@ final class MetricsIT {
     var metrics = new MemberMetrics();
     var rules = new HttpRules(List.of(), List.of(), true, false, true, metrics, List.of());
     try (var server =
-        LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.withHttpRules(rules))) {
+        LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.httpRules(rules))) {
       var before = scrape(server);
       assertThat(before).containsKeys(EXPECTED.toArray(String[]::new));
       assertThat(before).containsEntry("etcd_server_has_leader", 1.0);
@@ -81,7 +81,7 @@ final class MetricsIT {
         new HttpRules(List.of(), List.of(), true, false, false, new MemberMetrics(), List.of());
     var create = "{\"create_request\":{\"key\":\"YQ==\"}}".getBytes(StandardCharsets.UTF_8);
     try (var server =
-        LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.withHttpRules(rules))) {
+        LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.httpRules(rules))) {
       var watch = HttpConversation.open(server.port(), "POST", "/v3/watch", Map.of(), create);
       assertThat(watch.begin().line()).contains("created");
       put(server, "{\"key\":\"YQ==\",\"value\":\"YWJj\"}", 200);

@@ -41,7 +41,7 @@ final class NetworkLimitsIT {
   void open(@TempDir Path directory) {
     var usual = RequestLimits.DEFAULT;
     var limits = new RequestLimits(usual.requestBytes(), MANY_OPERATIONS, usual.quotaBytes());
-    server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.withLimits(limits));
+    server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.limits(limits));
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", server.port())
             .maxInboundMetadataSize(NetworkLimits.GRPC_HEADER_BYTES)

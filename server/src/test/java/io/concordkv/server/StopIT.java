@@ -10,7 +10,6 @@ import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.StatusRequest;
-import io.concordkv.server.wire.RequestLimits;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
@@ -54,8 +53,7 @@ final class StopIT {
   }
 
   /// Shortens the time limit for pending calls.
-  private static ServerConfig impatient(ServerConfig config) {
-    return new ServerConfig(
-        config.listen(), RequestLimits.DEFAULT, config.electionTimeout(), Duration.ofMillis(50));
+  private static ServerConfig.Builder impatient(ServerConfig.Builder config) {
+    return config.drain(Duration.ofMillis(50));
   }
 }

@@ -92,9 +92,9 @@ final class TenantAccessIT {
             NodeConfig.DEFAULT,
             config ->
                 config
-                    .withListen(List.of(port, port.withKeyspace("ported")))
-                    .withAuth(new AuthOptions(4, Duration.ofHours(1), null))
-                    .withKeyspaces(new KeyspaceRules("kv.example", null, true, true)));
+                    .listen(List.of(port, port.withKeyspace("ported")))
+                    .auth(new AuthOptions(4, Duration.ofHours(1), null))
+                    .keyspaces(new KeyspaceRules("kv.example", null, true, true)));
     channel = channelTo(server.port()).build();
     ported = channelTo(server.port("ported")).build();
     enableUsers(channel, "cluster");

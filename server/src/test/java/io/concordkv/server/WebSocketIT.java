@@ -35,7 +35,7 @@ final class WebSocketIT {
     client = HttpClient.newHttpClient();
     var rules =
         new HttpRules(List.of(PAGE), List.of(), true, false, false, new MemberMetrics(), List.of());
-    server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.withHttpRules(rules));
+    server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.httpRules(rules));
   }
 
   @AfterAll

@@ -164,37 +164,35 @@ final class RunningServer implements AutoCloseable {
       ServerOptions options, int requestBytes, MemoryBudget memory) {
     var base = NodeConfig.DEFAULT;
     var config =
-        new NodeConfig(
-            options.heartbeat(),
-            Math.toIntExact(options.election().toNanos() / options.heartbeat().toNanos()),
-            options.snapshotEntries(),
-            options.catchUpEntries(),
-            base.catchUpBytes(),
-            base.maxEntryBytes(),
-            base.maxApplyLag(),
-            base.maxPending(),
-            base.quiesceTicks(),
-            base.raft(),
-            base.wal(),
-            base.lsm(),
-            base.mvcc().withMaxAnswerBytes(memory.limitBytes(MemoryUse.ANSWERS)),
-            base.watch().withProgressInterval(options.watchProgress()),
-            new MemberRules(
-                options.strictReconfigCheck(),
-                options.maxLearners(),
-                options.promotionMargin(),
-                options.keyspaces().placement().replaceAfter(),
-                options.keyspaces().placement().balancing()),
-            new LeaderRules(
-                options.leaseDriftPercent(),
-                options.electionPriority(),
-                options.keyspaces().deadlocks()),
-            base.background()
-                .withRetention(options.retention())
-                .withComparison(options.comparison())
-                .withLeaseCheckpoints(options.leaseCheckpoints())
-                .withQuota(Math.max(0, options.quotaBytes())));
-    return config.withRequests(requestBytes, options.maxTxnOperations());
+        NodeConfig.builder()
+            .tick(options.heartbeat())
+            .electionTicks(
+                Math.toIntExact(options.election().toNanos() / options.heartbeat().toNanos()))
+            .snapshotEntries(options.snapshotEntries())
+            .catchUpEntries(options.catchUpEntries())
+            .mvcc(base.mvcc().withMaxAnswerBytes(memory.limitBytes(MemoryUse.ANSWERS)))
+            .watch(base.watch().withProgressInterval(options.watchProgress()))
+            .members(
+                new MemberRules(
+                    options.strictReconfigCheck(),
+                    options.maxLearners(),
+                    options.promotionMargin(),
+                    options.keyspaces().placement().replaceAfter(),
+                    options.keyspaces().placement().balancing()))
+            .leaders(
+                new LeaderRules(
+                    options.leaseDriftPercent(),
+                    options.electionPriority(),
+                    options.keyspaces().deadlocks()))
+            .background(
+                base.background().toBuilder()
+                    .retention(options.retention())
+                    .comparison(options.comparison())
+                    .leaseCheckpoints(options.leaseCheckpoints())
+                    .quotaBytes(Math.max(0, options.quotaBytes()))
+                    .build())
+            .build();
+    return config.toBuilder().acceptRequests(requestBytes, options.maxTxnOperations()).build();
   }
 
   private static ServerConfig serverConfig(
@@ -206,20 +204,23 @@ final class RunningServer implements AutoCloseable {
             options.quotaBytes() == 0 ? RequestLimits.DEFAULT.quotaBytes() : options.quotaBytes());
     var gateway = options.listenGateway();
     var probes = options.listenHttp().stream().filter(url -> !gateway.contains(url)).toList();
-    return ServerConfig.of(ListenAddresses.ofClients(options), tls)
-        .withHttp(ListenAddresses.ofClients(probes))
-        .withLimits(limits)
-        .withConnections(options.connections())
-        .withAuth(options.auth())
-        .withHttpRules(options.http().withListen(ListenAddresses.ofClients(gateway)))
-        .withKeyspaces(
+    return ServerConfig.builder()
+        .listen(ListenAddresses.ofClients(options))
+        .tls(tls)
+        .http(ListenAddresses.ofClients(probes))
+        .limits(limits)
+        .connections(options.connections())
+        .auth(options.auth())
+        .httpRules(options.http().withListen(ListenAddresses.ofClients(gateway)))
+        .keyspaces(
             new KeyspaceRules(
                 options.keyspaces().domain(),
                 ClientTls.dialing(options),
                 options.keyspaces().closeNew(),
                 options.keyspaces().exclusivePorts()))
-        .withElectionTimeout(options.election())
-        .withSlowCalls(options.logging().slowCalls());
+        .electionTimeout(options.election())
+        .slowCalls(options.logging().slowCalls())
+        .build();
   }
 
   long member() {

@@ -26,26 +26,7 @@ public record BackgroundLimits(
     long quotaBytes,
     ComparisonRules comparison,
     boolean leaseCheckpoints) {
-  public static final BackgroundLimits DEFAULT =
-      new BackgroundLimits(
-          128 << 20, ShardStateMachine.MAX_CHUNK_BYTES, 8 << 20, Duration.ofHours(1));
-
-  /// Keeps the whole history.
-  public BackgroundLimits(
-      long snapshotBytesPerSecond,
-      int snapshotChunkBytes,
-      long scrubBytesPerSecond,
-      Duration scrubPause) {
-    this(
-        snapshotBytesPerSecond,
-        snapshotChunkBytes,
-        scrubBytesPerSecond,
-        scrubPause,
-        new HistoryRetention.All(),
-        0,
-        ComparisonRules.NONE,
-        false);
-  }
+  public static final BackgroundLimits DEFAULT = builder().build();
 
   public BackgroundLimits {
     Check.that(snapshotBytesPerSecond >= 0 && scrubBytesPerSecond >= 0, "a rate is not negative");
@@ -57,51 +38,88 @@ public record BackgroundLimits(
         0);
   }
 
-  public BackgroundLimits withRetention(HistoryRetention retention) {
-    return new BackgroundLimits(
-        snapshotBytesPerSecond,
-        snapshotChunkBytes,
-        scrubBytesPerSecond,
-        scrubPause,
-        retention,
-        quotaBytes,
-        comparison,
-        leaseCheckpoints);
+  /// Returns a builder with the default values.
+  public static Builder builder() {
+    return new Builder();
   }
 
-  public BackgroundLimits withComparison(ComparisonRules comparison) {
-    return new BackgroundLimits(
-        snapshotBytesPerSecond,
-        snapshotChunkBytes,
-        scrubBytesPerSecond,
-        scrubPause,
-        retention,
-        quotaBytes,
-        comparison,
-        leaseCheckpoints);
+  /// Returns a builder with these values.
+  public Builder toBuilder() {
+    var copy = new Builder();
+    copy.snapshotBytesPerSecond = snapshotBytesPerSecond;
+    copy.snapshotChunkBytes = snapshotChunkBytes;
+    copy.scrubBytesPerSecond = scrubBytesPerSecond;
+    copy.scrubPause = scrubPause;
+    copy.retention = retention;
+    copy.quotaBytes = quotaBytes;
+    copy.comparison = comparison;
+    copy.leaseCheckpoints = leaseCheckpoints;
+    return copy;
   }
 
-  public BackgroundLimits withLeaseCheckpoints(boolean leaseCheckpoints) {
-    return new BackgroundLimits(
-        snapshotBytesPerSecond,
-        snapshotChunkBytes,
-        scrubBytesPerSecond,
-        scrubPause,
-        retention,
-        quotaBytes,
-        comparison,
-        leaseCheckpoints);
-  }
+  /// Each method sets the component of the same name. [#build] checks the values.
+  public static final class Builder {
+    private long snapshotBytesPerSecond = 128 << 20;
+    private int snapshotChunkBytes = ShardStateMachine.MAX_CHUNK_BYTES;
+    private long scrubBytesPerSecond = 8 << 20;
+    private Duration scrubPause = Duration.ofHours(1);
+    private HistoryRetention retention = new HistoryRetention.All();
+    private long quotaBytes;
+    private ComparisonRules comparison = ComparisonRules.NONE;
+    private boolean leaseCheckpoints;
 
-  public BackgroundLimits withQuota(long quotaBytes) {
-    return new BackgroundLimits(
-        snapshotBytesPerSecond,
-        snapshotChunkBytes,
-        scrubBytesPerSecond,
-        scrubPause,
-        retention,
-        quotaBytes,
-        comparison,
-        leaseCheckpoints);
+    private Builder() {}
+
+    public Builder snapshotBytesPerSecond(long snapshotBytesPerSecond) {
+      this.snapshotBytesPerSecond = snapshotBytesPerSecond;
+      return this;
+    }
+
+    public Builder snapshotChunkBytes(int snapshotChunkBytes) {
+      this.snapshotChunkBytes = snapshotChunkBytes;
+      return this;
+    }
+
+    public Builder scrubBytesPerSecond(long scrubBytesPerSecond) {
+      this.scrubBytesPerSecond = scrubBytesPerSecond;
+      return this;
+    }
+
+    public Builder scrubPause(Duration scrubPause) {
+      this.scrubPause = scrubPause;
+      return this;
+    }
+
+    public Builder retention(HistoryRetention retention) {
+      this.retention = retention;
+      return this;
+    }
+
+    public Builder quotaBytes(long quotaBytes) {
+      this.quotaBytes = quotaBytes;
+      return this;
+    }
+
+    public Builder comparison(ComparisonRules comparison) {
+      this.comparison = comparison;
+      return this;
+    }
+
+    public Builder leaseCheckpoints(boolean leaseCheckpoints) {
+      this.leaseCheckpoints = leaseCheckpoints;
+      return this;
+    }
+
+    public BackgroundLimits build() {
+      return new BackgroundLimits(
+          snapshotBytesPerSecond,
+          snapshotChunkBytes,
+          scrubBytesPerSecond,
+          scrubPause,
+          retention,
+          quotaBytes,
+          comparison,
+          leaseCheckpoints);
+    }
   }
 }

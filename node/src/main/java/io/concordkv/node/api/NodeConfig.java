@@ -46,7 +46,7 @@ public record NodeConfig(
     MemberRules members,
     LeaderRules leaders,
     BackgroundLimits background) {
-  /// The largest request limit that [#withRequests] accepts.
+  /// The largest request limit that [Builder#acceptRequests] accepts.
   public static final int MAX_REQUEST_BYTES = 64 << 20;
 
   /// The maximum number of operations in a transaction, including nested ones. Members apply them
@@ -73,25 +73,7 @@ public record NodeConfig(
   public static final int MAX_ENTRY_BYTES =
       MAX_REQUEST_BYTES + COMMAND_BYTES + OPERATION_BYTES * MAX_OPERATIONS;
 
-  public static final NodeConfig DEFAULT =
-      new NodeConfig(
-          Duration.ofMillis(100),
-          10,
-          100_000,
-          5_000,
-          32 << 20,
-          (3 << 20) / 2 + (64 << 10),
-          5_000,
-          50_000,
-          0,
-          RaftOptions.DEFAULT,
-          WalOptions.DEFAULT,
-          LsmOptions.DEFAULT,
-          MvccOptions.DEFAULT,
-          WatchOptions.DEFAULT,
-          MemberRules.DEFAULT,
-          LeaderRules.DEFAULT,
-          BackgroundLimits.DEFAULT);
+  public static final NodeConfig DEFAULT = builder().build();
 
   public NodeConfig {
     Check.that(tick.toMillis() > 0, "a tick takes at least a millisecond");
@@ -104,87 +86,6 @@ public record NodeConfig(
         "quiescence takes longer than a heartbeat");
   }
 
-  public NodeConfig withMembers(MemberRules members) {
-    return with(maxEntryBytes, catchUpBytes, raft, watch, members, leaders, background);
-  }
-
-  public NodeConfig withLeaders(LeaderRules leaders) {
-    return with(maxEntryBytes, catchUpBytes, raft, watch, members, leaders, background);
-  }
-
-  public NodeConfig withBackground(BackgroundLimits background) {
-    return with(maxEntryBytes, catchUpBytes, raft, watch, members, leaders, background);
-  }
-
-  /// Accepts requests of up to `bytes`, with up to `operations` in a transaction. The limits of
-  /// messages between members and of watch responses grow accordingly.
-  public NodeConfig withRequests(int bytes, int operations) {
-    Check.that(
-        bytes <= MAX_REQUEST_BYTES && operations <= MAX_OPERATIONS,
-        "requests of %d bytes and %d operations are more than any node takes",
-        bytes,
-        operations);
-    int entryBytes = Math.max(maxEntryBytes, bytes + COMMAND_BYTES + OPERATION_BYTES * operations);
-    long several = 4L * bytes;
-    return with(
-        entryBytes,
-        Math.max(catchUpBytes, several),
-        raft.withMaxUncommittedBytes(Math.max(raft.maxUncommittedBytes(), several)),
-        watch.withMaxResponseBytes(bytes + ANSWER_BYTES),
-        members,
-        leaders,
-        background);
-  }
-
-  public NodeConfig withSizes(RaftOptions raft, WalOptions wal, LsmOptions lsm) {
-    return new NodeConfig(
-        tick,
-        electionTicks,
-        snapshotEntries,
-        catchUpEntries,
-        catchUpBytes,
-        maxEntryBytes,
-        maxApplyLag,
-        maxPending,
-        quiesceTicks,
-        raft,
-        wal,
-        lsm,
-        mvcc,
-        watch,
-        members,
-        leaders,
-        background);
-  }
-
-  private NodeConfig with(
-      int maxEntryBytes,
-      long catchUpBytes,
-      RaftOptions raft,
-      WatchOptions watch,
-      MemberRules members,
-      LeaderRules leaders,
-      BackgroundLimits background) {
-    return new NodeConfig(
-        tick,
-        electionTicks,
-        snapshotEntries,
-        catchUpEntries,
-        catchUpBytes,
-        maxEntryBytes,
-        maxApplyLag,
-        maxPending,
-        quiesceTicks,
-        raft,
-        wal,
-        lsm,
-        mvcc,
-        watch,
-        members,
-        leaders,
-        background);
-  }
-
   /// The settings for the shard of a keyspace beside the default one. There may be thousands, most
   /// of them small and idle, so an idle one quiesces.
   public NodeConfig of(KeyspaceSettings keyspace) {
@@ -194,25 +95,18 @@ public record NodeConfig(
             Math.min(memtables.bytes(), keyspace.flushBytes()),
             memtables.most(),
             memtables.layout());
-    return new NodeConfig(
-        tick,
-        electionTicks,
-        snapshotEntries,
-        catchUpEntries,
-        catchUpBytes,
-        maxEntryBytes,
-        maxApplyLag,
-        maxPending,
-        quiesceTicks > 0 ? quiesceTicks : Math.max(electionTicks, raft.heartbeatTicks() + 1),
-        raft,
-        wal,
-        new LsmOptions(smaller, lsm.tables(), lsm.values(), lsm.compaction(), lsm.cache()),
-        mvcc.withRecentPairs(Math.min(mvcc.recentPairs(), SMALL_RECENT_PAIRS)),
-        watch,
+    return toBuilder()
+        .quiesceTicks(
+            quiesceTicks > 0 ? quiesceTicks : Math.max(electionTicks, raft.heartbeatTicks() + 1))
+        .lsm(new LsmOptions(smaller, lsm.tables(), lsm.values(), lsm.compaction(), lsm.cache()))
+        .mvcc(mvcc.withRecentPairs(Math.min(mvcc.recentPairs(), SMALL_RECENT_PAIRS)))
         // Its members never publish themselves.
-        new MemberRules(false, members.maxLearners(), members.promotionMargin()),
-        leaders,
-        keyspace.quotaBytes() == 0 ? background : background.withQuota(keyspace.quotaBytes()));
+        .members(new MemberRules(false, members.maxLearners(), members.promotionMargin()))
+        .background(
+            keyspace.quotaBytes() == 0
+                ? background
+                : background.toBuilder().quotaBytes(keyspace.quotaBytes()).build())
+        .build();
   }
 
   /// The settings that the groups of `member` share.
@@ -256,5 +150,178 @@ public record NodeConfig(
   /// The minimum TTL of a lease in seconds: longer than an election.
   public long minLeaseSeconds() {
     return Math.ceilDiv(electionTimeout().toMillis() * 3 / 2, 1000);
+  }
+
+  /// Returns a builder with the default values.
+  public static Builder builder() {
+    return new Builder();
+  }
+
+  /// Returns a builder with these values.
+  public Builder toBuilder() {
+    var copy = new Builder();
+    copy.tick = tick;
+    copy.electionTicks = electionTicks;
+    copy.snapshotEntries = snapshotEntries;
+    copy.catchUpEntries = catchUpEntries;
+    copy.catchUpBytes = catchUpBytes;
+    copy.maxEntryBytes = maxEntryBytes;
+    copy.maxApplyLag = maxApplyLag;
+    copy.maxPending = maxPending;
+    copy.quiesceTicks = quiesceTicks;
+    copy.raft = raft;
+    copy.wal = wal;
+    copy.lsm = lsm;
+    copy.mvcc = mvcc;
+    copy.watch = watch;
+    copy.members = members;
+    copy.leaders = leaders;
+    copy.background = background;
+    return copy;
+  }
+
+  /// Each method sets the component of the same name. [#build] checks the values.
+  public static final class Builder {
+    private Duration tick = Duration.ofMillis(100);
+    private int electionTicks = 10;
+    private long snapshotEntries = 100_000;
+    private long catchUpEntries = 5_000;
+    private long catchUpBytes = 32 << 20;
+    private int maxEntryBytes = (3 << 20) / 2 + (64 << 10);
+    private long maxApplyLag = 5_000;
+    private int maxPending = 50_000;
+    private int quiesceTicks;
+    private RaftOptions raft = RaftOptions.DEFAULT;
+    private WalOptions wal = WalOptions.DEFAULT;
+    private LsmOptions lsm = LsmOptions.DEFAULT;
+    private MvccOptions mvcc = MvccOptions.DEFAULT;
+    private WatchOptions watch = WatchOptions.DEFAULT;
+    private MemberRules members = MemberRules.DEFAULT;
+    private LeaderRules leaders = LeaderRules.DEFAULT;
+    private BackgroundLimits background = BackgroundLimits.DEFAULT;
+
+    private Builder() {}
+
+    public Builder tick(Duration tick) {
+      this.tick = tick;
+      return this;
+    }
+
+    public Builder electionTicks(int electionTicks) {
+      this.electionTicks = electionTicks;
+      return this;
+    }
+
+    public Builder snapshotEntries(long snapshotEntries) {
+      this.snapshotEntries = snapshotEntries;
+      return this;
+    }
+
+    public Builder catchUpEntries(long catchUpEntries) {
+      this.catchUpEntries = catchUpEntries;
+      return this;
+    }
+
+    public Builder catchUpBytes(long catchUpBytes) {
+      this.catchUpBytes = catchUpBytes;
+      return this;
+    }
+
+    public Builder maxEntryBytes(int maxEntryBytes) {
+      this.maxEntryBytes = maxEntryBytes;
+      return this;
+    }
+
+    public Builder maxApplyLag(long maxApplyLag) {
+      this.maxApplyLag = maxApplyLag;
+      return this;
+    }
+
+    public Builder maxPending(int maxPending) {
+      this.maxPending = maxPending;
+      return this;
+    }
+
+    public Builder quiesceTicks(int quiesceTicks) {
+      this.quiesceTicks = quiesceTicks;
+      return this;
+    }
+
+    public Builder raft(RaftOptions raft) {
+      this.raft = raft;
+      return this;
+    }
+
+    public Builder wal(WalOptions wal) {
+      this.wal = wal;
+      return this;
+    }
+
+    public Builder lsm(LsmOptions lsm) {
+      this.lsm = lsm;
+      return this;
+    }
+
+    public Builder mvcc(MvccOptions mvcc) {
+      this.mvcc = mvcc;
+      return this;
+    }
+
+    public Builder watch(WatchOptions watch) {
+      this.watch = watch;
+      return this;
+    }
+
+    public Builder members(MemberRules members) {
+      this.members = members;
+      return this;
+    }
+
+    public Builder leaders(LeaderRules leaders) {
+      this.leaders = leaders;
+      return this;
+    }
+
+    public Builder background(BackgroundLimits background) {
+      this.background = background;
+      return this;
+    }
+
+    /// Accepts requests of up to `bytes`, with up to `operations` in a transaction. It raises the
+    /// limits that are set so far for messages between members, and sets that of watch responses.
+    public Builder acceptRequests(int bytes, int operations) {
+      Check.that(
+          bytes <= MAX_REQUEST_BYTES && operations <= MAX_OPERATIONS,
+          "requests of %d bytes and %d operations are more than any node takes",
+          bytes,
+          operations);
+      long several = 4L * bytes;
+      maxEntryBytes = Math.max(maxEntryBytes, bytes + COMMAND_BYTES + OPERATION_BYTES * operations);
+      catchUpBytes = Math.max(catchUpBytes, several);
+      raft = raft.withMaxUncommittedBytes(Math.max(raft.maxUncommittedBytes(), several));
+      watch = watch.withMaxResponseBytes(bytes + ANSWER_BYTES);
+      return this;
+    }
+
+    public NodeConfig build() {
+      return new NodeConfig(
+          tick,
+          electionTicks,
+          snapshotEntries,
+          catchUpEntries,
+          catchUpBytes,
+          maxEntryBytes,
+          maxApplyLag,
+          maxPending,
+          quiesceTicks,
+          raft,
+          wal,
+          lsm,
+          mvcc,
+          watch,
+          members,
+          leaders,
+          background);
+    }
   }
 }

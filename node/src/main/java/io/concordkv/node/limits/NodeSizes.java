@@ -35,22 +35,27 @@ public final class NodeSizes {
             memory.totalBytes() / SEGMENTS_PER_BUDGET,
             env.files().usableSpace() / SEGMENTS_PER_DISK);
     var cache = config.lsm().cache();
-    return config.withSizes(
-        config
-            .raft()
-            .withMaxInflightBytes(
-                Math.min(config.raft().maxInflightBytes(), memory.guaranteedBytes(MemoryUse.LOG))),
-        new WalOptions(
-            Math.min(wal.segmentBytes(), Math.max(MIN_SEGMENT_BYTES, segmentBytes)),
-            wal.segmentRecords(),
-            wal.maxRecordBytes(),
-            wal.maxBufferedBytes()),
-        lsm(
-            config.lsm(),
-            config.lsm().memtables(),
-            new CacheOptions(
-                Math.min(cache.blockBytes(), blockBytes(memory)),
-                Math.min(cache.openTables(), openTables(env)))));
+    return config.toBuilder()
+        .raft(
+            config
+                .raft()
+                .withMaxInflightBytes(
+                    Math.min(
+                        config.raft().maxInflightBytes(), memory.guaranteedBytes(MemoryUse.LOG))))
+        .wal(
+            new WalOptions(
+                Math.min(wal.segmentBytes(), Math.max(MIN_SEGMENT_BYTES, segmentBytes)),
+                wal.segmentRecords(),
+                wal.maxRecordBytes(),
+                wal.maxBufferedBytes()))
+        .lsm(
+            lsm(
+                config.lsm(),
+                config.lsm().memtables(),
+                new CacheOptions(
+                    Math.min(cache.blockBytes(), blockBytes(memory)),
+                    Math.min(cache.openTables(), openTables(env)))))
+        .build();
   }
 
   /// The options of an engine that is filled without a node, which would limit its memtables.

@@ -16,6 +16,7 @@ import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.TestNodes;
 import io.concordkv.node.api.Answer;
+import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
@@ -268,8 +269,8 @@ final class NodeLimitsTest {
 
   @Test
   void roles_count_towards_the_quota() {
-    var quota = NodeConfig.DEFAULT.background().withQuota(100_000);
-    nodes = TestNodes.found(1, NodeConfig.DEFAULT.withBackground(quota));
+    var quota = BackgroundLimits.builder().quotaBytes(100_000).build();
+    nodes = TestNodes.found(1, NodeConfig.builder().background(quota).build());
 
     var refusal = firstRefusal(i -> change(new AuthChange.AddRole(longKey(i))));
 

@@ -27,7 +27,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// The number of copies of a keyspace while members are drained or silent.
 final class DrainedCopiesTest {
   private static final NodeConfig CONFIG =
-      NodeConfig.DEFAULT.withMembers(new MemberRules(true, 1, 0, Duration.ofSeconds(20), null));
+      NodeConfig.builder()
+          .members(new MemberRules(true, 1, 0, Duration.ofSeconds(20), null))
+          .build();
   private static final long SHARD = 2;
 
   private final TestNodes nodes = TestNodes.found(4, CONFIG);

@@ -39,7 +39,9 @@ final class ClusterLocksTest {
 
   private static TestKeyspaces open(DeadlockRule rule) {
     return new TestKeyspaces(
-        NodeConfig.DEFAULT.withLeaders(new LeaderRules(0, RaftConfig.HIGHEST_PRIORITY, rule)));
+        NodeConfig.builder()
+            .leaders(new LeaderRules(0, RaftConfig.HIGHEST_PRIORITY, rule))
+            .build());
   }
 
   private static CommitRequest.Part key(Store store, String key) {

@@ -76,7 +76,7 @@ final class SignedTokensIT {
     var secret = Files.writeString(keys.resolve("secret"), "s".repeat(32)).toString();
     var auth =
         new AuthOptions(4, TTL, new JwtTokens("HS256", secret, "", TTL, InstantSource.system()));
-    try (var server = LiveServer.open(data, NodeConfig.DEFAULT, config -> config.withAuth(auth))) {
+    try (var server = LiveServer.open(data, NodeConfig.DEFAULT, config -> config.auth(auth))) {
       var channel =
           NettyChannelBuilder.forAddress("127.0.0.1", server.port()).usePlaintext().build();
       try {

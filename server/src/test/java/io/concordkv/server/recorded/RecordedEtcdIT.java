@@ -117,7 +117,7 @@ final class RecordedEtcdIT {
         .build();
   }
 
-  private static ServerConfig edge(Scenario scenario, ServerConfig config) {
+  private static ServerConfig.Builder edge(Scenario scenario, ServerConfig.Builder config) {
     var limits = RequestLimits.DEFAULT;
     var auth = AuthOptions.DEFAULT;
     var logins =
@@ -138,9 +138,9 @@ final class RecordedEtcdIT {
             new MemberMetrics(),
             List.of());
     return config
-        .withAuth(logins)
-        .withHttpRules(http)
-        .withLimits(
+        .auth(logins)
+        .httpRules(http)
+        .limits(
             new RequestLimits(
                 Integer.parseInt(
                     scenario.flag("--max-request-bytes", String.valueOf(limits.requestBytes()))),
@@ -154,24 +154,16 @@ final class RecordedEtcdIT {
     var config = NodeConfig.DEFAULT;
     long election = Long.parseLong(scenario.flag("--election-timeout", "1000"));
     long heartbeat = Long.parseLong(scenario.flag("--heartbeat-interval", "100"));
-    return new NodeConfig(
-        Duration.ofMillis(heartbeat),
-        (int) (election / heartbeat),
-        config.snapshotEntries(),
-        config.catchUpEntries(),
-        config.catchUpBytes(),
-        config.maxEntryBytes(),
-        config.maxApplyLag(),
-        config.maxPending(),
-        config.quiesceTicks(),
-        config.raft(),
-        config.wal(),
-        config.lsm(),
-        config.mvcc(),
-        watch(scenario),
-        config.members(),
-        config.leaders(),
-        config.background().withRetention(retention(scenario)).withQuota(quota(scenario)));
+    return NodeConfig.builder()
+        .tick(Duration.ofMillis(heartbeat))
+        .electionTicks((int) (election / heartbeat))
+        .watch(watch(scenario))
+        .background(
+            config.background().toBuilder()
+                .retention(retention(scenario))
+                .quotaBytes(quota(scenario))
+                .build())
+        .build();
   }
 
   private static long quota(Scenario scenario) {

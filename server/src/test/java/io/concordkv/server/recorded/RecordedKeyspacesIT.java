@@ -81,7 +81,7 @@ final class RecordedKeyspacesIT {
     var failures = new ArrayList<String>();
     var logins = new AuthOptions(4, AuthOptions.DEFAULT.sessionTtl(), null);
     try (var server =
-            LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.withAuth(logins));
+            LiveServer.open(directory, NodeConfig.DEFAULT, config -> config.auth(logins));
         var players = Executors.newFixedThreadPool(AT_ONCE)) {
       var channel =
           NettyChannelBuilder.forAddress("127.0.0.1", server.port())

@@ -7,7 +7,6 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.server.HttpRules;
 import io.concordkv.server.ListenAddress;
 import io.concordkv.server.LiveServer;
-import io.concordkv.server.ServerConfig;
 import io.concordkv.server.metrics.MemberMetrics;
 import io.concordkv.server.wire.NetworkLimits;
 import io.concordkv.tls.TlsContext;
@@ -56,7 +55,7 @@ final class HttpVersionsIT {
         LiveServer.open(
             directory.resolve("data"),
             NodeConfig.DEFAULT,
-            _ -> ServerConfig.of(listen, tls).withHttp(listen).withHttpRules(rules));
+            config -> config.listen(listen).tls(tls).http(listen).httpRules(rules));
     var trust = TlsContext.client(certificates.anonymous(), "localhost", false, _ -> {});
     client = HttpClient.newBuilder().sslContext(trust.java()).build();
   }

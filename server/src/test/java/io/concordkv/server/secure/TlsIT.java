@@ -14,7 +14,6 @@ import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.server.ListenAddress;
 import io.concordkv.server.LiveServer;
-import io.concordkv.server.ServerConfig;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;
 import io.grpc.Metadata;
@@ -70,7 +69,7 @@ final class TlsIT {
     var listen = List.of(ListenAddress.secure(ANY_PORT));
     server =
         LiveServer.open(
-            data, NodeConfig.DEFAULT, _ -> ServerConfig.of(listen, tls).withHttp(listen));
+            data, NodeConfig.DEFAULT, config -> config.listen(listen).tls(tls).http(listen));
   }
 
   @AfterEach

@@ -34,27 +34,28 @@ final class DrawnSettings {
   NodeConfig draw(boolean readLeases) {
     var defaults = NodeConfig.DEFAULT;
     int electionTicks = oneOf("electionTicks", 3, 5, 10, 10, 20);
-    return new NodeConfig(
-        Duration.ofMillis(oneOf("tick", 20, 50, 100, 100)),
-        electionTicks,
-        either("snapshotEntries", 10, 51, 200, 2000),
-        either("catchUpEntries", 0, 20, 100, 1000),
-        or("catchUpBytes", 4, 1, 3000, defaults.catchUpBytes()),
-        defaults.maxEntryBytes(),
-        or("maxApplyLag", 4, 1, 50, defaults.maxApplyLag()),
-        (int) or("maxPending", 4, 2, 50, defaults.maxPending()),
-        (int) or("restTicks", 3, MAX_HEARTBEAT_TICKS + 1, 40, 0),
-        raft(electionTicks),
-        wal(),
-        lsm(),
-        mvcc(),
-        watches(),
-        members(),
-        new LeaderRules(
-            leaseDriftPercent(readLeases),
-            RaftConfig.HIGHEST_PRIORITY,
-            oneOf("deadlocks", 0, 1) == 0 ? DeadlockRule.PREVENT : DeadlockRule.DETECT),
-        background());
+    return NodeConfig.builder()
+        .tick(Duration.ofMillis(oneOf("tick", 20, 50, 100, 100)))
+        .electionTicks(electionTicks)
+        .snapshotEntries(either("snapshotEntries", 10, 51, 200, 2000))
+        .catchUpEntries(either("catchUpEntries", 0, 20, 100, 1000))
+        .catchUpBytes(or("catchUpBytes", 4, 1, 3000, defaults.catchUpBytes()))
+        .maxApplyLag(or("maxApplyLag", 4, 1, 50, defaults.maxApplyLag()))
+        .maxPending((int) or("maxPending", 4, 2, 50, defaults.maxPending()))
+        .quiesceTicks((int) or("restTicks", 3, MAX_HEARTBEAT_TICKS + 1, 40, 0))
+        .raft(raft(electionTicks))
+        .wal(wal())
+        .lsm(lsm())
+        .mvcc(mvcc())
+        .watch(watches())
+        .members(members())
+        .leaders(
+            new LeaderRules(
+                leaseDriftPercent(readLeases),
+                RaftConfig.HIGHEST_PRIORITY,
+                oneOf("deadlocks", 0, 1) == 0 ? DeadlockRule.PREVENT : DeadlockRule.DETECT))
+        .background(background())
+        .build();
   }
 
   private int leaseDriftPercent(boolean readLeases) {
@@ -91,11 +92,13 @@ final class DrawnSettings {
 
   /// Limits that make snapshots slow, and scrubs frequent enough to complete within a run.
   private BackgroundLimits background() {
-    return new BackgroundLimits(
-        or("snapshotRate", 2, 64 << 10, 4 << 20, 0),
-        oneOf("snapshotChunkBytes", 100, 500, 2000, 10_000, ShardStateMachine.MAX_CHUNK_BYTES),
-        or("scrubRate", 2, 16 << 10, 1 << 20, 0),
-        Duration.ofSeconds(1));
+    return BackgroundLimits.builder()
+        .snapshotBytesPerSecond(or("snapshotRate", 2, 64 << 10, 4 << 20, 0))
+        .snapshotChunkBytes(
+            oneOf("snapshotChunkBytes", 100, 500, 2000, 10_000, ShardStateMachine.MAX_CHUNK_BYTES))
+        .scrubBytesPerSecond(or("scrubRate", 2, 16 << 10, 1 << 20, 0))
+        .scrubPause(Duration.ofSeconds(1))
+        .build();
   }
 
   /// A storage quota that some hundred writes exceed.

@@ -75,12 +75,12 @@ public record SwarmConfig(
     var drawnConfig = knobs.draw(drawn.contains(SwarmToggle.READ_LEASES));
     var background = drawnConfig.background();
     if (drawn.contains(SwarmToggle.QUOTA) && !setup.off().contains(SwarmToggle.QUOTA)) {
-      background = background.withQuota(knobs.quotaBytes());
+      background = background.toBuilder().quotaBytes(knobs.quotaBytes()).build();
     }
     if (drawn.contains(SwarmToggle.RETENTION) && !setup.off().contains(SwarmToggle.RETENTION)) {
-      background = background.withRetention(knobs.retention());
+      background = background.toBuilder().retention(knobs.retention()).build();
     }
-    var config = drawnConfig.withBackground(background);
+    var config = drawnConfig.toBuilder().background(background).build();
     return new SwarmConfig(
         setup,
         nodes,
@@ -133,7 +133,9 @@ public record SwarmConfig(
   public NodeConfig config(int number) {
     int priority = priorities.get(number % priorities.size());
     int drift = leaseDrifts.get(number % leaseDrifts.size());
-    return config.withLeaders(new LeaderRules(drift, priority, config.leaders().deadlocks()));
+    return config.toBuilder()
+        .leaders(new LeaderRules(drift, priority, config.leaders().deadlocks()))
+        .build();
   }
 
   /// Clock drift that read leases tolerate, in percent; 0 if read leases are off.

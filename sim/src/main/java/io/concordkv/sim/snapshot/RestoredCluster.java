@@ -293,7 +293,9 @@ final class RestoredCluster {
   /// Without a quota, which the copied data may exceed.
   private NodeConfig config(Founder founder) {
     var config = swarm.config(founder.number);
-    return config.withBackground(config.background().withQuota(0));
+    return config.toBuilder()
+        .background(config.background().toBuilder().quotaBytes(0).build())
+        .build();
   }
 
   private Bootstrap bootstrap(Founder founder) {
