@@ -22,7 +22,7 @@ import io.concordkv.node.members.ClusterMembership;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// The requests to one etcd keyspace at this node. [Node] serves the default keyspace.
+/// The requests to one etcd keyspace at this node.
 ///
 /// Any thread may call the methods. They return at once. Replies run on the loop of the node and
 /// must not block.

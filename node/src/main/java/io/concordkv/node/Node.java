@@ -4,40 +4,16 @@ import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
-import io.concordkv.mvcc.Mutation;
-import io.concordkv.mvcc.Operation;
-import io.concordkv.mvcc.RangeQuery;
-import io.concordkv.mvcc.Result;
-import io.concordkv.mvcc.store.MvccStore.KeyspaceHash;
-import io.concordkv.mvcc.watch.WatchSink;
-import io.concordkv.node.access.AccessControl;
-import io.concordkv.node.access.UserAccounts;
-import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Bootstrap;
-import io.concordkv.node.api.Caller;
-import io.concordkv.node.api.Header;
-import io.concordkv.node.api.LeaseState;
-import io.concordkv.node.api.NodeBacklog;
 import io.concordkv.node.api.NodeConfig;
-import io.concordkv.node.api.NodeStatus;
-import io.concordkv.node.api.Reply;
-import io.concordkv.node.api.WatchHandle;
 import io.concordkv.node.cluster.ShardMap;
-import io.concordkv.node.command.MemberType;
 import io.concordkv.node.limits.NodeSizes;
-import io.concordkv.node.maintenance.ClusterAlarms;
-import io.concordkv.node.maintenance.EtcdSnapshots;
 import io.concordkv.node.maintenance.LogLossHorizon;
-import io.concordkv.node.maintenance.NodeSnapshots;
-import io.concordkv.node.members.ClusterMembership;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.members.MemberIntroductions;
-import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.transaction.LostMapVersions;
 import io.concordkv.node.transaction.TransactionDriver;
 import io.concordkv.node.transaction.Transactions;
-import io.concordkv.raft.RaftStatus;
-import io.concordkv.replica.Replica;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
@@ -51,9 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// One running node: what exists once for a process. That is the directory lock, the identity, the
 /// transport, the [ReplicaHost] with its log, and the timer of the periodic work.
 ///
-/// [HostedShards] has the replicas of all shards with a replica here. The request methods here are
-/// those of the default shard, whose Raft group is [#GROUP]. Other keyspaces have the same methods
-/// in [#hosted].
+/// [HostedShards] has the replicas of all shards with a replica here. Requests go to
+/// [#defaultShard], whose Raft group is [#GROUP], or to another shard in [#hosted].
 ///
 /// 1. [#open] locks the directory, and reads or creates the identity.
 /// 2. It connects to the other nodes, reads the log, and starts the default shard.
@@ -63,9 +38,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Invariants:
 /// - One process at a time uses a directory, and its identity never changes.
-/// - Any thread may call the request methods. They return at once. Replies run on the loop and must
-///   not block.
-public final class Node implements EtcdStore {
+/// - Any thread may call the methods that do not name the loop.
+public final class Node {
   public static final long GROUP = ShardMap.DEFAULT_SHARD;
 
   private static final Duration SWEEP = Duration.ofMillis(100);
@@ -204,126 +178,6 @@ public final class Node implements EtcdStore {
     return placement;
   }
 
-  @Override
-  public void range(RangeQuery query, boolean serializable, Reply<Answer<Result.Ranged>> reply) {
-    hosted.range(query, serializable, reply);
-  }
-
-  @Override
-  public void write(Mutation mutation, Reply<Answer<Result>> reply) {
-    hosted.write(mutation, reply);
-  }
-
-  @Override
-  public void readSerializable(Operation.GuardedCommit commit, Reply<Answer<Result>> reply) {
-    hosted.readSerializable(commit, reply);
-  }
-
-  @Override
-  public void compact(long revision, boolean physical, Reply<Answer<Result>> reply) {
-    hosted.compact(revision, physical, reply);
-  }
-
-  @Override
-  public void grantLease(long id, long ttlSeconds, Reply<Answer<Result>> reply) {
-    hosted.grantLease(id, ttlSeconds, reply);
-  }
-
-  @Override
-  public void keepAlive(long id, Reply<Answer<Long>> reply) {
-    hosted.keepAlive(id, reply);
-  }
-
-  @Override
-  public void timeToLive(long id, boolean keys, Reply<Answer<LeaseState>> reply) {
-    hosted.timeToLive(id, keys, reply);
-  }
-
-  @Override
-  public void leases(Reply<Answer<List<Long>>> reply) {
-    hosted.leases(reply);
-  }
-
-  /// The sink is called on the node's loop.
-  public WatchHandle watch(WatchSink sink) {
-    return watch(sink, Caller.NOBODY);
-  }
-
-  @Override
-  public WatchHandle watch(WatchSink sink, Caller caller) {
-    return hosted.watch(sink, caller);
-  }
-
-  @Override
-  public AccessControl access() {
-    return hosted.access();
-  }
-
-  @Override
-  public UserAccounts accounts() {
-    return hosted.accounts();
-  }
-
-  @Override
-  public ClusterMembership membership() {
-    return hosted.membership();
-  }
-
-  @Override
-  public ClusterAlarms alarms() {
-    return hosted.alarms();
-  }
-
-  @Override
-  public EtcdSnapshots etcdSnapshots() {
-    return hosted.etcdSnapshots();
-  }
-
-  /// Snapshots of the local state, in directories.
-  public NodeSnapshots snapshots() {
-    return hosted.snapshots();
-  }
-
-  @Override
-  public void status(Reply<Answer<NodeStatus>> reply) {
-    hosted.status(reply);
-  }
-
-  @Override
-  public Header header(long revision) {
-    return hosted.header(revision);
-  }
-
-  @Override
-  public void hash(Reply<Answer<Integer>> reply) {
-    hosted.hash(reply);
-  }
-
-  @Override
-  public void hashKeyspace(long revision, Reply<Answer<KeyspaceHash>> reply) {
-    hosted.hashKeyspace(revision, reply);
-  }
-
-  @Override
-  public long quotaBytes() {
-    return hosted.quotaBytes();
-  }
-
-  @Override
-  public void moveLeader(long target, Reply<Header> reply) {
-    hosted.moveLeader(target, reply);
-  }
-
-  @Override
-  public void observeLeader(Consumer<Boolean> observer) {
-    hosted.observeLeader(observer);
-  }
-
-  @Override
-  public void observeMemberType(Consumer<MemberType> observer) {
-    hosted.observeMemberType(observer);
-  }
-
   /// Reports damage and its repair to `observer`, one line each. On the loop.
   public void observeDamage(Consumer<String> observer) {
     env.loop().post(() -> hosted.damage().observe(observer));
@@ -337,15 +191,10 @@ public final class Node implements EtcdStore {
             shards
                 .limits()
                 .observe((id, text) -> {
-                  var keyspace = shard().shardMap().keyspace(id);
+                  var keyspace = hosted.stateMachine().shardMap().keyspace(id);
                   observer.accept(
                       "keyspace " + (keyspace == null ? id : keyspace.name()) + " " + text);
                 }));
-  }
-
-  /// Runs `task` once this node has published itself and knows a leader.
-  public void whenReady(Runnable task) {
-    hosted.whenReady(task);
   }
 
   /// Whether the directory holds a node. If not, its [Bootstrap] decides the identity.
@@ -365,31 +214,6 @@ public final class Node implements EtcdStore {
 
   public long cluster() {
     return identity.cluster();
-  }
-
-  /// The term of the last known leader; on the loop.
-  public long term() {
-    return hosted.term();
-  }
-
-  /// For the simulator and status pages; on the loop.
-  public RaftStatus raftStatus() {
-    return hosted.replica().status();
-  }
-
-  /// For the simulator; on the loop.
-  public NodeBacklog backlog() {
-    return hosted.backlog();
-  }
-
-  /// For the simulator; on the loop.
-  public ShardStateMachine shard() {
-    return hosted.stateMachine();
-  }
-
-  /// For the simulator; on the loop.
-  public Replica replica() {
-    return hosted.replica();
   }
 
   /// Transfers leadership if possible, closes, and then runs `stopped`. Any thread may call it.

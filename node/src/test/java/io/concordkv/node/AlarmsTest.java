@@ -40,11 +40,11 @@ final class AlarmsTest {
   }
 
   private Result write(One at, Mutation mutation) {
-    return nodes.<Result>ask(reply -> at.node().write(mutation, reply));
+    return nodes.<Result>ask(reply -> at.node().defaultShard().write(mutation, reply));
   }
 
   private List<Alarm> alarms(One at) {
-    return nodes.<List<Alarm>>ask(reply -> at.node().alarms().list(reply));
+    return nodes.<List<Alarm>>ask(reply -> at.node().defaultShard().alarms().list(reply));
   }
 
   private static void refused(ErrorCode why, ThrowingCallable call) {
@@ -80,19 +80,24 @@ final class AlarmsTest {
         refused(ErrorCode.NO_SPACE, () -> write(one, put("other")));
         refused(
             ErrorCode.NO_SPACE,
-            () -> nodes.<Result>ask(reply -> one.node().grantLease(0, 60, reply)));
+            () -> nodes.<Result>ask(reply -> one.node().defaultShard().grantLease(0, 60, reply)));
         write(one, new Operation.DeleteRange(Span.of(Bytes.of("nothing")), false));
       }
       restartAll();
     }
 
     var leader = nodes.leader();
-    long revision = leader.node().shard().store().revision();
-    nodes.<Result>ask(reply -> leader.node().compact(revision, false, reply));
+    long revision = leader.node().defaultShard().stateMachine().store().revision();
+    nodes.<Result>ask(reply -> leader.node().defaultShard().compact(revision, false, reply));
     refused(ErrorCode.NO_SPACE, () -> write(nodes.leader(), put("other")));
-    assertThat(nodes.<List<Alarm>>ask(reply -> leader.node().alarms().end(alarm, reply)))
+    assertThat(
+            nodes.<List<Alarm>>ask(
+                reply -> leader.node().defaultShard().alarms().end(alarm, reply)))
         .containsExactly(alarm);
-    assertThat(nodes.<List<Alarm>>ask(reply -> leader.node().alarms().end(alarm, reply))).isEmpty();
+    assertThat(
+            nodes.<List<Alarm>>ask(
+                reply -> leader.node().defaultShard().alarms().end(alarm, reply)))
+        .isEmpty();
 
     NAMES.forEach(name -> write(nodes.one(name), put(name)));
     restartAll();
@@ -105,7 +110,7 @@ final class AlarmsTest {
     fill();
     var leader = nodes.leader();
     var alarm = alarms(leader).getFirst();
-    nodes.<List<Alarm>>ask(reply -> leader.node().alarms().end(alarm, reply));
+    nodes.<List<Alarm>>ask(reply -> leader.node().defaultShard().alarms().end(alarm, reply));
     nodes.settle();
     assertThat(alarms(leader)).isEmpty();
 
@@ -130,7 +135,7 @@ final class AlarmsTest {
       write(nodes.leader(), put("same"));
     }
 
-    var notices = nodes.leader().node().shard().notices();
+    var notices = nodes.leader().node().defaultShard().stateMachine().notices();
     nodes.until("it raises the alarm", () -> !notices.alarms().isEmpty());
 
     assertThat(alarms(nodes.leader()))
@@ -144,10 +149,11 @@ final class AlarmsTest {
     var follower = nodes.follower();
     var alarm = new Alarm(1, Alarm.CORRUPT);
     var codes = new ArrayList<ErrorCode>();
-    leader.node().alarms().raise(alarm, Reply.from(_ -> {}, _ -> {}));
+    leader.node().defaultShard().alarms().raise(alarm, Reply.from(_ -> {}, _ -> {}));
     for (int i = 0; i < 20; i++) {
       follower
           .node()
+          .defaultShard()
           .write(
               put("late" + i),
               Reply.<Answer<Result>>from(_ -> {}, refusal -> codes.add(refusal.code())));
@@ -156,7 +162,8 @@ final class AlarmsTest {
 
     assertThat(codes).containsOnly(ErrorCode.CORRUPT);
     NAMES.forEach(name -> assertThat(nodes.keys(nodes.one(name))).isZero());
-    assertThat(nodes.<NodeStatus>ask(reply -> follower.node().status(reply)).alarms())
+    assertThat(
+            nodes.<NodeStatus>ask(reply -> follower.node().defaultShard().status(reply)).alarms())
         .containsExactly(alarm);
   }
 
@@ -168,8 +175,8 @@ final class AlarmsTest {
     var learner = nodes.join("n3", leader);
     nodes.settle();
 
-    assertThat(learner.node().shard().notices().alarms())
-        .isEqualTo(leader.node().shard().notices().alarms())
+    assertThat(learner.node().defaultShard().stateMachine().notices().alarms())
+        .isEqualTo(leader.node().defaultShard().stateMachine().notices().alarms())
         .isNotEmpty();
   }
 }

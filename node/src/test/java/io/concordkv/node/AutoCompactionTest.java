@@ -31,7 +31,7 @@ final class AutoCompactionTest {
   }
 
   private long compacted(String name) {
-    return nodes().one(name).node().shard().store().compactRevision();
+    return nodes().one(name).node().defaultShard().stateMachine().store().compactRevision();
   }
 
   private void put(int times) {
@@ -41,7 +41,7 @@ final class AutoCompactionTest {
   }
 
   private long revision() {
-    return nodes().leader().node().shard().store().revision();
+    return nodes().leader().node().defaultShard().stateMachine().store().revision();
   }
 
   private void run(Duration time) {
@@ -83,7 +83,8 @@ final class AutoCompactionTest {
     nodes().kill(nodes().name(nodes().leader()));
     put(1);
     run(Duration.ofMinutes(2));
-    assertThat(nodes().leader().node().shard().store().compactRevision()).isEqualTo(old);
+    assertThat(nodes().leader().node().defaultShard().stateMachine().store().compactRevision())
+        .isEqualTo(old);
   }
 
   @Test

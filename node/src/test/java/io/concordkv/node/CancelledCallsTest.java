@@ -79,24 +79,24 @@ final class CancelledCallsTest {
     var question =
         new Operation.GuardedCommit(
             List.of(), List.of(new Operation.Range(RangeQuery.of(KEY))), List.of());
-    var members = node.membership();
+    var members = node.defaultShard().membership();
     long other =
-        node.shard().members().stream()
+        node.defaultShard().stateMachine().members().stream()
             .mapToLong(Member::id)
             .filter(id -> id != node.id())
             .findFirst()
             .orElseThrow();
-    node.write(put(), caller());
-    node.write(new Operation.DeleteRange(KEY, false), caller());
-    node.write(commit, caller());
-    node.write(question, caller());
-    node.write(new Mutation.RevokeLease(7), caller());
-    node.grantLease(8, 60, caller());
-    node.compact(2, false, caller());
-    node.compact(3, true, caller());
-    node.range(RangeQuery.of(KEY), false, caller());
-    node.keepAlive(7, caller());
-    node.timeToLive(7, true, caller());
+    node.defaultShard().write(put(), caller());
+    node.defaultShard().write(new Operation.DeleteRange(KEY, false), caller());
+    node.defaultShard().write(commit, caller());
+    node.defaultShard().write(question, caller());
+    node.defaultShard().write(new Mutation.RevokeLease(7), caller());
+    node.defaultShard().grantLease(8, 60, caller());
+    node.defaultShard().compact(2, false, caller());
+    node.defaultShard().compact(3, true, caller());
+    node.defaultShard().range(RangeQuery.of(KEY), false, caller());
+    node.defaultShard().keepAlive(7, caller());
+    node.defaultShard().timeToLive(7, true, caller());
     members.list(true, caller());
     members.add(List.of(TestNodes.url("n9")), MemberType.LEARNER, caller());
     members.remove(other, caller());
@@ -112,7 +112,7 @@ final class CancelledCallsTest {
         nodes.pause(name, PAUSE);
       }
     }
-    nodes.until("nobody leads", () -> left.node().raftStatus().leader() == 0);
+    nodes.until("nobody leads", () -> left.node().defaultShard().replica().status().leader() == 0);
     nodes.simulation.runFor(Duration.ofMillis(1));
     return left;
   }
@@ -122,14 +122,14 @@ final class CancelledCallsTest {
     nodes.put(nodes.leader(), "a");
     nodes.put(nodes.leader(), "b");
     nodes.put(nodes.leader(), "c");
-    nodes.leader().node().grantLease(7, 600, caller());
+    nodes.leader().node().defaultShard().grantLease(7, 600, caller());
     nodes.until("the lease is granted", () -> callers.removeIf(each -> each.answers > 0));
     var left = alone();
-    long revision = left.node().shard().store().revision();
-    var members = left.node().shard().members();
+    long revision = left.node().defaultShard().stateMachine().store().revision();
+    var members = left.node().defaultShard().stateMachine().members();
     everyRequest(left.node());
     nodes.simulation.runFor(Duration.ofMillis(300));
-    assertThat(left.node().backlog().writes()).isGreaterThan(8);
+    assertThat(left.node().defaultShard().backlog().writes()).isGreaterThan(8);
 
     callers.forEach(Caller::cancel);
     nodes.simulation.runFor(Duration.ofMillis(1));
@@ -138,17 +138,17 @@ final class CancelledCallsTest {
           assertThat(each.failures).containsExactly(ErrorCode.CANCELED);
           assertThat(each.answers).isZero();
         });
-    assertThat(left.node().backlog().unsent()).isZero();
-    assertThat(left.node().backlog().reads()).isZero();
-    assertThat(left.node().backlog().questions()).isZero();
+    assertThat(left.node().defaultShard().backlog().unsent()).isZero();
+    assertThat(left.node().defaultShard().backlog().reads()).isZero();
+    assertThat(left.node().defaultShard().backlog().questions()).isZero();
 
     nodes.leader();
     nodes.simulation.runFor(PAUSE.multipliedBy(2));
-    var store = left.node().shard().store();
+    var store = left.node().defaultShard().stateMachine().store();
     assertThat(store.revision()).isEqualTo(revision);
     assertThat(store.compactRevision()).isLessThan(2);
     assertThat(store.leases()).extracting(lease -> lease.id()).containsExactly(7L);
-    assertThat(left.node().shard().members()).isEqualTo(members);
+    assertThat(left.node().defaultShard().stateMachine().members()).isEqualTo(members);
   }
 
   @Test
@@ -156,7 +156,7 @@ final class CancelledCallsTest {
     var quota = BackgroundLimits.builder().quotaBytes(1).build();
     nodes = TestNodes.found(3, NodeConfig.builder().background(quota).build());
     var left = alone();
-    left.node().write(put(), caller());
+    left.node().defaultShard().write(put(), caller());
     nodes.simulation.runFor(Duration.ofMillis(300));
     var caller = callers.getFirst();
     assertThat(caller.failures).as("it waits for the alarm").isEmpty();
@@ -165,7 +165,9 @@ final class CancelledCallsTest {
     nodes.simulation.runFor(Duration.ofMillis(1));
     assertThat(caller.failures).containsExactly(ErrorCode.CANCELED);
 
-    nodes.until("the alarm is raised", () -> !left.node().shard().notices().alarms().isEmpty());
+    nodes.until(
+        "the alarm is raised",
+        () -> !left.node().defaultShard().stateMachine().notices().alarms().isEmpty());
     assertThat(caller.failures).hasSize(1);
   }
 
@@ -175,17 +177,19 @@ final class CancelledCallsTest {
     for (int i = 0; i < 1000; i++) {
       nodes.put(leader, "key");
     }
-    leader.node().compact(900, true, caller());
-    nodes.until("it begins", () -> leader.node().shard().store().purgeStep() != null);
+    leader.node().defaultShard().compact(900, true, caller());
+    nodes.until(
+        "it begins", () -> leader.node().defaultShard().stateMachine().store().purgeStep() != null);
     var caller = callers.getFirst();
     assertThat(caller.failures).isEmpty();
     caller.cancel();
     nodes.until("the end of the call", () -> !caller.failures.isEmpty());
     // It has happened, so it does not count as cancelled.
     assertThat(caller.failures).containsExactly(ErrorCode.TIMEOUT);
-    assertThat(leader.node().shard().store().purgeStep()).isNotNull();
+    assertThat(leader.node().defaultShard().stateMachine().store().purgeStep()).isNotNull();
 
-    nodes.until("the end", () -> leader.node().shard().store().purgeStep() == null);
+    nodes.until(
+        "the end", () -> leader.node().defaultShard().stateMachine().store().purgeStep() == null);
     assertThat(caller.answers).isZero();
     assertThat(caller.failures).hasSize(1);
   }

@@ -36,9 +36,12 @@ final class CompactionWaitersTest {
     }
     nodes.until(
         "all is here",
-        () -> asked.node().shard().store().revision() == leader.node().shard().store().revision());
-    asked.node().compact(FIRST_COMPACTION, true, Reply.from(done::add, failed::add));
-    nodes.until("it begins", () -> asked.node().shard().store().purgeStep() != null);
+        () ->
+            asked.node().defaultShard().stateMachine().store().revision()
+                == leader.node().defaultShard().stateMachine().store().revision());
+    asked.node().defaultShard().compact(FIRST_COMPACTION, true, Reply.from(done::add, failed::add));
+    nodes.until(
+        "it begins", () -> asked.node().defaultShard().stateMachine().store().purgeStep() != null);
   }
 
   @Test
@@ -46,7 +49,7 @@ final class CompactionWaitersTest {
     compact();
     assertThat(done).isEmpty();
     nodes.until("the answer", () -> !done.isEmpty());
-    assertThat(asked.node().shard().store().purgeStep()).isNull();
+    assertThat(asked.node().defaultShard().stateMachine().store().purgeStep()).isNull();
     assertThat(failed).isEmpty();
   }
 
@@ -59,7 +62,7 @@ final class CompactionWaitersTest {
     nodes.until("the answer", () -> !failed.isEmpty());
     assertThat(failed.getFirst().code()).isEqualTo(TIMEOUT);
     assertThat(done).isEmpty();
-    assertThat(asked.node().shard().store().purgeStep()).isNotNull();
+    assertThat(asked.node().defaultShard().stateMachine().store().purgeStep()).isNotNull();
   }
 
   @Test
@@ -67,10 +70,11 @@ final class CompactionWaitersTest {
     compact();
     long last = FIRST_COMPACTION + MAX_PENDING;
     for (long revision = FIRST_COMPACTION + 1; revision <= last; revision++) {
-      asked.node().compact(revision, true, Reply.from(done::add, failed::add));
+      asked.node().defaultShard().compact(revision, true, Reply.from(done::add, failed::add));
     }
     nodes.until("all are answered", () -> done.size() + failed.size() == MAX_PENDING + 1);
     assertThat(failed).extracting(ConcordException::code).containsExactly(TOO_MANY_REQUESTS);
-    assertThat(asked.node().shard().store().compactRevision()).isEqualTo(last - 1);
+    assertThat(asked.node().defaultShard().stateMachine().store().compactRevision())
+        .isEqualTo(last - 1);
   }
 }

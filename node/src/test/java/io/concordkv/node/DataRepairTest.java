@@ -19,6 +19,7 @@ import io.concordkv.mvcc.watch.WatchSink;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.Bootstrap;
+import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.Alarm;
@@ -142,7 +143,7 @@ final class DataRepairTest {
 
   private List<String> leaders() {
     return nodes.keySet().stream()
-        .filter(name -> node(name).raftStatus().leader() == node(name).id())
+        .filter(name -> node(name).defaultShard().replica().status().leader() == node(name).id())
         .toList();
   }
 
@@ -157,20 +158,22 @@ final class DataRepairTest {
       var key = Bytes.of("key-%05d".formatted(i));
       var put =
           new Operation.Put(key, Bytes.of("value-" + i + "-".repeat(60)), 0, false, false, false);
-      ask("put " + i, (Reply<Answer<Result>> reply) -> node.write(put, reply));
+      ask("put " + i, (Reply<Answer<Result>> reply) -> node.defaultShard().write(put, reply));
     }
   }
 
   private List<KeyspaceHash> hashes() {
-    long applied = node(leader()).shard().applied().last().index();
+    long applied = node(leader()).defaultShard().stateMachine().applied().last().index();
     await(
         "all have applied",
         () ->
             nodes.values().stream()
-                .allMatch(node -> node.shard().applied().last().index() >= applied));
+                .allMatch(node ->
+                    node.defaultShard().stateMachine().applied().last().index() >= applied));
     var hashes = new ArrayList<KeyspaceHash>();
     for (var name : nodes.keySet()) {
-      Answer<KeyspaceHash> answer = ask("hash", reply -> node(name).hashKeyspace(0, reply));
+      Answer<KeyspaceHash> answer =
+          ask("hash", reply -> node(name).defaultShard().hashKeyspace(0, reply));
       hashes.add(answer.value());
     }
     return hashes.stream().distinct().toList();
@@ -183,9 +186,13 @@ final class DataRepairTest {
     await(
         "a flush point on all members",
         () ->
-            nodes.values().stream().map(node -> node.shard().engine().layout()).distinct().count()
+            nodes.values().stream()
+                    .map(node -> node.defaultShard().stateMachine().engine().layout())
+                    .distinct()
+                    .count()
                 == 1);
-    assertThat(nodes.values()).allMatch(node -> node.shard().engine().isDeterministic());
+    assertThat(nodes.values())
+        .allMatch(node -> node.defaultShard().stateMachine().engine().isDeterministic());
   }
 
   private List<String> files(String name, String suffix) {
@@ -212,7 +219,7 @@ final class DataRepairTest {
     await("tables", () -> files(follower, ".sst").size() > 2);
     damageTable(follower);
     await("the alarm", () -> heard("alarm=STATE"));
-    assertThat(node(follower).raftStatus().suspect()).isFalse();
+    assertThat(node(follower).defaultShard().replica().status().suspect()).isFalse();
     put(600, 650);
     await("the repair", () -> heard("settled=STATE"));
     var copies = files(follower, ".sst").stream().filter(path -> path.contains("-")).toList();
@@ -254,7 +261,7 @@ final class DataRepairTest {
     }
     start(follower);
     await("its start", () -> nodes.containsKey(follower));
-    assertThat(node(follower).replica().lacksState()).isTrue();
+    assertThat(node(follower).defaultShard().replica().lacksState()).isTrue();
     put(600, 650);
     await("the repair", () -> heard("settled=STATE"));
     assertThat(hashes()).hasSize(1);
@@ -270,16 +277,20 @@ final class DataRepairTest {
     kill(follower);
     var node = node(leader());
     Answer<List<Alarm>> raised =
-        ask("alarm", reply -> node.alarms().raise(new Alarm(node.id(), Alarm.NO_SPACE), reply));
+        ask(
+            "alarm",
+            reply ->
+                node.defaultShard().alarms().raise(new Alarm(node.id(), Alarm.NO_SPACE), reply));
     assertThat(raised.value()).hasSize(1);
     for (int i = 0; i < 500; i++) {
       var delete = new Operation.DeleteRange(Span.of(Bytes.of("key-%05d".formatted(i))), false);
-      ask("delete " + i, (Reply<Answer<Result>> reply) -> node.write(delete, reply));
+      ask("delete " + i, (Reply<Answer<Result>> reply) -> node.defaultShard().write(delete, reply));
     }
     start(follower);
     await("the state", () -> simulation.marks().contains("replica/snapshot-installed"));
     assertThat(hashes()).hasSize(1);
-    assertThat(node(follower).shard().notices().alarms()).isEqualTo(raised.value());
+    assertThat(node(follower).defaultShard().stateMachine().notices().alarms())
+        .isEqualTo(raised.value());
   }
 
   @Test
@@ -334,14 +345,15 @@ final class DataRepairTest {
 
   @Test
   void a_hash_of_damaged_data_fails_and_begins_the_repair() {
-    expectRepair(node -> node.hashKeyspace(0, refused()));
+    expectRepair(node -> node.defaultShard().hashKeyspace(0, refused()));
     assertThat(refusals).containsExactly(ErrorCode.CORRUPT);
   }
 
   @Test
   void a_snapshot_of_damaged_data_fails_and_begins_the_repair() {
     expectRepair(node ->
-        node.etcdSnapshots()
+        node.defaultShard()
+            .etcdSnapshots()
             .open(
                 Reply.from(
                     stream -> stream.next(_ -> {}, failure -> refusals.add(failure.code())),
@@ -354,18 +366,20 @@ final class DataRepairTest {
     var events = new ArrayList<Event>();
     expectRepair(node -> {
       var watch =
-          node.watch(
-              new WatchSink() {
-                @Override
-                public boolean ready() {
-                  return true;
-                }
+          node.defaultShard()
+              .watch(
+                  new WatchSink() {
+                    @Override
+                    public boolean ready() {
+                      return true;
+                    }
 
-                @Override
-                public void send(WatchAnswer answer) {
-                  events.addAll(answer.events());
-                }
-              });
+                    @Override
+                    public void send(WatchAnswer answer) {
+                      events.addAll(answer.events());
+                    }
+                  },
+                  Caller.NOBODY);
       var keys = Span.prefix(Bytes.of("key-"));
       watch.create(new WatchRequest(keys, 1, 0, false, false, false, false, false));
     });
@@ -375,7 +389,7 @@ final class DataRepairTest {
   @Test
   void a_deletion_that_returns_damaged_pairs_begins_the_repair() {
     var delete = new Operation.DeleteRange(Span.prefix(Bytes.of("key-")), true);
-    expectRepair(node -> node.write(delete, refused()));
+    expectRepair(node -> node.defaultShard().write(delete, refused()));
     assertThat(refusals).hasSize(1);
   }
 
@@ -385,14 +399,16 @@ final class DataRepairTest {
       for (int i = 0; i < 600; i += 20) {
         var key = Bytes.of("key-%05d".formatted(i));
         var put = new Operation.Put(key, Bytes.EMPTY, 0, false, true, false);
-        ask("put " + i, (Reply<Answer<Result>> reply) -> node(leader()).write(put, reply));
+        ask(
+            "put " + i,
+            (Reply<Answer<Result>> reply) -> node(leader()).defaultShard().write(put, reply));
       }
     });
   }
 
   @Test
   void a_purge_of_damaged_rows_is_applied_after_the_repair() {
-    expectRepair(_ -> node(leader()).write(new Mutation.Compact(500), refused()));
+    expectRepair(_ -> node(leader()).defaultShard().write(new Mutation.Compact(500), refused()));
     assertThat(refusals).isEmpty();
   }
 
@@ -423,7 +439,8 @@ final class DataRepairTest {
     start("n1");
     await("its start", () -> nodes.containsKey("n1"));
     put(2050, 2060);
-    Answer<KeyspaceHash> hash = ask("hash", reply -> node("n1").hashKeyspace(0, reply));
+    Answer<KeyspaceHash> hash =
+        ask("hash", reply -> node("n1").defaultShard().hashKeyspace(0, reply));
     assertThat(hash.value().revision()).isEqualTo(more + 61);
     assertThat(ends).isEmpty();
   }

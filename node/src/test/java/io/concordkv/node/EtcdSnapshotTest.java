@@ -56,6 +56,7 @@ public final class EtcdSnapshotTest {
   private static List<Bytes> stream(TestNodes nodes, One one) {
     var opened = new ArrayList<EtcdSnapshots.Stream>();
     one.node()
+        .defaultShard()
         .etcdSnapshots()
         .open(
             Reply.from(
@@ -117,7 +118,7 @@ public final class EtcdSnapshotTest {
     env.loop()
         .post(() -> {
           var node = Node.open(env, NodeConfig.DEFAULT, bootstrap, new Alone());
-          node.whenReady(() -> ready.add(true));
+          node.defaultShard().whenReady(() -> ready.add(true));
           started.add(node);
         });
     assertThat(simulation.runUntil(() -> !ready.isEmpty(), PATIENCE)).isTrue();
@@ -136,14 +137,15 @@ public final class EtcdSnapshotTest {
 
   private List<KeyValue> read(Node node, long revision) {
     var answers = new ArrayList<List<KeyValue>>();
-    node.range(
-        ALL.at(revision),
-        true,
-        Reply.from(
-            answer -> answers.add(answer.value().pairs()),
-            failure -> {
-              throw failure;
-            }));
+    node.defaultShard()
+        .range(
+            ALL.at(revision),
+            true,
+            Reply.from(
+                answer -> answers.add(answer.value().pairs()),
+                failure -> {
+                  throw failure;
+                }));
     assertThat(simulation.runUntil(() -> !answers.isEmpty(), PATIENCE)).isTrue();
     return answers.getFirst();
   }
@@ -152,17 +154,20 @@ public final class EtcdSnapshotTest {
   void a_restored_cluster_has_all_pairs_and_leases_of_the_snapshot() {
     var nodes = TestNodes.found(1, NodeConfig.DEFAULT);
     var old = nodes.leader();
-    nodes.<Result>ask(reply -> old.node().grantLease(7, 600, reply));
+    nodes.<Result>ask(reply -> old.node().defaultShard().grantLease(7, 600, reply));
     for (int i = 0; i < 300; i++) {
       var value = Bytes.wrap(new byte[i * 20]);
       long lease = i % 3 == 0 ? 7 : 0;
       var put = new Operation.Put(Bytes.of("key" + i % 200), value, lease, false, false, false);
-      nodes.<Result>ask(reply -> old.node().write(put, reply));
+      nodes.<Result>ask(reply -> old.node().defaultShard().write(put, reply));
     }
     var delete = new Operation.DeleteRange(Span.prefix(Bytes.of("key1")), false);
-    nodes.<Result>ask(reply -> old.node().write(delete, reply));
-    var pairs = nodes.<Result.Ranged>ask(reply -> old.node().range(ALL, false, reply)).pairs();
-    long revision = old.node().shard().store().revision();
+    nodes.<Result>ask(reply -> old.node().defaultShard().write(delete, reply));
+    var pairs =
+        nodes
+            .<Result.Ranged>ask(reply -> old.node().defaultShard().range(ALL, false, reply))
+            .pairs();
+    long revision = old.node().defaultShard().stateMachine().store().revision();
 
     var blobs = stream(nodes, old);
     var env = simulation.env("x");
@@ -175,10 +180,11 @@ public final class EtcdSnapshotTest {
     var node = restore(env, 0);
 
     assertThat(read(node, 0)).isEqualTo(pairs);
-    assertThat(node.shard().store().revision()).isEqualTo(revision);
-    assertThat(node.shard().store().leases()).isEqualTo(old.node().shard().store().leases());
-    assertThat(node.shard().store().leaseKeys(7))
-        .isEqualTo(old.node().shard().store().leaseKeys(7));
+    assertThat(node.defaultShard().stateMachine().store().revision()).isEqualTo(revision);
+    assertThat(node.defaultShard().stateMachine().store().leases())
+        .isEqualTo(old.node().defaultShard().stateMachine().store().leases());
+    assertThat(node.defaultShard().stateMachine().store().leaseKeys(7))
+        .isEqualTo(old.node().defaultShard().stateMachine().store().leaseKeys(7));
   }
 
   /// Without its users, a restored cluster would be open to everybody.
@@ -197,7 +203,7 @@ public final class EtcdSnapshotTest {
                 new AuthUser("root", PasswordHash.NONE, true, List.of("root"), 9)),
             List.of(new AuthRole("r", List.of(permission)), new AuthRole("root", List.of())));
     var nodes = TestNodes.found(1, NodeConfig.DEFAULT);
-    var shard = nodes.leader().node().shard();
+    var shard = nodes.leader().node().defaultShard().stateMachine();
     try (var export =
         new EtcdExport(shard.store().export(1000), List.of(), copy, shard.applied().last())) {
       export.open();
@@ -206,16 +212,16 @@ public final class EtcdSnapshotTest {
 
     var node = restore(env, 0);
 
-    assertThat(node.shard().auth().copy()).isEqualTo(copy);
+    assertThat(node.defaultShard().stateMachine().auth().copy()).isEqualTo(copy);
   }
 
   @Test
   void a_lease_keeps_its_recorded_time_and_the_file_names_omitted_data() {
     var nodes = TestNodes.found(1, NodeConfig.DEFAULT);
     var old = nodes.leader().node();
-    nodes.<Result>ask(reply -> old.grantLease(7, 3600, reply));
-    nodes.<Result>ask(reply -> old.grantLease(8, 3600, reply));
-    var shard = old.shard();
+    nodes.<Result>ask(reply -> old.defaultShard().grantLease(7, 3600, reply));
+    nodes.<Result>ask(reply -> old.defaultShard().grantLease(8, 3600, reply));
+    var shard = old.defaultShard().stateMachine();
     var omitted = new OmittedData(List.of("a", "b"), List.of("2.1.1 (keys k)"));
     var env = simulation.env("x");
     try (var export =
@@ -236,9 +242,11 @@ public final class EtcdSnapshotTest {
     var node = restore(env, 0);
 
     simulation.runFor(Duration.ofSeconds(90));
-    assertThat(node.shard().store().leases()).hasSize(2);
+    assertThat(node.defaultShard().stateMachine().store().leases()).hasSize(2);
     simulation.runFor(Duration.ofSeconds(20));
-    assertThat(node.shard().store().leases()).singleElement().matches(lease -> lease.id() == 8);
+    assertThat(node.defaultShard().stateMachine().store().leases())
+        .singleElement()
+        .matches(lease -> lease.id() == 8);
   }
 
   @ParameterizedTest
@@ -261,8 +269,8 @@ public final class EtcdSnapshotTest {
 
     var node = restore(env, 1000);
 
-    assertThat(node.shard().store().revision()).isEqualTo(1003);
-    assertThat(node.shard().store().compactRevision()).isEqualTo(1003);
+    assertThat(node.defaultShard().stateMachine().store().revision()).isEqualTo(1003);
+    assertThat(node.defaultShard().stateMachine().store().compactRevision()).isEqualTo(1003);
     assertThat(read(node, 0)).hasSize(1);
   }
 
@@ -295,11 +303,13 @@ public final class EtcdSnapshotTest {
     assertThat(now).hasSize(11);
     assertThat(now.getFirst().value().length()).isEqualTo(100_000);
     assertThat(now.get(1)).isEqualTo(new KeyValue(Bytes.of("k0"), 2, 32, 4, 0, Bytes.of("v31")));
-    assertThat(node.shard().store().leases()).singleElement().matches(l -> l.ttlSeconds() == 1000);
+    assertThat(node.defaultShard().stateMachine().store().leases())
+        .singleElement()
+        .matches(l -> l.ttlSeconds() == 1000);
     assertThat(read(node, 14)).hasSize(10);
     assertThat(read(node, 14).getFirst())
         .isEqualTo(new KeyValue(Bytes.of("k0"), 2, 12, 2, 0, Bytes.of("v11")));
-    assertThat(node.shard().store().compactRevision()).isEqualTo(12);
+    assertThat(node.defaultShard().stateMachine().store().compactRevision()).isEqualTo(12);
   }
 
   @Test

@@ -14,6 +14,7 @@ import io.concordkv.mvcc.watch.WatchAnswer;
 import io.concordkv.mvcc.watch.WatchRequest;
 import io.concordkv.mvcc.watch.WatchSink;
 import io.concordkv.node.api.Answer;
+import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
@@ -43,7 +44,7 @@ final class LargeAnswerTest {
   LargeAnswerTest() {
     for (int i = 0; i < KEYS; i++) {
       var put = put("key" + i, VALUE_BYTES);
-      nodes.<Result>ask(reply -> asked.node().write(put, reply));
+      nodes.<Result>ask(reply -> asked.node().defaultShard().write(put, reply));
     }
   }
 
@@ -63,11 +64,14 @@ final class LargeAnswerTest {
   }
 
   private void write(Operation.GuardedCommit commit) {
-    asked.node().write(commit, Reply.from(done::add, error -> failed.add(error.code())));
+    asked
+        .node()
+        .defaultShard()
+        .write(commit, Reply.from(done::add, error -> failed.add(error.code())));
   }
 
   private long revision() {
-    return asked.node().shard().store().revision();
+    return asked.node().defaultShard().stateMachine().store().revision();
   }
 
   @Test
@@ -94,7 +98,7 @@ final class LargeAnswerTest {
   @Test
   void an_answer_that_has_become_too_large_is_left_out_of_a_change_that_is_done() {
     long before = revision();
-    asked.node().write(put("key", ANSWER_BYTES / 3), Reply.from(done::add, _ -> {}));
+    asked.node().defaultShard().write(put("key", ANSWER_BYTES / 3), Reply.from(done::add, _ -> {}));
     write(commit(put("new", 1), 4, RangeQuery.of(Span.of(Bytes.of("key")))));
     nodes.until("both are answered", () -> done.size() == 1 && failed.size() == 1);
     assertThat(failed).containsExactly(ErrorCode.ANSWER_LEFT_OUT);
@@ -112,7 +116,7 @@ final class LargeAnswerTest {
     var sent = new ArrayList<Runnable>();
     var read = new ArrayList<Answer<Result.Ranged>>();
     for (int i = 0; i < 5; i++) {
-      asked.node().range(ALL, true, new Slow(read, sent));
+      asked.node().defaultShard().range(ALL, true, new Slow(read, sent));
     }
     nodes.until("three are answered", () -> read.size() == 3);
     nodes.simulation.runFor(Duration.ofSeconds(1));
@@ -128,10 +132,10 @@ final class LargeAnswerTest {
   void an_old_revision_with_more_keys_than_the_present_one_reserves_their_memory() {
     long old = revision();
     var delete = new Operation.DeleteRange(ALL.span(), false);
-    nodes.<Result>ask(reply -> asked.node().write(delete, reply));
+    nodes.<Result>ask(reply -> asked.node().defaultShard().write(delete, reply));
     var read = new ArrayList<Answer<Result.Ranged>>();
     var sent = new ArrayList<Runnable>();
-    asked.node().range(ALL.at(old), true, new Slow(read, sent));
+    asked.node().defaultShard().range(ALL.at(old), true, new Slow(read, sent));
     nodes.until("it is answered", () -> !read.isEmpty());
     assertThat(read.getFirst().value().pairs()).hasSize(KEYS);
     assertThat(asked.env.memory().usedBytes(MemoryUse.ANSWERS))
@@ -146,27 +150,30 @@ final class LargeAnswerTest {
     var node = small.one("n0").node();
     for (int i = 0; i < 16; i++) {
       var put = put("key" + i, 1_000_000);
-      small.<Result>ask(reply -> node.write(put, reply));
+      small.<Result>ask(reply -> node.defaultShard().write(put, reply));
     }
     var answers = new ArrayList<WatchAnswer>();
     var stream =
-        node.watch(
-            new WatchSink() {
-              @Override
-              public boolean ready() {
-                return true;
-              }
+        node.defaultShard()
+            .watch(
+                new WatchSink() {
+                  @Override
+                  public boolean ready() {
+                    return true;
+                  }
 
-              @Override
-              public void send(WatchAnswer answer) {
-                answers.add(answer);
-              }
-            });
+                  @Override
+                  public void send(WatchAnswer answer) {
+                    answers.add(answer);
+                  }
+                },
+                Caller.NOBODY);
     var one = Span.of(Bytes.of("key1"));
     stream.create(new WatchRequest(ALL.span(), 0, 1, true, false, false, false, false));
     stream.create(new WatchRequest(one, 0, 2, true, false, false, false, false));
     stream.create(new WatchRequest(ALL.span(), 0, 3, false, false, false, false, false));
-    small.<Result>ask(reply -> node.write(new Operation.DeleteRange(ALL.span(), false), reply));
+    small.<Result>ask(
+        reply -> node.defaultShard().write(new Operation.DeleteRange(ALL.span(), false), reply));
     small.until("each watch has an answer", () -> answers.size() == 6);
 
     var last =
@@ -208,14 +215,14 @@ final class LargeAnswerTest {
     List.of("n0", "n1", "n2").stream()
         .filter(name -> !name.equals(nodes.name(asked)))
         .forEach(nodes::kill);
-    nodes.until("nobody leads", () -> asked.node().raftStatus().leader() == 0);
+    nodes.until("nobody leads", () -> asked.node().defaultShard().replica().status().leader() == 0);
     int most = (int) (NodeConfig.DEFAULT.raft().maxUncommittedBytes() >> 20);
     for (int i = 0; i < most + 10; i++) {
       write(commit(put("new", 1 << 20), 0, ALL));
     }
     nodes.until("eleven are refused", () -> failed.size() == 11);
     assertThat(failed).containsOnly(ErrorCode.TOO_MANY_REQUESTS);
-    assertThat(asked.node().backlog().writes()).isEqualTo(most - 1);
+    assertThat(asked.node().defaultShard().backlog().writes()).isEqualTo(most - 1);
   }
 
   @Test
@@ -227,14 +234,16 @@ final class LargeAnswerTest {
       for (int j = i; j < i + 100; j++) {
         puts.add(put("k%04d".formatted(j), 5));
       }
-      others.<Result>ask(
-          reply -> node.write(new Operation.GuardedCommit(List.of(), puts, List.of()), reply));
+      others.<Result>ask(reply ->
+          node.defaultShard()
+              .write(new Operation.GuardedCommit(List.of(), puts, List.of()), reply));
     }
 
     var answers = new ArrayList<Result>();
     var all = new Operation.DeleteRange(Span.prefix(Bytes.of("k")), true);
-    node.write(all, Reply.from(answer -> answers.add(answer.value()), _ -> {}));
-    node.write(put("other", 5), Reply.from(answer -> answers.add(answer.value()), _ -> {}));
+    node.defaultShard().write(all, Reply.from(answer -> answers.add(answer.value()), _ -> {}));
+    node.defaultShard()
+        .write(put("other", 5), Reply.from(answer -> answers.add(answer.value()), _ -> {}));
     others.until("both are answered", () -> answers.size() == 2);
 
     assertThat(answers.getFirst()).isInstanceOf(Result.PutDone.class);

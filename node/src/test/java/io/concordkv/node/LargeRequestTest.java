@@ -26,12 +26,13 @@ final class LargeRequestTest {
   private void put(TestNodes.One at, int bytes) {
     var put =
         new Operation.Put(Bytes.of("key"), Bytes.wrap(new byte[bytes]), 0, false, false, false);
-    nodes.<Result>ask(reply -> at.node().write(put, reply));
+    nodes.<Result>ask(reply -> at.node().defaultShard().write(put, reply));
   }
 
   private int length(TestNodes.One at) {
     var query = RangeQuery.of(Span.of(Bytes.of("key")));
-    var read = nodes.<Result.Ranged>ask(reply -> at.node().range(query, true, reply));
+    var read =
+        nodes.<Result.Ranged>ask(reply -> at.node().defaultShard().range(query, true, reply));
     return read.pairs().isEmpty() ? -1 : read.pairs().getFirst().value().length();
   }
 
@@ -76,9 +77,12 @@ final class LargeRequestTest {
     put(nodes.one("n0"), LARGEST);
     var _ = nodes.add(nodes.leader(), "n3", true);
     var joined = nodes.join("n3", nodes.leader());
-    long revision = nodes.leader().node().shard().store().revision();
-    nodes.until("it has all", () -> joined.node().shard().store().revision() == revision);
-    nodes.until("it is whole", () -> !joined.node().shard().store().reloading());
+    long revision = nodes.leader().node().defaultShard().stateMachine().store().revision();
+    nodes.until(
+        "it has all",
+        () -> joined.node().defaultShard().stateMachine().store().revision() == revision);
+    nodes.until(
+        "it is whole", () -> !joined.node().defaultShard().stateMachine().store().reloading());
     assertThat(length(joined)).isEqualTo(LARGEST);
   }
 }

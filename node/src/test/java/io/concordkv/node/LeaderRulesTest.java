@@ -30,6 +30,7 @@ class LeaderRulesTest {
   private static List<Object> read(TestNodes nodes, TestNodes.One at) {
     var answers = new ArrayList<Object>();
     at.node()
+        .defaultShard()
         .range(
             RangeQuery.of(new Span(Bytes.of("k"), Bytes.EMPTY)),
             false,
@@ -88,15 +89,18 @@ class LeaderRulesTest {
     }
     nodes.add(first, "n1", true);
     nodes.simulation.runFor(Duration.ofSeconds(5));
-    assertThat(first.node().shard().members()).filteredOn(Member::learner).hasSize(1);
+    assertThat(first.node().defaultShard().stateMachine().members())
+        .filteredOn(Member::learner)
+        .hasSize(1);
 
     var learner = nodes.join("n1", first);
     nodes.until(
-        "it has a vote", () -> first.node().raftStatus().configuration().voters().size() == 2);
+        "it has a vote",
+        () -> first.node().defaultShard().replica().status().configuration().voters().size() == 2);
     nodes.until(
         "it knows that it votes",
         () -> learner.memberType == MemberType.VOTER && learner.members.size() == 2);
-    assertThat(first.node().shard().members()).noneMatch(Member::learner);
+    assertThat(first.node().defaultShard().stateMachine().members()).noneMatch(Member::learner);
     assertThat(nodes.keys(learner)).isEqualTo(30);
   }
 

@@ -22,16 +22,18 @@ final class LeaseCheckpointsTest {
               .build());
 
   private void grant() {
-    nodes.<Result>ask(reply -> nodes.leader().node().grantLease(LEASE, TTL_MINUTES * 60L, reply));
+    nodes.<Result>ask(
+        reply -> nodes.leader().node().defaultShard().grantLease(LEASE, TTL_MINUTES * 60L, reply));
   }
 
   private void renew() {
-    assertThat(nodes.<Long>ask(reply -> nodes.leader().node().keepAlive(LEASE, reply)))
+    assertThat(
+            nodes.<Long>ask(reply -> nodes.leader().node().defaultShard().keepAlive(LEASE, reply)))
         .isEqualTo(TTL_MINUTES * 60L);
   }
 
   private boolean lives() {
-    return nodes.leader().node().shard().store().lease(LEASE) != null;
+    return nodes.leader().node().defaultShard().stateMachine().store().lease(LEASE) != null;
   }
 
   private void run(int minutes) {
@@ -74,7 +76,8 @@ final class LeaseCheckpointsTest {
   void an_id_that_is_granted_again_has_its_full_time() {
     grant();
     run(16);
-    nodes.<Result>ask(reply -> nodes.leader().node().write(new Mutation.RevokeLease(LEASE), reply));
+    nodes.<Result>ask(reply ->
+        nodes.leader().node().defaultShard().write(new Mutation.RevokeLease(LEASE), reply));
     grant();
     replaceLeader();
     run(TTL_MINUTES - 1);
@@ -93,6 +96,6 @@ final class LeaseCheckpointsTest {
   }
 
   private long applied() {
-    return nodes.leader().node().shard().applied().last().index();
+    return nodes.leader().node().defaultShard().stateMachine().applied().last().index();
   }
 }

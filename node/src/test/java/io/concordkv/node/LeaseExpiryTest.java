@@ -15,12 +15,13 @@ class LeaseExpiryTest {
   private static TestNodes withLease() {
     var nodes = TestNodes.found(3, NodeConfig.DEFAULT);
     var leader = nodes.leader();
-    nodes.<Result>ask(reply -> leader.node().grantLease(LEASE, TTL.toSeconds(), reply));
+    nodes.<Result>ask(
+        reply -> leader.node().defaultShard().grantLease(LEASE, TTL.toSeconds(), reply));
     return nodes;
   }
 
   private static boolean lives(TestNodes.One at) {
-    return at.node().shard().store().lease(LEASE) != null;
+    return at.node().defaultShard().stateMachine().store().lease(LEASE) != null;
   }
 
   @Test
@@ -39,10 +40,10 @@ class LeaseExpiryTest {
     int leases = 1500;
     var granted = new int[1];
     for (int id = 1; id <= leases; id++) {
-      leader.node().grantLease(id, 20, Reply.from(_ -> granted[0]++, _ -> {}));
+      leader.node().defaultShard().grantLease(id, 20, Reply.from(_ -> granted[0]++, _ -> {}));
     }
     nodes.until("all are granted", () -> granted[0] == leases);
-    var store = leader.node().shard().store();
+    var store = leader.node().defaultShard().stateMachine().store();
     int left = leases;
     int most = 0;
     int steps = 0;
@@ -65,7 +66,7 @@ class LeaseExpiryTest {
     var heir = nodes.follower();
     nodes.simulation.runFor(TTL.minusMillis(300));
     nodes.pause(nodes.name(heir), Duration.ofMillis(600));
-    old.node().replica().transferLeadership(heir.node().id());
+    old.node().defaultShard().replica().transferLeadership(heir.node().id());
     nodes.simulation.runFor(Duration.ofMillis(550));
     assertThat(old.leads()).as("still handing over when the lease runs out").isTrue();
     nodes.until("the heir leads", heir::leads);

@@ -55,19 +55,20 @@ class LeaseQuestionsTest {
   }
 
   private static boolean exists(TestNodes.One at) {
-    return at.node().shard().store().lease(LEASE) != null;
+    return at.node().defaultShard().stateMachine().store().lease(LEASE) != null;
   }
 
   private void grant() {
     var leader = nodes.leader();
-    nodes.<Result>ask(reply -> leader.node().grantLease(LEASE, TTL.toSeconds(), reply));
+    nodes.<Result>ask(
+        reply -> leader.node().defaultShard().grantLease(LEASE, TTL.toSeconds(), reply));
     var put = new Operation.Put(Bytes.of("key"), Bytes.of("v"), LEASE, false, false, false);
-    nodes.<Result>ask(reply -> leader.node().write(put, reply));
+    nodes.<Result>ask(reply -> leader.node().defaultShard().write(put, reply));
   }
 
   private Question keepAlive(TestNodes.One at, long lease) {
     var question = new Question(at);
-    at.node().keepAlive(lease, question);
+    at.node().defaultShard().keepAlive(lease, question);
     return question;
   }
 
@@ -75,6 +76,7 @@ class LeaseQuestionsTest {
   private Question timeToLive(TestNodes.One at) {
     var question = new Question(at);
     at.node()
+        .defaultShard()
         .timeToLive(
             LEASE,
             true,
@@ -128,7 +130,8 @@ class LeaseQuestionsTest {
     var asked = nodes.follower();
     nodes.kill(nodes.name(leader));
     var early = keepAlive(asked, LEASE);
-    nodes.until("the leader is missed", () -> asked.node().raftStatus().leader() == 0);
+    nodes.until(
+        "the leader is missed", () -> asked.node().defaultShard().replica().status().leader() == 0);
     var late = keepAlive(asked, LEASE);
     var left = timeToLive(asked);
     var unknown = keepAlive(asked, UNKNOWN);
@@ -171,7 +174,8 @@ class LeaseQuestionsTest {
     grant();
     var asked = nodes.follower();
     all().stream().filter(each -> each != asked).map(nodes::name).toList().forEach(nodes::kill);
-    nodes.until("the leader is missed", () -> asked.node().raftStatus().leader() == 0);
+    nodes.until(
+        "the leader is missed", () -> asked.node().defaultShard().replica().status().leader() == 0);
     var question = keepAlive(asked, LEASE);
     nodes.simulation.runFor(PATIENCE.minusMillis(100));
     assertThat(question.answered()).isFalse();

@@ -56,6 +56,7 @@ final class LockedRequestsTest {
 
   private void read(TestNodes.One at, boolean serializable) {
     at.node()
+        .defaultShard()
         .range(
             RangeQuery.of(Span.of(KEY)),
             serializable,
@@ -66,6 +67,7 @@ final class LockedRequestsTest {
 
   private void write(TestNodes.One at, String value) {
     at.node()
+        .defaultShard()
         .write(
             put(value), Reply.from(answer -> written.add(answer.value().revision()), this::failed));
   }

@@ -45,7 +45,8 @@ final class LostWritesTest {
     nodes.pause(nodes.name(leader), OUTAGE);
     nodes.put(follower, "a");
     // The paused node still takes itself for the leader.
-    assertThat(follower.node().raftStatus().leader()).isNotEqualTo(leader.node().id());
+    assertThat(follower.node().defaultShard().replica().status().leader())
+        .isNotEqualTo(leader.node().id());
     assertWrittenOnce("a");
   }
 
@@ -66,7 +67,7 @@ final class LostWritesTest {
 
   @Test
   void a_command_is_proposed_only_in_the_term_for_which_it_was_sent() {
-    long term = leader.node().raftStatus().hardState().term();
+    long term = leader.node().defaultShard().replica().status().hardState().term();
     forward("late", term - 1);
     forward("early", term + 1);
     forward("now", term);
@@ -99,7 +100,9 @@ final class LostWritesTest {
   private long version(String key) {
     var query = RangeQuery.of(Span.of(Bytes.of(key)));
     var found =
-        nodes.<Result.Ranged>ask(reply -> follower.node().range(query, false, reply)).pairs();
+        nodes
+            .<Result.Ranged>ask(reply -> follower.node().defaultShard().range(query, false, reply))
+            .pairs();
     return found.isEmpty() ? 0 : found.getFirst().version();
   }
 }

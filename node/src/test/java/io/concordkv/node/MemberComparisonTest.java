@@ -37,7 +37,7 @@ final class MemberComparisonTest {
 
   /// Changes the last byte of the newest value, as a bug would.
   private static void spoil(One one) {
-    var engine = one.node().shard().engine();
+    var engine = one.node().defaultShard().stateMachine().engine();
     var batch = new WriteBatch();
     try (var cursor = engine.scan(KeyRange.ALL, Order.ASCENDING)) {
       assertThat(cursor.next()).isTrue();
@@ -49,7 +49,7 @@ final class MemberComparisonTest {
   }
 
   private static List<Alarm> alarms(TestNodes nodes) {
-    return nodes.leader().node().shard().notices().alarms();
+    return nodes.leader().node().defaultShard().stateMachine().notices().alarms();
   }
 
   @Test
@@ -58,15 +58,15 @@ final class MemberComparisonTest {
     for (int i = 0; i < 5; i++) {
       nodes.put(nodes.leader(), "b" + i);
       var leader = nodes.leader().node();
-      long revision = leader.shard().store().revision();
-      nodes.<Result>ask(reply -> leader.compact(revision, false, reply));
+      long revision = leader.defaultShard().stateMachine().store().revision();
+      nodes.<Result>ask(reply -> leader.defaultShard().compact(revision, false, reply));
       nodes.simulation.runFor(MINUTE);
     }
     assertThat(alarms(nodes)).isEmpty();
   }
 
   private static KeyspaceHash hash(TestNodes nodes, String name, long revision) {
-    return nodes.ask(reply -> nodes.one(name).node().hashKeyspace(revision, reply));
+    return nodes.ask(reply -> nodes.one(name).node().defaultShard().hashKeyspace(revision, reply));
   }
 
   @Test
@@ -78,7 +78,7 @@ final class MemberComparisonTest {
       nodes.put(nodes.leader(), "a");
       nodes.put(nodes.leader(), "a");
       before.add(hash(nodes, nodes.name(nodes.leader()), revision));
-      nodes.<Result>ask(reply -> leader.compact(revision, true, reply));
+      nodes.<Result>ask(reply -> leader.defaultShard().compact(revision, true, reply));
     }
     nodes.settle();
     for (var name : List.of("n0", "n1", "n2")) {
@@ -93,9 +93,9 @@ final class MemberComparisonTest {
   void a_hash_without_the_compacted_versions_names_their_compaction() {
     var nodes = found(new ComparisonRules(false, Duration.ZERO, Duration.ZERO));
     var leader = nodes.leader().node();
-    var store = leader.shard().store();
+    var store = leader.defaultShard().stateMachine().store();
     var before = store.hash(3).get();
-    nodes.<Result>ask(reply -> leader.compact(3, false, reply));
+    nodes.<Result>ask(reply -> leader.defaultShard().compact(3, false, reply));
     var after = store.hash(3).get();
 
     assertThat(after.hash()).isNotEqualTo(before.hash());
@@ -131,7 +131,7 @@ final class MemberComparisonTest {
     assertThat(alarms(nodes)).isEmpty();
 
     var leader = nodes.leader().node();
-    nodes.<Result>ask(reply -> leader.compact(3, false, reply));
+    nodes.<Result>ask(reply -> leader.defaultShard().compact(3, false, reply));
     nodes.simulation.runFor(MINUTE.multipliedBy(2));
 
     assertThat(alarms(nodes)).containsExactly(new Alarm(follower.node().id(), Alarm.CORRUPT));

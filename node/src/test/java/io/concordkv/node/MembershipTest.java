@@ -42,15 +42,16 @@ class MembershipTest {
   }
 
   private List<Member> remove(One at, long id) {
-    return nodes.ask(reply -> at.node().membership().remove(id, reply));
+    return nodes.ask(reply -> at.node().defaultShard().membership().remove(id, reply));
   }
 
   private List<Member> promote(One at, long id) {
-    return nodes.ask(reply -> at.node().membership().promote(id, reply));
+    return nodes.ask(reply -> at.node().defaultShard().membership().promote(id, reply));
   }
 
   private List<Member> update(One at, long id, String... urls) {
-    return nodes.ask(reply -> at.node().membership().update(id, List.of(urls), reply));
+    return nodes.ask(
+        reply -> at.node().defaultShard().membership().update(id, List.of(urls), reply));
   }
 
   private One grow(String name) {
@@ -100,7 +101,8 @@ class MembershipTest {
     var learner = nodes.join("n1", first);
     nodes.settle();
     assertThat(learner.memberType).isEqualTo(MemberType.LEARNER);
-    assertThat(learner.node().raftStatus().configuration().voters()).hasSize(1);
+    assertThat(learner.node().defaultShard().replica().status().configuration().voters())
+        .hasSize(1);
 
     assertThat(promote(learner, learner.node().id())).noneMatch(Member::learner);
     nodes.until("it knows that it votes", () -> learner.memberType == MemberType.VOTER);
@@ -163,13 +165,15 @@ class MembershipTest {
     var leader = nodes.leader();
     var other = nodes.follower();
     long id = leader.node().id();
-    leader.node().membership().remove(id, Reply.from(_ -> {}, _ -> {}));
-    long last = leader.node().raftStatus().last().index();
-    nodes.until("the other has it", () -> other.node().raftStatus().last().index() > last);
+    leader.node().defaultShard().membership().remove(id, Reply.from(_ -> {}, _ -> {}));
+    long last = leader.node().defaultShard().replica().status().last().index();
+    nodes.until(
+        "the other has it",
+        () -> other.node().defaultShard().replica().status().last().index() > last);
     leader.mute = true;
-    nodes.until("it is out", () -> leader.node().shard().wasRemoved(id));
+    nodes.until("it is out", () -> leader.node().defaultShard().stateMachine().wasRemoved(id));
     nodes.simulation.runFor(Duration.ofMinutes(1));
-    assertThat(other.node().shard().wasRemoved(id)).isFalse();
+    assertThat(other.node().defaultShard().stateMachine().wasRemoved(id)).isFalse();
     assertThat(nodes.refused(leader)).isFalse();
 
     leader.mute = false;
@@ -185,9 +189,9 @@ class MembershipTest {
     long id = follower.node().id();
     remove(leader, id);
     nodes.until("it ends", () -> nodes.refused(follower));
-    assertThat(leader.node().shard().wasReleased(id)).isTrue();
-    assertThat(leader.node().shard().neededMembers()).isEmpty();
-    assertThat(follower.node().shard().neededMembers()).containsExactly(id);
+    assertThat(leader.node().defaultShard().stateMachine().wasReleased(id)).isTrue();
+    assertThat(leader.node().defaultShard().stateMachine().neededMembers()).isEmpty();
+    assertThat(follower.node().defaultShard().stateMachine().neededMembers()).containsExactly(id);
   }
 
   @ParameterizedTest
@@ -206,7 +210,8 @@ class MembershipTest {
         refused(ErrorCode.UNHEALTHY, () -> nodes.add(nodes.leader(), "new", learner));
       }
     }
-    assertThat(nodes.leader().node().shard().members()).hasSize(permitted ? size + 2 : size);
+    assertThat(nodes.leader().node().defaultShard().stateMachine().members())
+        .hasSize(permitted ? size + 2 : size);
   }
 
   @Test
@@ -220,7 +225,8 @@ class MembershipTest {
   }
 
   private ClusterMembership.Replaced replace(One at, Command.Succession... wanted) {
-    return nodes.ask(reply -> at.node().membership().replace(List.of(wanted), reply));
+    return nodes.ask(
+        reply -> at.node().defaultShard().membership().replace(List.of(wanted), reply));
   }
 
   private static Command.Succession byNew(long member, String name) {
@@ -238,7 +244,9 @@ class MembershipTest {
             nodes
                 .leader()
                 .node()
-                .raftStatus()
+                .defaultShard()
+                .replica()
+                .status()
                 .configuration()
                 .equals(Configuration.of(List.of(voters))));
   }

@@ -18,19 +18,20 @@ class NodeBacklogTest {
     var nodes = TestNodes.found(2, NodeConfig.DEFAULT);
     var left = nodes.leader();
     nodes.kill(nodes.name(nodes.follower()));
-    nodes.until("nobody leads", () -> left.node().raftStatus().leader() == 0);
+    nodes.until("nobody leads", () -> left.node().defaultShard().replica().status().leader() == 0);
 
     var failures = new ArrayList<ErrorCode>();
     var put = new Operation.Put(Bytes.of("k"), Bytes.of("v"), 0, false, false, false);
     for (int i = 0; i < 50; i++) {
       left.node()
+          .defaultShard()
           .write(put, Reply.from(_ -> {}, (ConcordException error) -> failures.add(error.code())));
     }
     nodes.simulation.runFor(Duration.ofSeconds(1));
-    assertThat(left.node().backlog().unsent()).isEqualTo(50);
+    assertThat(left.node().defaultShard().backlog().unsent()).isEqualTo(50);
 
     nodes.until("all failed", () -> failures.size() == 50);
-    assertThat(left.node().backlog().writes()).isZero();
-    assertThat(left.node().backlog().unsent()).isZero();
+    assertThat(left.node().defaultShard().backlog().writes()).isZero();
+    assertThat(left.node().defaultShard().backlog().unsent()).isZero();
   }
 }

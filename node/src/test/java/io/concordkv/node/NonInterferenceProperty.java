@@ -69,22 +69,24 @@ final class NonInterferenceProperty {
                   "r", new RolePermission(RolePermission.WRITE, span("w", "x"))),
               new AuthChange.GrantRole("alice", "r"),
               enforced ? new AuthChange.Enable() : new AuthChange.Disable())) {
-        this.<Header>run(reply -> node.accounts().change(change, reply), ROOT, false);
+        this.<Header>run(
+            reply -> node.defaultShard().accounts().change(change, reply), ROOT, false);
       }
       watch =
-          node.watch(
-              new WatchSink() {
-                @Override
-                public boolean ready() {
-                  return true;
-                }
+          node.defaultShard()
+              .watch(
+                  new WatchSink() {
+                    @Override
+                    public boolean ready() {
+                      return true;
+                    }
 
-                @Override
-                public void send(WatchAnswer answer) {
-                  answers.add(answer);
-                }
-              },
-              USER);
+                    @Override
+                    public void send(WatchAnswer answer) {
+                      answers.add(answer);
+                    }
+                  },
+                  USER);
     }
 
     /// Runs a request until it is answered. The answers to the user are kept.
@@ -107,7 +109,7 @@ final class NonInterferenceProperty {
     }
 
     void write(Mutation mutation) {
-      this.<Answer<Result>>run(reply -> node.write(mutation, reply), ROOT, false);
+      this.<Answer<Result>>run(reply -> node.defaultShard().write(mutation, reply), ROOT, false);
     }
   }
 
@@ -226,40 +228,47 @@ final class NonInterferenceProperty {
   /// Sends the request that `gen` draws.
   private static void ask(Gen gen, Store store) {
     var node = store.node;
-    long revision = node.shard().store().revision();
+    long revision = node.defaultShard().stateMachine().store().revision();
     switch (gen.below(12)) {
       case 0, 1, 2 -> {
         var query = query(gen, revision);
         boolean serializable = gen.flag();
         store.<Answer<Result.Ranged>>run(
-            reply -> node.range(query, serializable, reply), USER, true);
+            reply -> node.defaultShard().range(query, serializable, reply), USER, true);
       }
       case 3, 4 -> {
         var put = putOf(gen);
-        store.<Answer<Result>>run(reply -> node.write(put, reply), USER, true);
+        store.<Answer<Result>>run(reply -> node.defaultShard().write(put, reply), USER, true);
       }
       case 5 -> {
         var delete = new Operation.DeleteRange(span(gen), gen.flag());
-        store.<Answer<Result>>run(reply -> node.write(delete, reply), USER, true);
+        store.<Answer<Result>>run(reply -> node.defaultShard().write(delete, reply), USER, true);
       }
       case 6, 7, 8 -> {
         var commit = commit(gen, revision, 2, new ArrayList<>());
-        store.<Answer<Result>>run(reply -> node.write(commit, reply), USER, true);
+        store.<Answer<Result>>run(reply -> node.defaultShard().write(commit, reply), USER, true);
       }
       case 9 -> {
         long id = 1L + gen.below(2);
-        store.<Answer<Result>>run(reply -> node.grantLease(id, 1000, reply), USER, true);
+        store.<Answer<Result>>run(
+            reply -> node.defaultShard().grantLease(id, 1000, reply), USER, true);
       }
       case 10 -> {
         long id = 1L + gen.below(2);
         switch (gen.below(4)) {
           case 0 ->
-              store.<Answer<LeaseState>>run(reply -> node.timeToLive(id, true, reply), USER, true);
-          case 1 -> store.<Answer<Long>>run(reply -> node.keepAlive(id, reply), USER, true);
-          case 2 -> store.<Answer<List<Long>>>run(reply -> node.leases(reply), USER, true);
+              store.<Answer<LeaseState>>run(
+                  reply -> node.defaultShard().timeToLive(id, true, reply), USER, true);
+          case 1 ->
+              store.<Answer<Long>>run(
+                  reply -> node.defaultShard().keepAlive(id, reply), USER, true);
+          case 2 ->
+              store.<Answer<List<Long>>>run(reply -> node.defaultShard().leases(reply), USER, true);
           default ->
               store.<Answer<Result>>run(
-                  reply -> node.write(new Mutation.RevokeLease(id), reply), USER, true);
+                  reply -> node.defaultShard().write(new Mutation.RevokeLease(id), reply),
+                  USER,
+                  true);
         }
       }
       default -> {

@@ -132,7 +132,8 @@ final class PlacementDriverTest {
   private void remove(String at, long member) {
     for (int i = 0; i < 10; i++) {
       try {
-        nodes.<List<Member>>ask(reply -> nodes.one(at).node().membership().remove(member, reply));
+        nodes.<List<Member>>ask(
+            reply -> nodes.one(at).node().defaultShard().membership().remove(member, reply));
         return;
       } catch (ConcordException refused) {
         assertThat(refused.code()).isEqualTo(ErrorCode.KEYSPACE_NEEDS_MEMBER);
@@ -189,7 +190,7 @@ final class PlacementDriverTest {
   private void expectNeeded(long member) {
     assertThatThrownBy(() ->
             nodes.<List<Member>>ask(
-                reply -> nodes.one("n0").node().membership().remove(member, reply)))
+                reply -> nodes.one("n0").node().defaultShard().membership().remove(member, reply)))
         .isInstanceOfSatisfying(
             ConcordException.class,
             refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.KEYSPACE_WITHOUT_QUORUM));
@@ -277,7 +278,7 @@ final class PlacementDriverTest {
       nodes.one("n0").node().keyspaces().create(name, single, Reply.from(ends::add, ends::add));
     }
     nodes.simulation.runFor(Duration.ofMillis(millisLater));
-    leader.membership().remove(id, Reply.from(ends::add, ends::add));
+    leader.defaultShard().membership().remove(id, Reply.from(ends::add, ends::add));
     nodes.until("all calls end", () -> ends.size() == 4);
 
     var state = leader.defaultShard().stateMachine();
@@ -294,7 +295,8 @@ final class PlacementDriverTest {
     var leader = nodes.leader().node();
     nodes.simulation.runFor(Duration.ofSeconds(15));
     var ends = new ArrayList<>();
-    Runnable removal = () -> leader.membership().remove(id, Reply.from(ends::add, ends::add));
+    Runnable removal =
+        () -> leader.defaultShard().membership().remove(id, Reply.from(ends::add, ends::add));
     Runnable placement =
         () -> TestNodes.create(leader, "a", List.of(id), Reply.from(ends::add, ends::add));
     var state = leader.defaultShard().stateMachine();
@@ -319,7 +321,7 @@ final class PlacementDriverTest {
     var leader = nodes.leader().node();
     var state = leader.defaultShard().stateMachine();
     var succession = new Command.Succession(id, 0, List.of(TestNodes.url("n3")));
-    leader.membership().replace(List.of(succession), Reply.from(_ -> {}, _ -> {}));
+    leader.defaultShard().membership().replace(List.of(succession), Reply.from(_ -> {}, _ -> {}));
     nodes.until("both configurations count", () -> state.applied().configuration().joint());
     var map = change(reply -> leader.keyspaces().create("a", KeyspaceSettings.DEFAULT, reply));
     assertThat(List.copyOf(map.shards()).getLast().founders()).doesNotContain(id);

@@ -22,7 +22,10 @@ final class SnapshotFaultTest {
   /// Saves a snapshot and returns its error; null if it is complete.
   private @Nullable ConcordException save(String name, String base) {
     var ends = new ArrayList<@Nullable ConcordException>();
-    one.node().snapshots().save(name, base, Reply.from(_ -> ends.add(null), ends::add));
+    one.node()
+        .defaultShard()
+        .snapshots()
+        .save(name, base, Reply.from(_ -> ends.add(null), ends::add));
     nodes.until("the snapshot ends", () -> !ends.isEmpty());
     return ends.getFirst();
   }

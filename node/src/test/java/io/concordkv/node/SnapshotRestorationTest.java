@@ -32,6 +32,7 @@ final class SnapshotRestorationTest {
     }
     var saved = new ArrayList<NodeSnapshots.Saved>();
     old.node()
+        .defaultShard()
         .snapshots()
         .save(
             "before",
@@ -81,6 +82,7 @@ final class SnapshotRestorationTest {
     var late = nodes.join("late", old);
     var answers = new ArrayList<String>();
     late.node()
+        .defaultShard()
         .snapshots()
         .save(
             "empty",

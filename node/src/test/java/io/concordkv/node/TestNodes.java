@@ -125,7 +125,7 @@ public final class TestNodes {
     }
 
     boolean leads() {
-      return node().raftStatus().leader() == node().id();
+      return node().defaultShard().replica().status().leader() == node().id();
     }
   }
 
@@ -169,7 +169,7 @@ public final class TestNodes {
 
   /// The same on any machine.
   One join(String name, String url, One asked) {
-    var members = asked.node().shard().members();
+    var members = asked.node().defaultShard().stateMachine().members();
     long id =
         members.stream()
             .filter(member -> member.peerUrls().contains(url))
@@ -196,7 +196,7 @@ public final class TestNodes {
     var one = new One(network, env);
     nodes.put(name, one);
     one.node = Node.open(env, configs.getOrDefault(name, config), bootstrap, one);
-    one.node().observeMemberType(now -> one.memberType = now);
+    one.node().defaultShard().observeMemberType(now -> one.memberType = now);
     return one;
   }
 
@@ -268,7 +268,7 @@ public final class TestNodes {
         () ->
             nodes.values().stream()
                 .allMatch(each ->
-                    each.node().shard().members().stream()
+                    each.node().defaultShard().stateMachine().members().stream()
                         .anyMatch(member -> member.id() == each.node().id() && member.started())));
     simulation.runFor(Duration.ofSeconds(6));
   }
@@ -301,7 +301,7 @@ public final class TestNodes {
   }
 
   ClusterMembership.Added add(One at, String name, MemberType type) {
-    return ask(reply -> at.node().membership().add(List.of(url(name)), type, reply));
+    return ask(reply -> at.node().defaultShard().membership().add(List.of(url(name)), type, reply));
   }
 
   /// Asks for a keyspace whose first replicas are on `founders`.
@@ -312,12 +312,13 @@ public final class TestNodes {
 
   public void put(One at, String key) {
     var put = new Operation.Put(Bytes.of(key), Bytes.of("v"), 0, false, false, false);
-    TestNodes.this.<Result>ask(reply -> at.node().write(put, reply));
+    TestNodes.this.<Result>ask(reply -> at.node().defaultShard().write(put, reply));
   }
 
   /// How many keys a node has, read locally.
   public long keys(One at) {
     var all = RangeQuery.of(new Span(Bytes.of("\0"), Bytes.of("\0")));
-    return this.<Result.Ranged>ask(reply -> at.node().range(all, true, reply)).count();
+    return this.<Result.Ranged>ask(reply -> at.node().defaultShard().range(all, true, reply))
+        .count();
   }
 }

@@ -177,7 +177,12 @@ class UnsafeRecoveryTest {
     assertThat(replica("n1", other).replica().status().configuration().voters()).hasSize(3);
     nodes.simulation.runFor(Duration.ofSeconds(15));
     var ends = new ArrayList<Object>();
-    nodes.one("n0").node().membership().remove(dead, Reply.from(ends::add, ends::add));
+    nodes
+        .one("n0")
+        .node()
+        .defaultShard()
+        .membership()
+        .remove(dead, Reply.from(ends::add, ends::add));
     nodes.until("the call ends", () -> !ends.isEmpty());
     awaitVoters(shard, "n1", "n0");
     assertThat(keys("n0", shard)).isEqualTo(2);

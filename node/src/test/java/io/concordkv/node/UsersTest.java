@@ -39,6 +39,7 @@ final class UsersTest {
     Header _ =
         nodes.ask(reply ->
             at.node()
+                .defaultShard()
                 .accounts()
                 .change(
                     change,
@@ -67,6 +68,7 @@ final class UsersTest {
   private String login(One at, String user) {
     var account = new ArrayList<Login>();
     at.node()
+        .defaultShard()
         .accounts()
         .account(
             user,
@@ -76,19 +78,19 @@ final class UsersTest {
                   throw error;
                 }));
     nodes.until("the account is found", () -> !account.isEmpty());
-    return nodes.ask(
-        reply -> at.node().accounts().login(account.getFirst(), "secret" + user, reply));
+    return nodes.ask(reply ->
+        at.node().defaultShard().accounts().login(account.getFirst(), "secret" + user, reply));
   }
 
   private void put(One at, Caller caller, String key, long lease) {
     var put = new Operation.Put(Bytes.of(key), Bytes.of("v"), lease, false, false, false);
-    Result _ = nodes.ask(reply -> at.node().write(put, new AsUser<>(reply, caller)));
+    Result _ = nodes.ask(reply -> at.node().defaultShard().write(put, new AsUser<>(reply, caller)));
   }
 
   private long count(One at, Caller caller, Span span) {
     return nodes
-        .<Result.Ranged>ask(
-            reply -> at.node().range(RangeQuery.of(span), true, new AsUser<>(reply, caller)))
+        .<Result.Ranged>ask(reply ->
+            at.node().defaultShard().range(RangeQuery.of(span), true, new AsUser<>(reply, caller)))
         .count();
   }
 
@@ -115,7 +117,7 @@ final class UsersTest {
   void a_session_ends_after_a_time_without_use() {
     enable(nodes.leader());
     var leader = nodes.leader();
-    leader.node().access().expireSessionsAfter(Duration.ofSeconds(10));
+    leader.node().defaultShard().access().expireSessionsAfter(Duration.ofSeconds(10));
     var token = AsUser.token(login(leader, "alice"));
     for (int i = 0; i < 5; i++) {
       nodes.simulation.runFor(Duration.ofSeconds(8));
@@ -133,13 +135,14 @@ final class UsersTest {
       put(nodes.leader(), ALICE, "a" + i, 0);
     }
     nodes.settle();
-    assertThat(nodes.leader().node().raftStatus().first())
+    assertThat(nodes.leader().node().defaultShard().replica().status().first())
         .as("the log is trimmed")
         .isGreaterThan(9);
     nodes.<Object>ask(reply ->
         nodes
             .leader()
             .node()
+            .defaultShard()
             .membership()
             .add(
                 List.of(TestNodes.url("n3")),
@@ -159,8 +162,8 @@ final class UsersTest {
       assertThat(count(one, ALICE, LETTER_A)).isEqualTo(60);
       refused(ErrorCode.PERMISSION_DENIED, () -> count(one, ALICE, Span.of(Bytes.of("b"))));
       refused(ErrorCode.USER_EMPTY, () -> count(one, Caller.NOBODY, LETTER_A));
-      assertThat(one.node().shard().auth().revision())
-          .isEqualTo(nodes.leader().node().shard().auth().revision());
+      assertThat(one.node().defaultShard().stateMachine().auth().revision())
+          .isEqualTo(nodes.leader().node().defaultShard().stateMachine().auth().revision());
     }
   }
 
@@ -174,14 +177,14 @@ final class UsersTest {
     var other = AsUser.token(login(nodes.leader(), "root"));
     assertThat(count(late, token, LETTER_A)).isZero();
     assertThat(count(late, other, LETTER_A)).isZero();
-    long known = late.node().shard().applied().last().index();
+    long known = late.node().defaultShard().stateMachine().applied().last().index();
     late.mute = true;
     late.deaf = true;
     change(nodes.leader(), ROOT, new AuthChange.ChangePassword("alice", PasswordHash.NONE));
     for (int i = 0; i < 60; i++) {
       put(nodes.leader(), ALICE, "a" + i, 0);
     }
-    assertThat(nodes.leader().node().raftStatus().first())
+    assertThat(nodes.leader().node().defaultShard().replica().status().first())
         .as("the late member needs a snapshot")
         .isGreaterThan(known + 1);
     late.mute = false;
@@ -201,16 +204,19 @@ final class UsersTest {
     for (int i = 0; i < 3; i++) {
       if (i == 1) {
         leader
+            .defaultShard()
             .accounts()
             .change(
                 new AuthChange.RevokePermission("writer", LETTER_A),
                 new AsUser<>(Reply.from(_ -> {}, _ -> {}), ROOT));
       }
-      leader.write(
-          put,
-          new AsUser<>(
-              Reply.from(_ -> outcomes.add("done"), error -> outcomes.add(error.code().name())),
-              ALICE));
+      leader
+          .defaultShard()
+          .write(
+              put,
+              new AsUser<>(
+                  Reply.from(_ -> outcomes.add("done"), error -> outcomes.add(error.code().name())),
+                  ALICE));
     }
     nodes.until("all are answered", () -> outcomes.size() == 3);
 
@@ -222,8 +228,8 @@ final class UsersTest {
     enable(nodes.leader());
     var granted =
         (Result.Granted)
-            nodes.<Result>ask(
-                reply -> nodes.leader().node().grantLease(0, 5, new AsUser<>(reply, ALICE)));
+            nodes.<Result>ask(reply ->
+                nodes.leader().node().defaultShard().grantLease(0, 5, new AsUser<>(reply, ALICE)));
     put(nodes.leader(), ALICE, "a", granted.id());
     nodes.until("it ends", () -> count(nodes.leader(), ALICE, LETTER_A) == 0);
     refused(ErrorCode.LEASE_NOT_FOUND, () -> put(nodes.leader(), ALICE, "a", granted.id()));
@@ -234,8 +240,12 @@ final class UsersTest {
     enable(nodes.leader());
     var granted =
         (Result.Granted)
-            nodes.<Result>ask(
-                reply -> nodes.leader().node().grantLease(0, 600, new AsUser<>(reply, ALICE)));
+            nodes.<Result>ask(reply ->
+                nodes
+                    .leader()
+                    .node()
+                    .defaultShard()
+                    .grantLease(0, 600, new AsUser<>(reply, ALICE)));
     put(nodes.leader(), ROOT, "b", granted.id());
     var revoke = new io.concordkv.mvcc.Mutation.RevokeLease(granted.id());
 
@@ -243,19 +253,23 @@ final class UsersTest {
     refused(
         ErrorCode.PERMISSION_DENIED,
         () ->
-            nodes.<Result>ask(
-                reply -> nodes.leader().node().write(revoke, new AsUser<>(reply, ALICE))));
+            nodes.<Result>ask(reply ->
+                nodes.leader().node().defaultShard().write(revoke, new AsUser<>(reply, ALICE))));
     refused(
         ErrorCode.PERMISSION_DENIED,
         () ->
             nodes.<Long>ask(reply ->
-                nodes.leader().node().keepAlive(granted.id(), new AsUser<>(reply, ALICE))));
+                nodes
+                    .leader()
+                    .node()
+                    .defaultShard()
+                    .keepAlive(granted.id(), new AsUser<>(reply, ALICE))));
   }
 
   /// Grants a lease to `alice` and attaches one of her keys.
   private void lease(long id) {
-    nodes.<Result>ask(
-        reply -> nodes.leader().node().grantLease(id, 600, new AsUser<>(reply, ALICE)));
+    nodes.<Result>ask(reply ->
+        nodes.leader().node().defaultShard().grantLease(id, 600, new AsUser<>(reply, ALICE)));
     put(nodes.leader(), ALICE, "a", id);
   }
 
@@ -263,20 +277,23 @@ final class UsersTest {
   private One behind(Runnable change) {
     nodes.settle();
     var follower = nodes.follower();
-    long applied = follower.node().shard().applied().last().index();
+    long applied = follower.node().defaultShard().stateMachine().applied().last().index();
     follower.deaf = true;
     change.run();
     follower.deaf = false;
-    assertThat(follower.node().shard().applied().last().index()).isEqualTo(applied);
+    assertThat(follower.node().defaultShard().stateMachine().applied().last().index())
+        .isEqualTo(applied);
     return follower;
   }
 
   private long keepAlive(One at, long lease) {
-    return nodes.<Long>ask(reply -> at.node().keepAlive(lease, new AsUser<>(reply, ALICE)));
+    return nodes.<Long>ask(
+        reply -> at.node().defaultShard().keepAlive(lease, new AsUser<>(reply, ALICE)));
   }
 
   private LeaseState timeToLive(One at, long lease) {
-    return nodes.ask(reply -> at.node().timeToLive(lease, true, new AsUser<>(reply, ALICE)));
+    return nodes.ask(
+        reply -> at.node().defaultShard().timeToLive(lease, true, new AsUser<>(reply, ALICE)));
   }
 
   @Test

@@ -36,7 +36,8 @@ class WitnessTest {
   /// The first byte of every key that its engine has: the table that it is of.
   private static List<Integer> tables(One at) {
     var tables = new ArrayList<Integer>();
-    try (var cursor = at.node().shard().engine().scan(KeyRange.ALL, Order.ASCENDING)) {
+    try (var cursor =
+        at.node().defaultShard().stateMachine().engine().scan(KeyRange.ALL, Order.ASCENDING)) {
       while (cursor.next()) {
         tables.add((int) cursor.key().at(0));
       }
@@ -61,8 +62,8 @@ class WitnessTest {
       nodes.until(
           "the other has it",
           () ->
-              nodes.one(other).node().raftStatus().applied()
-                  >= leader.node().raftStatus().applied());
+              nodes.one(other).node().defaultShard().replica().status().applied()
+                  >= leader.node().defaultShard().replica().status().applied());
       var name = nodes.name(leader);
       nodes.kill(name);
       nodes.until("the other leads", () -> nodes.one(other).leads());
@@ -86,12 +87,13 @@ class WitnessTest {
 
     assertThat(tables(witness)).isNotEmpty().allMatch(table -> table >= 4);
     assertThat(witness.memberType).isEqualTo(MemberType.WITNESS);
-    assertThat(witness.node().shard().members()).isEqualTo(fourth.node().shard().members());
-    assertThat(witness.node().shard().members())
+    assertThat(witness.node().defaultShard().stateMachine().members())
+        .isEqualTo(fourth.node().defaultShard().stateMachine().members());
+    assertThat(witness.node().defaultShard().stateMachine().members())
         .filteredOn(Member::witness)
         .singleElement()
         .matches(member -> member.name().equals("n2") && member.started());
-    assertThat(witness.node().shard().store().revision()).isOne();
+    assertThat(witness.node().defaultShard().stateMachine().store().revision()).isOne();
   }
 
   @Test
@@ -102,20 +104,24 @@ class WitnessTest {
     }
     nodes.settle();
     var leader = nodes.leader();
-    assertThat(leader.node().raftStatus().first()).as("what it needs is gone").isGreaterThan(2);
+    assertThat(leader.node().defaultShard().replica().status().first())
+        .as("what it needs is gone")
+        .isGreaterThan(2);
     var witness = witness();
 
-    assertThat(witness.node().raftStatus().applied())
-        .isEqualTo(leader.node().raftStatus().applied());
+    assertThat(witness.node().defaultShard().replica().status().applied())
+        .isEqualTo(leader.node().defaultShard().replica().status().applied());
     assertThat(tables(witness)).isNotEmpty().allMatch(table -> table >= 4);
-    assertThat(witness.node().shard().members()).hasSize(3).allMatch(Member::started);
+    assertThat(witness.node().defaultShard().stateMachine().members())
+        .hasSize(3)
+        .allMatch(Member::started);
   }
 
   @Test
   void a_witness_gets_no_users_and_still_demands_one() {
     nodes = TestNodes.found(2, MembershipTest.SMALL_LOG);
     var hash = new PasswordHash(Bytes.of("hash of a password"));
-    var accounts = nodes.leader().node().accounts();
+    var accounts = nodes.leader().node().defaultShard().accounts();
     nodes.add(nodes.leader(), "n2", MemberType.WITNESS);
     for (int i = 0; i < 60; i++) {
       List<String> _ =
@@ -124,16 +130,19 @@ class WitnessTest {
                   hash,
                   true,
                   Reply.from(
-                      roots -> reply.done(new Answer<>(nodes.leader().node().header(0), roots)),
+                      roots ->
+                          reply.done(
+                              new Answer<>(nodes.leader().node().defaultShard().header(0), roots)),
                       reply::failed)));
     }
     nodes.settle();
     var witness = nodes.join("n2", nodes.leader());
     nodes.settle();
 
-    assertThat(nodes.leader().node().shard().auth().userNames()).containsExactly("root");
-    assertThat(witness.node().shard().auth().enabled()).isTrue();
-    assertThat(witness.node().shard().auth().userNames()).isEmpty();
+    assertThat(nodes.leader().node().defaultShard().stateMachine().auth().userNames())
+        .containsExactly("root");
+    assertThat(witness.node().defaultShard().stateMachine().auth().enabled()).isTrue();
+    assertThat(witness.node().defaultShard().stateMachine().auth().userNames()).isEmpty();
   }
 
   @Test
@@ -141,9 +150,14 @@ class WitnessTest {
     var witness = witness();
     refused(() -> nodes.put(witness, "k"));
     refused(() -> nodes.keys(witness));
-    assertThat(nodes.<List<Member>>ask(reply -> witness.node().membership().list(false, reply)))
+    assertThat(
+            nodes.<List<Member>>ask(
+                reply -> witness.node().defaultShard().membership().list(false, reply)))
         .hasSize(3);
-    assertThat(nodes.<NodeStatus>ask(reply -> witness.node().status(reply)).memberType())
+    assertThat(
+            nodes
+                .<NodeStatus>ask(reply -> witness.node().defaultShard().status(reply))
+                .memberType())
         .isEqualTo(MemberType.WITNESS);
   }
 
@@ -158,8 +172,13 @@ class WitnessTest {
     nodes.settle();
     assertThat(tables(again)).allMatch(table -> table >= 4);
     assertThatThrownBy(() ->
-            nodes.<List<Member>>ask(
-                reply -> nodes.leader().node().membership().promote(again.node().id(), reply)))
+            nodes.<List<Member>>ask(reply ->
+                nodes
+                    .leader()
+                    .node()
+                    .defaultShard()
+                    .membership()
+                    .promote(again.node().id(), reply)))
         .isInstanceOfSatisfying(
             ConcordException.class,
             refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_A_LEARNER));
@@ -170,7 +189,8 @@ class WitnessTest {
     var witness = witness();
     long id = witness.node().id();
     assertThat(
-            nodes.<List<Member>>ask(reply -> nodes.leader().node().membership().remove(id, reply)))
+            nodes.<List<Member>>ask(
+                reply -> nodes.leader().node().defaultShard().membership().remove(id, reply)))
         .hasSize(2);
     nodes.until("it ends", () -> nodes.refused(witness));
   }

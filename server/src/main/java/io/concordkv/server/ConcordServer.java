@@ -101,7 +101,8 @@ public final class ConcordServer implements AutoCloseable {
     if (gateway != null) {
       gateway.countWith(calls);
     }
-    var checks = new HealthChecks(new StoreHealth(node), page.health(), keyspaces::remark);
+    var checks =
+        new HealthChecks(new StoreHealth(node.defaultShard()), page.health(), keyspaces::remark);
     var paths = new HttpPaths("HTTP pages", node, checks, page, rules, gateway, arrivals);
     var probes = new HttpPaths("HTTP probes", node, checks, page, rules, null, arrivals);
     var assembly =

@@ -84,7 +84,7 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
     this.shards = shards;
     this.paths = paths;
     this.loop = loop;
-    members = new KnownMembers(node.membership());
+    members = new KnownMembers(node.defaultShard().membership());
     node.observeMembers(members::refresh);
     urls = new KeyspaceUrls(config.keyspaces().domain());
     channels = new NodeChannels(members, this::dial);

@@ -90,27 +90,28 @@ final class HttpPaths {
 
   /// Reads the state of the node on its loop, and writes the text elsewhere.
   private static void metrics(Node node, MetricsPage metrics, Consumer<HttpAnswer> then) {
-    node.status(
-        new Reply<>() {
-          @Override
-          public void done(Answer<NodeStatus> answer) {
-            var text = metrics.read(answer);
-            var _ =
-                Thread.startVirtualThread(() -> {
-                  // Later scrapes wait for this answer.
-                  var page = HttpAnswer.error(500, "the metrics failed: see the log");
-                  try {
-                    page = HttpAnswer.text(text.get()).with("Content-Type", METRICS_TYPE);
-                  } finally {
-                    then.accept(page);
-                  }
-                });
-          }
+    node.defaultShard()
+        .status(
+            new Reply<>() {
+              @Override
+              public void done(Answer<NodeStatus> answer) {
+                var text = metrics.read(answer);
+                var _ =
+                    Thread.startVirtualThread(() -> {
+                      // Later scrapes wait for this answer.
+                      var page = HttpAnswer.error(500, "the metrics failed: see the log");
+                      try {
+                        page = HttpAnswer.text(text.get()).with("Content-Type", METRICS_TYPE);
+                      } finally {
+                        then.accept(page);
+                      }
+                    });
+              }
 
-          @Override
-          public void failed(ConcordException error) {
-            then.accept(HttpAnswer.error(503, error.code().message()));
-          }
-        });
+              @Override
+              public void failed(ConcordException error) {
+                then.accept(HttpAnswer.error(503, error.code().message()));
+              }
+            });
   }
 }

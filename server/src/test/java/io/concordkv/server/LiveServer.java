@@ -119,7 +119,7 @@ public final class LiveServer implements AutoCloseable {
 
   private LiveServer ready() {
     var ready = new CountDownLatch(1);
-    node.whenReady(ready::countDown);
+    node.defaultShard().whenReady(ready::countDown);
     await(ready);
     return this;
   }

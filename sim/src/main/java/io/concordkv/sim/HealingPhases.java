@@ -158,7 +158,7 @@ final class HealingPhases {
       if (up == null) {
         continue;
       }
-      var status = up.raftStatus();
+      var status = up.defaultShard().replica().status();
       if (!status.configuration().members().isEmpty()
           && !majorities(status.configuration(), core)) {
         return false;
@@ -166,7 +166,7 @@ final class HealingPhases {
       for (long index = Math.max(status.applied() + 1, status.first());
           index <= status.last().index();
           index++) {
-        var entry = up.replica().entry(index);
+        var entry = up.defaultShard().replica().entry(index);
         if (entry != null
             && entry.kind() == Entry.Kind.CONFIGURATION
             && !majorities(entry.configuration(), core)) {
@@ -188,12 +188,15 @@ final class HealingPhases {
 
   private static long committed(SimNode node) {
     var up = node.up();
-    return up == null ? 0 : up.raftStatus().hardState().committed();
+    return up == null ? 0 : up.defaultShard().replica().status().hardState().committed();
   }
 
   private static boolean mayHaveLost(SimNode node) {
     var up = node.up();
-    return node.lost() || (up != null && (up.raftStatus().suspect() || up.replica().renewing()));
+    return node.lost()
+        || (up != null
+            && (up.defaultShard().replica().status().suspect()
+                || up.defaultShard().replica().renewing()));
   }
 
   private boolean works(List<SimNode> core, long known) {
@@ -206,11 +209,11 @@ final class HealingPhases {
         continue; // The node was removed in the meantime.
       }
       var up = node.up();
-      if (up == null || up.raftStatus().applied() < known) {
+      if (up == null || up.defaultShard().replica().status().applied() < known) {
         return false;
       }
       var leader = cluster.leader();
-      led |= node == leader && up.raftStatus().hardState().committed() > known;
+      led |= node == leader && up.defaultShard().replica().status().hardState().committed() > known;
     }
     return led;
   }
@@ -259,7 +262,7 @@ final class HealingPhases {
     if (up == null) {
       return false;
     }
-    var state = up.raftStatus().hardState();
+    var state = up.defaultShard().replica().status().hardState();
     return state.committed() > 0 && replay.step(state.committed()).term() == state.term();
   }
 
@@ -324,7 +327,7 @@ final class HealingPhases {
       if (up == null) {
         return false;
       }
-      var status = up.raftStatus();
+      var status = up.defaultShard().replica().status();
       long index = status.last().index();
       boolean still =
           index == status.applied()
@@ -344,19 +347,20 @@ final class HealingPhases {
     if (up == null) {
       return;
     }
-    up.hashKeyspace(
-        0,
-        new Reply<Answer<KeyspaceHash>>() {
-          @Override
-          public void done(Answer<KeyspaceHash> answer) {
-            hashes.put(node.name(), answer.value());
-          }
+    up.defaultShard()
+        .hashKeyspace(
+            0,
+            new Reply<Answer<KeyspaceHash>>() {
+              @Override
+              public void done(Answer<KeyspaceHash> answer) {
+                hashes.put(node.name(), answer.value());
+              }
 
-          @Override
-          public void failed(ConcordException error) {
-            throw new Violation("I14 replicas-equal", node.name() + " cannot hash", error);
-          }
-        });
+              @Override
+              public void failed(ConcordException error) {
+                throw new Violation("I14 replicas-equal", node.name() + " cannot hash", error);
+              }
+            });
   }
 
   private String describe() {
@@ -364,7 +368,8 @@ final class HealingPhases {
     for (var node : cluster.nodes()) {
       var up = node.up();
       text.append('\n').append(node.name()).append(": ");
-      text.append(up == null ? node.lost() ? "lost" : "down" : up.raftStatus());
+      text.append(
+          up == null ? node.lost() ? "lost" : "down" : up.defaultShard().replica().status());
     }
     return text.toString();
   }

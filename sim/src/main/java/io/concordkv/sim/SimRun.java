@@ -159,12 +159,13 @@ public final class SimRun {
     var env = node == null ? null : node.env();
     if (node != null && up != null && env != null) {
       var shard = up.defaultShard();
-      var status = up.raftStatus();
+      var status = up.defaultShard().replica().status();
       oracle.look(node.name(), shard, status);
       bounds.look(node.name(), shard, status);
       disturbance.look(up, status);
       if (swarm.leaseDriftPercent() > 0) {
-        BooleanSupplier lease = () -> up.equals(node.up()) && up.replica().leaseHolds();
+        BooleanSupplier lease =
+            () -> up.equals(node.up()) && up.defaultShard().replica().leaseHolds();
         readLeases.look(status, lease);
         leasePromises.look(status, cluster.promiseNanos(node), lease);
       }

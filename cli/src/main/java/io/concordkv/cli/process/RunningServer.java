@@ -99,7 +99,8 @@ final class RunningServer implements AutoCloseable {
     node.observeDamage(problem -> LOG.error("data {}", problem));
     node.placement().observeShortages(ShortageLog::write);
     node.observeLimits(LOG::warn);
-    node.whenReady(() -> node.placement().publish(options.keyspaces().placement().labels()));
+    node.defaultShard()
+        .whenReady(() -> node.placement().publish(options.keyspaces().placement().labels()));
     var whole = new CompletableFuture<Boolean>();
     node.whenStatePresent(() -> whole.complete(true));
     whole.join();
@@ -232,7 +233,7 @@ final class RunningServer implements AutoCloseable {
   }
 
   void whenReady(Runnable task) {
-    node.whenReady(task);
+    node.defaultShard().whenReady(task);
   }
 
   /// Completes pending calls, transfers the leadership, and answers the remaining requests, all

@@ -95,7 +95,7 @@ final class EtcdDirectoryImportTest {
 
     nodes.put(nodes.one("a"), "new");
     assertThat(nodes.keys(nodes.one("c"))).isEqualTo(12);
-    assertThat(nodes.one("b").node().shard().members())
+    assertThat(nodes.one("b").node().defaultShard().stateMachine().members())
         .extracting(member -> member.name() + "=" + member.peerUrls().getFirst())
         .containsExactlyInAnyOrder("a=http://n0:2380", "b=http://n1:2380", "c=http://n2:2380");
     assertThat(nodes.one("c").node().cluster()).isEqualTo(0x78E6705E9B40805AL);
@@ -118,7 +118,7 @@ final class EtcdDirectoryImportTest {
       nodes.simulation.powerCut(name);
 
       assertThat(imports(name)).isTrue();
-      var store = nodes.start(name).node().shard().store();
+      var store = nodes.start(name).node().defaultShard().stateMachine().store();
       assertThat(store.revision()).as(name).isEqualTo(44);
       nodes.kill(name);
     }

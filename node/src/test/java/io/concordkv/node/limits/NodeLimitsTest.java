@@ -59,7 +59,8 @@ final class NodeLimitsTest {
     return nodes.<T>ask(reply ->
         question.accept(
             Reply.from(
-                value -> reply.done(new Answer<>(node("n0").header(0), value)), reply::failed)));
+                value -> reply.done(new Answer<>(node("n0").defaultShard().header(0), value)),
+                reply::failed)));
   }
 
   private Node node(String name) {
@@ -166,16 +167,16 @@ final class NodeLimitsTest {
     var idle = create("idle");
     put(shard("n0", idle), "k", 1);
     for (int i = 0; i < 100; i++) {
-      put(node("n0"), "k" + i, 20_000);
+      put(node("n0").defaultShard(), "k" + i, 20_000);
     }
-    long durable = node("n0").shard().durableIndex();
+    long durable = node("n0").defaultShard().stateMachine().durableIndex();
     nodes.kill("n0");
 
     var node = nodes.start("n0").node();
 
     assertThat(durable).isGreaterThan(80);
-    assertThat(node.raftStatus().first()).isGreaterThan(durable - 3);
-    assertThat(count(node)).isEqualTo(100);
+    assertThat(node.defaultShard().replica().status().first()).isGreaterThan(durable - 3);
+    assertThat(count(node.defaultShard())).isEqualTo(100);
   }
 
   @Test
@@ -208,17 +209,17 @@ final class NodeLimitsTest {
     var full = node("n0");
     var key = "k".repeat(100_000);
 
-    var refusal = firstRefusal(_ -> put(full, key, 1));
+    var refusal = firstRefusal(_ -> put(full.defaultShard(), key, 1));
 
     assertThat(refusal)
         .hasMessageContaining("limit for keys, leases, users and replicas")
         .hasMessageContaining("compact the history");
     var memory = node("n0").memory();
     long used = memory.usedBytes(MemoryUse.STATE);
-    long revision = full.shard().store().revision();
-    nodes.<Result>ask(reply -> full.compact(revision, true, reply));
+    long revision = full.defaultShard().stateMachine().store().revision();
+    nodes.<Result>ask(reply -> full.defaultShard().compact(revision, true, reply));
     nodes.until("the memory is free", () -> memory.usedBytes(MemoryUse.STATE) < used / 2);
-    assertThat(full.shard().notices().alarms()).isEmpty();
+    assertThat(full.defaultShard().stateMachine().notices().alarms()).isEmpty();
   }
 
   @Test
@@ -226,10 +227,10 @@ final class NodeLimitsTest {
     nodes = TestNodes.found(3, NodeConfig.DEFAULT);
     shrink("n2");
 
-    var refusal = firstRefusal(i -> put(node("n0"), longKey(i), 1));
+    var refusal = firstRefusal(i -> put(node("n0").defaultShard(), longKey(i), 1));
 
     assertThat(refusal.code()).isEqualTo(ErrorCode.NO_SPACE);
-    assertThat(node("n0").shard().notices().alarms())
+    assertThat(node("n0").defaultShard().stateMachine().notices().alarms())
         .containsExactly(new Alarm(node("n2").id(), Alarm.NO_SPACE));
     var memory = node("n2").memory();
     assertThat(memory.usedBytes(MemoryUse.STATE)).isLessThan(memory.limitBytes(MemoryUse.STATE));
@@ -253,7 +254,7 @@ final class NodeLimitsTest {
   }
 
   private void change(AuthChange change) {
-    this.<Header>await(reply -> node("n0").accounts().change(change, reply));
+    this.<Header>await(reply -> node("n0").defaultShard().accounts().change(change, reply));
   }
 
   @Test
@@ -275,7 +276,7 @@ final class NodeLimitsTest {
     var refusal = firstRefusal(i -> change(new AuthChange.AddRole(longKey(i))));
 
     assertThat(refusal.code()).isEqualTo(ErrorCode.NO_SPACE);
-    assertThat(node("n0").shard().auth().roleNames()).hasSizeBetween(1, 10);
+    assertThat(node("n0").defaultShard().stateMachine().auth().roleNames()).hasSizeBetween(1, 10);
     assertThatThrownBy(() -> change(new AuthChange.AddRole("small")))
         .hasMessage(ErrorCode.NO_SPACE.message());
     change(new AuthChange.DeleteRole(longKey(0)));

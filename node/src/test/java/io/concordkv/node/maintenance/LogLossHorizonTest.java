@@ -78,8 +78,8 @@ final class LogLossHorizonTest {
             : content.replaceFirst("(?<!\0)\0+$", "").length() - 1;
     disk.corrupt(segment.orElseThrow(), at, 0x40);
     nodes.start(DAMAGED);
-    assertThat(node(DAMAGED).raftStatus().suspect()).isTrue();
-    nodes.until("it is repaired", () -> !node(DAMAGED).raftStatus().suspect());
+    assertThat(node(DAMAGED).defaultShard().replica().status().suspect()).isTrue();
+    nodes.until("it is repaired", () -> !node(DAMAGED).defaultShard().replica().status().suspect());
     nodes.simulation.runFor(Duration.ofSeconds(6));
   }
 

@@ -146,7 +146,7 @@ final class DrainedCopiesTest {
 
   private boolean removesLast() {
     try {
-      nodes.<List<Member>>ask(reply -> first.membership().remove(ids.get(3), reply));
+      nodes.<List<Member>>ask(reply -> first.defaultShard().membership().remove(ids.get(3), reply));
       return true;
     } catch (ConcordException refused) {
       assertThat(refused.code()).isEqualTo(ErrorCode.KEYSPACE_NEEDS_MEMBER);

@@ -85,7 +85,7 @@ class NodeLivesTest {
     opened.loop().post(() -> node = Node.open(opened, NodeConfig.DEFAULT, bootstrap, this::dial));
     simulation.runFor(Duration.ofMillis(200));
     leader =
-        running().raftStatus().configuration().members().stream()
+        running().defaultShard().replica().status().configuration().members().stream()
             .mapToLong(Long::longValue)
             .filter(id -> id != running().id())
             .min()
@@ -93,7 +93,7 @@ class NodeLivesTest {
     var heartbeat = new Message.Heartbeat(leader, running().id(), 5, 0, 1);
     deliver(new MessageCodec(Node.GROUP).encode(heartbeat));
     simulation.runFor(Duration.ofMillis(200));
-    assertThat(running().raftStatus().leader()).isEqualTo(leader);
+    assertThat(running().defaultShard().replica().status().leader()).isEqualTo(leader);
     wire().sent.clear();
   }
 
@@ -105,6 +105,7 @@ class NodeLivesTest {
 
   private void put(String key) {
     running()
+        .defaultShard()
         .write(
             new Operation.Put(Bytes.of(key), Bytes.EMPTY, 0, false, false, false),
             Reply.from((Answer<Result> _) -> {}, (ConcordException _) -> {}));

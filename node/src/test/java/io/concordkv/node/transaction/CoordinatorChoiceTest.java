@@ -46,7 +46,8 @@ final class CoordinatorChoiceTest {
 
   private long coordinator(Store one, Store other) {
     var request = cluster.request(put(one, "x", "1"), put(other, "x", "1"));
-    var plan = PartPlan.of(request, node().shard().shardMap(), new ShardRouters());
+    var plan =
+        PartPlan.of(request, node().defaultShard().stateMachine().shardMap(), new ShardRouters());
     return plan.parts().getLast().shard();
   }
 
@@ -95,6 +96,7 @@ final class CoordinatorChoiceTest {
     var cache = create("cache", 1);
 
     assertThat(coordinator(a, cache)).isEqualTo(cache.shard());
-    assertThat(node().shard().shardMap().hasClosedOrRankedKeyspaces()).isFalse();
+    assertThat(node().defaultShard().stateMachine().shardMap().hasClosedOrRankedKeyspaces())
+        .isFalse();
   }
 }

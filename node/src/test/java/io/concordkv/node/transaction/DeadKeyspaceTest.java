@@ -58,7 +58,7 @@ final class DeadKeyspaceTest {
   }
 
   private ShardMap map() {
-    return node("n0").shard().shardMap();
+    return node("n0").defaultShard().stateMachine().shardMap();
   }
 
   private <T> Object outcome(Consumer<Reply<T>> call) {
@@ -337,7 +337,8 @@ final class DeadKeyspaceTest {
     assertThat(lines).first().asString().contains("block keys of a", "from cache");
 
     var refused =
-        this.<Answer<List<Member>>>outcome(reply -> node("n0").membership().remove(dead, reply));
+        this.<Answer<List<Member>>>outcome(
+            reply -> node("n0").defaultShard().membership().remove(dead, reply));
     assertThat((ConcordException) refused)
         .hasMessageContaining("cannot move: cache.")
         .hasMessageNotContaining("move to other members now");

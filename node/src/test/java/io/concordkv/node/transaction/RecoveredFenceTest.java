@@ -53,7 +53,8 @@ final class RecoveredFenceTest {
     keyspaces.drop("b", Reply.from(_ -> {}, _ -> {}));
     nodes.until("the drop has set a fence", () -> fence(lagging, b) > 0);
     long fence = fence(lagging, b);
-    assertThat(node(lagging).shard().shardMap().version()).isLessThan(fence - 20);
+    assertThat(node(lagging).defaultShard().stateMachine().shardMap().version())
+        .isLessThan(fence - 20);
     long id = node(lagging).cluster();
     List.of("n0", "n1", "n2").forEach(nodes::kill);
 
@@ -69,6 +70,7 @@ final class RecoveredFenceTest {
             this.<CommitOutcome>outcome(
                 reply -> node(lagging).transactions().commit(request, reply)))
         .isInstanceOf(CommitOutcome.Committed.class);
-    assertThat(node(lagging).shard().shardMap().version()).isLessThan(fence + 5);
+    assertThat(node(lagging).defaultShard().stateMachine().shardMap().version())
+        .isLessThan(fence + 5);
   }
 }

@@ -85,7 +85,7 @@ public final class HostedKeyspaces {
   public HostedKeyspaces(Node node) {
     this.node = node;
     node.observeShardMap(this::follow);
-    node.access().observe(this::followUsers);
+    node.defaultShard().access().observe(this::followUsers);
   }
 
   /// Tells `observer` each keyspace and shard whose clients may have lost their access: after a

@@ -51,7 +51,7 @@ final class KeyspaceMetrics {
   /// Reads the replicas. Call it on the loop of the node.
   KeyspaceMetrics(Node node) {
     of(KeyspaceDescriptor.DEFAULT.name()).add(node.defaultShard());
-    var map = node.shard().shardMap();
+    var map = node.defaultShard().stateMachine().shardMap();
     for (var shard : map.shards()) {
       var keyspace = map.keyspace(shard.keyspace());
       var hosted = shard.id() == Node.GROUP ? null : node.hosted(shard.id());

@@ -32,7 +32,7 @@ public final class MetricsPage {
   private long leaderChanges;
 
   public MetricsPage(Node node, CallCounts calls, MemberMetrics member, SlowCallRules slow) {
-    this(node, calls, member, slow, node::quotaBytes);
+    this(node, calls, member, slow, node.defaultShard()::quotaBytes);
   }
 
   /// Shows this quota in place of that of the node.
@@ -49,7 +49,7 @@ public final class MetricsPage {
     member
         .measures()
         .slowAfter(slow.apply().isPositive() ? slow.apply().toNanos() : Long.MAX_VALUE);
-    node.observeLeader(this::countLeader);
+    node.defaultShard().observeLeader(this::countLeader);
   }
 
   /// The results of the probes of this member.
@@ -64,8 +64,8 @@ public final class MetricsPage {
 
   /// A term has one leader, so a new term with a leader is a change.
   private void countLeader(boolean known) {
-    if (known && node.term() != leaderTerm) {
-      leaderTerm = node.term();
+    if (known && node.defaultShard().term() != leaderTerm) {
+      leaderTerm = node.defaultShard().term();
       leaderChanges++;
     }
   }
@@ -81,7 +81,7 @@ public final class MetricsPage {
         "etcd_server_proposals_pending",
         "gauge",
         "Writes that wait to be applied.",
-        node.backlog().writes());
+        node.defaultShard().backlog().writes());
     text.metric(
         "etcd_server_leader_changes_seen_total",
         "counter",
@@ -96,7 +96,7 @@ public final class MetricsPage {
         "concord_server_pending_reads",
         "gauge",
         "Reads that wait for a quorum.",
-        node.backlog().reads());
+        node.defaultShard().backlog().reads());
     text.metric(
         "concord_server_damages",
         "gauge",
@@ -104,7 +104,7 @@ public final class MetricsPage {
         status.damages().size());
     long quiesced = node.hosted().stream().filter(HostedShard::isIdle).count();
     var replicas = new KeyspaceMetrics(node);
-    var members = node.shard().members().stream().map(Member::id).toList();
+    var members = node.defaultShard().stateMachine().members().stream().map(Member::id).toList();
     long quotaBytes = quota.getAsLong();
     return () -> {
       // Alert rules for etcd compare the size with this value, so it must be a real limit.
@@ -171,11 +171,11 @@ public final class MetricsPage {
     text.gauge(
         "etcd_debugging_mvcc_compact_revision",
         "Revision of the last compaction.",
-        node.shard().store().compactRevision());
+        node.defaultShard().stateMachine().store().compactRevision());
     text.gauge(
         "etcd_debugging_auth_revision",
         "Revision of users and roles.",
-        node.shard().auth().revision());
+        node.defaultShard().stateMachine().auth().revision());
     text.metric("etcd_debugging_server_alarms", "gauge", "Active alarms of the default keyspace.");
     for (var alarm : status.alarms().subList(0, Math.min(MAX_ALARMS, status.alarms().size()))) {
       var labels =

@@ -107,7 +107,7 @@ public final class EtcdServices implements KeyspaceStreams {
       Consumer<SocketAddress> disconnect) {
     this(
         node,
-        node,
+        node.defaultShard(),
         new StoreGateway(node.transactions(), keyspaces, methods, limits.requestBytes()),
         limits,
         auth,
@@ -186,7 +186,7 @@ public final class EtcdServices implements KeyspaceStreams {
   }
 
   private List<ServerServiceDefinition> wholeCluster(Node node, HostedKeyspaces keyspaces) {
-    var cluster = new ClusterService(node.membership());
+    var cluster = new ClusterService(node.defaultShard().membership());
     return List.of(
         cluster.bind(service(ClusterGrpc.SERVICE_NAME)),
         cluster.bindOwn(service(MembersGrpc.SERVICE_NAME)),
@@ -194,7 +194,8 @@ public final class EtcdServices implements KeyspaceStreams {
                 node.keyspaces(), node.placement(), keyspaces, gateway.methods(), () -> closeNew)
             .bind(service(KeyspacesGrpc.SERVICE_NAME)),
         new PlacementService(node.placement()).bind(service(PlacementGrpc.SERVICE_NAME)),
-        new SnapshotService(node.snapshots()).bind(service(SnapshotsGrpc.SERVICE_NAME)));
+        new SnapshotService(node.defaultShard().snapshots())
+            .bind(service(SnapshotsGrpc.SERVICE_NAME)));
   }
 
   /// Sets whether new keyspaces are closed while the default keyspace has authentication. Call it
@@ -214,7 +215,7 @@ public final class EtcdServices implements KeyspaceStreams {
   /// @param closed whether only the cluster's root may use the keyspace until it has authentication
   public EtcdServices ofKeyspace(
       String name, EtcdStore store, boolean closed, KeyspaceMembers members) {
-    var access = new TenantAccess(store.access(), node.access(), methods(), closed);
+    var access = new TenantAccess(store.access(), node.defaultShard().access(), methods(), closed);
     var reset =
         new RootReset(name, node.keyspaces(), store.accounts(), process.passwords())
             .bind(service(KeyspacesGrpc.SERVICE_NAME));
@@ -248,8 +249,9 @@ public final class EtcdServices implements KeyspaceStreams {
         definitions,
         new ShardedRules(router),
         new ShardedCalls(gateway.methods(), name),
-        new KeyspaceClusterService(node.membership(), members),
-        new StoreService(gateway, node.access(), limits, streams, memoryOf(name), name),
+        new KeyspaceClusterService(node.defaultShard().membership(), members),
+        new StoreService(
+            gateway, node.defaultShard().access(), limits, streams, memoryOf(name), name),
         memoryOf(name),
         process,
         limits,

@@ -117,7 +117,7 @@ public final class SimCluster {
               for (var other : up()) {
                 var asked = other.up();
                 if (asked != null && node.joins == null) {
-                  join(node, asked, asked.shard().members());
+                  join(node, asked, asked.defaultShard().stateMachine().members());
                 }
               }
               if (node.joins == null) {
@@ -173,10 +173,10 @@ public final class SimCluster {
     for (var candidate : nodes) {
       var node = candidate.up();
       if (node != null
-          && node.raftStatus().role() == Role.LEADER
-          && node.raftStatus().hardState().term() > term) {
+          && node.defaultShard().replica().status().role() == Role.LEADER
+          && node.defaultShard().replica().status().hardState().term() > term) {
         best = candidate;
-        term = node.raftStatus().hardState().term();
+        term = node.defaultShard().replica().status().hardState().term();
       }
     }
     return best;

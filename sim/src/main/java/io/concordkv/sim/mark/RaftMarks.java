@@ -34,7 +34,7 @@ public final class RaftMarks implements FrameObserver {
   public void look(SimNode node) {
     var up = node.up();
     if (up != null) {
-      look(node, up.raftStatus());
+      look(node, up.defaultShard().replica().status());
     }
   }
 

@@ -65,7 +65,7 @@ final class FadingLease {
   private void gatherLearners(PlannedFault fault, SplittableRandom chance, int additions) {
     var leader = field.cluster.leader();
     var up = leader == null ? null : leader.up();
-    if (up == null || additions == 0 || learnersDecide(up.raftStatus())) {
+    if (up == null || additions == 0 || learnersDecide(up.defaultShard().replica().status())) {
       fade(fault.harmMillis(), chance);
     } else {
       succession.addLearner(chance.nextInt(Integer.MAX_VALUE));
@@ -96,7 +96,7 @@ final class FadingLease {
       field.shuffledIds(chance).stream()
           .filter(id -> id != leader.id())
           .findFirst()
-          .ifPresent(heir -> up.moveLeader(heir, Reply.from(_ -> {}, _ -> {})));
+          .ifPresent(heir -> up.defaultShard().moveLeader(heir, Reply.from(_ -> {}, _ -> {})));
     }
     return election + election / 2;
   }

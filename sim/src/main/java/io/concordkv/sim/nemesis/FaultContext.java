@@ -106,7 +106,7 @@ final class FaultContext {
     if (up == null || chance.nextInt(4) == 0) {
       return LinkSet.around(group);
     }
-    var configuration = up.raftStatus().configuration();
+    var configuration = up.defaultShard().replica().status().configuration();
     int voters = 1;
     for (long id : shuffledIds(chance)) {
       boolean votes = configuration.votes(id);

@@ -163,13 +163,13 @@ final class MembershipFaults {
   private Configuration configuration() {
     var leader = field.cluster.leader();
     var up = leader == null ? null : leader.up();
-    return up == null ? Configuration.EMPTY : up.raftStatus().configuration();
+    return up == null ? Configuration.EMPTY : up.defaultShard().replica().status().configuration();
   }
 
   private @Nullable ClusterMembership asked(int number) {
     List<SimNode> up = field.cluster.serving();
     var node = up.isEmpty() ? null : up.get((number / 7) % up.size()).up();
-    return node == null ? null : node.membership();
+    return node == null ? null : node.defaultShard().membership();
   }
 
   private <T> Reply<Answer<T>> noted() {

@@ -197,19 +197,20 @@ final class ProcessFaults {
     var leader = field.cluster.leader();
     var node = leader == null ? null : leader.up();
     if (node != null) {
-      node.moveLeader(
-          field.victim(fault).id(),
-          new Reply<Header>() {
-            @Override
-            public void done(Header header) {
-              field.simulation.note(header.term());
-            }
+      node.defaultShard()
+          .moveLeader(
+              field.victim(fault).id(),
+              new Reply<Header>() {
+                @Override
+                public void done(Header header) {
+                  field.simulation.note(header.term());
+                }
 
-            @Override
-            public void failed(ConcordException error) {
-              field.simulation.note(error.code().name().length());
-            }
-          });
+                @Override
+                public void failed(ConcordException error) {
+                  field.simulation.note(error.code().name().length());
+                }
+              });
     }
   }
 }

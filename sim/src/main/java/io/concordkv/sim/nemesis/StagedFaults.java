@@ -103,8 +103,8 @@ final class StagedFaults {
     if (up == null) {
       return false;
     }
-    var status = up.raftStatus();
-    var entry = up.replica().entry(status.hardState().committed());
+    var status = up.defaultShard().replica().status();
+    var entry = up.defaultShard().replica().entry(status.hardState().committed());
     return status.role() == Role.LEADER
         && entry != null
         && entry.term() == status.hardState().term();
@@ -153,7 +153,7 @@ final class StagedFaults {
   private void awaitLearner(PlannedFault fault, SplittableRandom chance, int patience) {
     var leader = field.cluster.leader();
     var up = leader == null ? null : leader.up();
-    boolean there = up != null && learnerFollows(up.raftStatus());
+    boolean there = up != null && learnerFollows(up.defaultShard().replica().status());
     if (there || patience == 0) {
       rivals(fault, chance);
     } else {
@@ -250,7 +250,7 @@ final class StagedFaults {
     field.shuffledIds(chance).stream()
         .filter(id -> id != old.id())
         .findFirst()
-        .ifPresent(heir -> up.moveLeader(heir, Reply.from(_ -> {}, _ -> {})));
+        .ifPresent(heir -> up.defaultShard().moveLeader(heir, Reply.from(_ -> {}, _ -> {})));
     field.laterMicros(
         chance.nextLong(MAX_ORDER_MICROS),
         () -> field.trouble(new NetworkFault.Cut(LinkSet.to(old.id())), election));

@@ -73,7 +73,9 @@ final class ScaleCluster {
                       env, NodeConfig.DEFAULT, bootstrap, (id, _, _) -> network.attach(env, id))));
     }
     await(
-        () -> nodes.size() == size && nodes.getFirst().raftStatus().leader() != 0,
+        () ->
+            nodes.size() == size
+                && nodes.getFirst().defaultShard().replica().status().leader() != 0,
         "the cluster elects a leader");
   }
 

@@ -238,7 +238,9 @@ final class RestoredCluster {
     next.loop()
         .post(() -> {
           try {
-            found.add("entry " + open(next, founder).shard().applied().last().index());
+            found.add(
+                "entry "
+                    + open(next, founder).defaultShard().stateMachine().applied().last().index());
           } catch (ConcordException | CorruptionError refusal) {
             found.add(refusal.toString());
           }
@@ -351,7 +353,9 @@ final class RestoredCluster {
     var expected = saved;
     for (var founder : founders) {
       Answer<KeyspaceHash> answer =
-          ask("a hash", reply -> founder.node().hashKeyspace(step.revision(), reply));
+          ask(
+              "a hash",
+              reply -> founder.node().defaultShard().hashKeyspace(step.revision(), reply));
       var hash = answer.value();
       expected = expected == null ? hash : expected;
       var other = expected;
@@ -382,7 +386,7 @@ final class RestoredCluster {
             }
           }
         };
-    try (var handle = founder.node().watch(sink, AsUser.root())) {
+    try (var handle = founder.node().defaultShard().watch(sink, AsUser.root())) {
       handle.create(request);
       await("a watcher knows all", () -> check.complete(step.revision()));
     }
@@ -393,8 +397,13 @@ final class RestoredCluster {
     for (var founder : founders) {
       var ids = new TreeSet<Long>();
       founders.forEach(each -> ids.add(each.node().id()));
-      var known = new TreeSet<>(founder.node().shard().members().stream().map(Member::id).toList());
-      var voters = new TreeSet<>(founder.node().raftStatus().configuration().voters());
+      var known =
+          new TreeSet<>(
+              founder.node().defaultShard().stateMachine().members().stream()
+                  .map(Member::id)
+                  .toList());
+      var voters =
+          new TreeSet<>(founder.node().defaultShard().replica().status().configuration().voters());
       Violation.unless(
           ids.equals(known) && ids.equals(voters),
           MEMBERS,
@@ -419,7 +428,8 @@ final class RestoredCluster {
     for (int i = 0; i < WRITES; i++) {
       var founder = founders.get(chance.nextInt(founders.size()));
       var put = new Operation.Put(key, Bytes.of("restored-" + i), 0, false, false, false);
-      Answer<Result> answer = ask("a put", reply -> founder.node().write(put, reply));
+      Answer<Result> answer =
+          ask("a put", reply -> founder.node().defaultShard().write(put, reply));
       var pair = read(founder, key);
       long earlier = revision;
       long versions = version;
@@ -442,7 +452,10 @@ final class RestoredCluster {
 
   private @Nullable KeyValue read(Founder founder, Bytes key) {
     Answer<Result.Ranged> answer =
-        ask("a read", reply -> founder.node().range(RangeQuery.of(Span.of(key)), false, reply));
+        ask(
+            "a read",
+            reply ->
+                founder.node().defaultShard().range(RangeQuery.of(Span.of(key)), false, reply));
     var pairs = answer.value().pairs();
     return pairs.isEmpty() ? null : pairs.getFirst();
   }

@@ -74,7 +74,7 @@ public final class SnapshotOperator {
       this.name = name;
       this.base = base;
       life = node.lives();
-      least = up.shard().applied().last().index();
+      least = up.defaultShard().stateMachine().applied().last().index();
     }
 
     /// Names of this snapshot and of all its base snapshots.
@@ -138,9 +138,9 @@ public final class SnapshotOperator {
 
   /// Whether a node has lost its state, replaces it, or was added and has not received one.
   private static boolean isStateless(Node node) {
-    return node.replica().lacksState()
-        || node.replica().renewing()
-        || node.shard().applied().last().index() == 0;
+    return node.defaultShard().replica().lacksState()
+        || node.defaultShard().replica().renewing()
+        || node.defaultShard().stateMachine().applied().last().index() == 0;
   }
 
   private void saveNow(SimNode node, SplittableRandom chance, long harmMillis) {
@@ -159,7 +159,8 @@ public final class SnapshotOperator {
     if (env != null) {
       env.loop().post(() -> save.stateless = isStateless(up));
     }
-    up.snapshots()
+    up.defaultShard()
+        .snapshots()
         .save(
             save.name,
             base == null ? "" : base.name,
@@ -235,7 +236,7 @@ public final class SnapshotOperator {
   private void hash(Save save, Node up, long index) {
     var env = save.node.env();
     var step = replay.step(index);
-    var store = up.shard().store();
+    var store = up.defaultShard().stateMachine().store();
     if (env == null || store.reloading() || store.compactRevision() != step.compactRevision()) {
       return;
     }

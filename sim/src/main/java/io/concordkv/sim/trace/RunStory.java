@@ -67,7 +67,7 @@ public final class RunStory implements FrameObserver {
     if (up == null) {
       return node.lost() ? "lost" : node.running() ? "opening" : "down";
     }
-    return column(up.raftStatus());
+    return column(up.defaultShard().replica().status());
   }
 
   private static String column(RaftStatus status) {

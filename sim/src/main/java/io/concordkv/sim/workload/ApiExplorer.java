@@ -101,16 +101,18 @@ final class ApiExplorer {
             world.reads().failed(ask, List.of(query), error.code());
           }
         };
-    running.range(
-        query,
-        serializable,
-        world
-            .users()
-            .reply(
-                by,
-                oldest(running, serializable),
-                (principal, step) -> step.auth().refusal(principal, query.span(), false),
-                reply));
+    running
+        .defaultShard()
+        .range(
+            query,
+            serializable,
+            world
+                .users()
+                .reply(
+                    by,
+                    oldest(running, serializable),
+                    (principal, step) -> step.auth().refusal(principal, query.span(), false),
+                    reply));
   }
 
   private void read(SimNode node, Node running, Operation.GuardedCommit commit, RequestSender by) {
@@ -138,15 +140,17 @@ final class ApiExplorer {
                 (principal, step) -> step.auth().refusal(principal, commit, _ -> List.of()),
                 reply);
     if (serializable) {
-      running.readSerializable(commit, checked);
+      running.defaultShard().readSerializable(commit, checked);
     } else {
-      running.write(commit, checked);
+      running.defaultShard().write(commit, checked);
     }
   }
 
   /// Index of the oldest entry whose permissions may decide about a read.
   private long oldest(Node running, boolean serializable) {
-    return serializable ? running.shard().applied().last().index() : world.told();
+    return serializable
+        ? running.defaultShard().stateMachine().applied().last().index()
+        : world.told();
   }
 
   private static List<RangeQuery> queries(Operation.GuardedCommit commit) {
@@ -157,7 +161,7 @@ final class ApiExplorer {
   }
 
   private ReadCheck.Ask ask(SimNode node, Node running, boolean serializable) {
-    var store = running.shard().store();
+    var store = running.defaultShard().stateMachine().store();
     return serializable
         ? world
             .reads()

@@ -73,26 +73,27 @@ final class LeaseClients {
         picked
             ? world.writes().askGrant(seconds, member.id())
             : world.writes().ask(new Mutation.GrantLease(id, seconds), member.id());
-    node.grantLease(
-        id,
-        seconds,
-        world.answers(
-            ask,
-            answer -> {
-              var granted = (Result.Granted) answer.value();
-              var held = new Held(granted.id(), granted.ttlSeconds());
-              known.add(held);
-              if (known.size() > MAX_KNOWN) {
-                known.removeFirst();
-              }
-              attach(member, node, held, chance);
-              if (kept < MAX_KEPT && chance.nextInt(3) == 0) {
-                kept++;
-                keep(held, chance);
-              }
-              done.run();
-            },
-            _ -> done.run()));
+    node.defaultShard()
+        .grantLease(
+            id,
+            seconds,
+            world.answers(
+                ask,
+                answer -> {
+                  var granted = (Result.Granted) answer.value();
+                  var held = new Held(granted.id(), granted.ttlSeconds());
+                  known.add(held);
+                  if (known.size() > MAX_KNOWN) {
+                    known.removeFirst();
+                  }
+                  attach(member, node, held, chance);
+                  if (kept < MAX_KEPT && chance.nextInt(3) == 0) {
+                    kept++;
+                    keep(held, chance);
+                  }
+                  done.run();
+                },
+                _ -> done.run()));
   }
 
   private void attach(SimNode member, Node node, Held held, SplittableRandom chance) {
@@ -101,7 +102,8 @@ final class LeaseClients {
       var value = Bytes.of(Long.toString(world.freshValue()));
       var put = new Operation.Put(key, value, held.id, false, false, false);
       var ask = world.writes().ask(put, member.id());
-      node.write(put, world.answers(ask, _ -> renewElsewhere(held, chance), _ -> {}));
+      node.defaultShard()
+          .write(put, world.answers(ask, _ -> renewElsewhere(held, chance), _ -> {}));
     }
   }
 
@@ -155,57 +157,60 @@ final class LeaseClients {
               done.run();
             },
             _ -> done.run());
-    node.write(revoke, world.users().change(by, revoke, reply));
+    node.defaultShard().write(revoke, world.users().change(by, revoke, reply));
   }
 
   private void keepAlive(Node node, long lease, RequestSender by, Runnable done) {
     var ask = check.ask(lease, world.told());
-    node.keepAlive(
-        lease,
-        world
-            .users()
-            .lease(
-                by,
-                node,
-                lease,
-                true,
-                Reply.from(
-                    (Answer<Long> answer) -> {
-                      world.later(() -> check.renewed(ask, answer.value()));
-                      done.run();
-                    },
-                    (ConcordException _) -> done.run())));
+    node.defaultShard()
+        .keepAlive(
+            lease,
+            world
+                .users()
+                .lease(
+                    by,
+                    node,
+                    lease,
+                    true,
+                    Reply.from(
+                        (Answer<Long> answer) -> {
+                          world.later(() -> check.renewed(ask, answer.value()));
+                          done.run();
+                        },
+                        (ConcordException _) -> done.run())));
   }
 
   private void timeToLive(Node node, long lease, boolean keys, Runnable done) {
     var ask = check.ask(lease, world.told());
-    node.timeToLive(
-        lease,
-        keys,
-        world
-            .users()
-            .lease(
-                keys ? world.users().sender() : RequestSender.ROOT,
-                node,
-                lease,
-                false,
-                Reply.from(
-                    (Answer<LeaseState> answer) -> {
-                      long revision = answer.header().revision();
-                      world.later(() -> check.told(ask, revision, answer.value(), keys));
-                      done.run();
-                    },
-                    (ConcordException _) -> done.run())));
+    node.defaultShard()
+        .timeToLive(
+            lease,
+            keys,
+            world
+                .users()
+                .lease(
+                    keys ? world.users().sender() : RequestSender.ROOT,
+                    node,
+                    lease,
+                    false,
+                    Reply.from(
+                        (Answer<LeaseState> answer) -> {
+                          long revision = answer.header().revision();
+                          world.later(() -> check.told(ask, revision, answer.value(), keys));
+                          done.run();
+                        },
+                        (ConcordException _) -> done.run())));
   }
 
   private void list(Node node, Runnable done) {
-    long from = node.shard().applied().last().index();
-    node.leases(
-        AsUser.root(
-            (Answer<List<Long>> answer) -> {
-              world.later(() -> check.listed(from, answer.value()));
-              done.run();
-            },
-            (ConcordException _) -> done.run()));
+    long from = node.defaultShard().stateMachine().applied().last().index();
+    node.defaultShard()
+        .leases(
+            AsUser.root(
+                (Answer<List<Long>> answer) -> {
+                  world.later(() -> check.listed(from, answer.value()));
+                  done.run();
+                },
+                (ConcordException _) -> done.run()));
   }
 }

@@ -43,7 +43,8 @@ final class RequestBursts {
               Bytes.of(write.key), Bytes.of(Long.toString(value)), 0, false, false, false);
       open.add(write);
       var ask = world.writes().ask(put, node.id());
-      up.write(put, world.answers(ask, _ -> answered(write), code -> failed(write, code)));
+      up.defaultShard()
+          .write(put, world.answers(ask, _ -> answered(write), code -> failed(write, code)));
     }
   }
 
@@ -56,15 +57,16 @@ final class RequestBursts {
       }
       var ask = world.reads().linearizable(node.name(), node.id());
       var query = RangeQuery.of(Span.of(Bytes.of(world.key(chance))));
-      up.range(
-          query,
-          false,
-          AsUser.root(
-              (Answer<Result.Ranged> answer) -> {
-                world.reads().ranged(ask, query, answer);
-                world.reads().acknowledged(answer.header().revision());
-              },
-              (ConcordException _) -> {}));
+      up.defaultShard()
+          .range(
+              query,
+              false,
+              AsUser.root(
+                  (Answer<Result.Ranged> answer) -> {
+                    world.reads().ranged(ask, query, answer);
+                    world.reads().acknowledged(answer.header().revision());
+                  },
+                  (ConcordException _) -> {}));
     }
   }
 

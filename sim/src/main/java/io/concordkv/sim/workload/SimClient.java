@@ -184,7 +184,7 @@ final class SimClient {
                   }
                 }));
     cancel = reply::cancelWrite;
-    up(to).write(mutation, reply);
+    up(to).defaultShard().write(mutation, reply);
   }
 
   private void get(String key) {
@@ -219,37 +219,39 @@ final class SimClient {
                   }
                 }));
     cancel = reply::cancel;
-    up(to).range(query, false, reply);
+    up(to).defaultShard().range(query, false, reply);
   }
 
   private void getSerializable(String key) {
     var to = asked();
     var running = up(to);
     long mine = expectAnswer(() -> {});
-    var store = running.shard().store();
+    var store = running.defaultShard().stateMachine().store();
     var ask =
         world.reads().serializable(to.name(), to.id(), store.revision(), store.compactRevision());
     var query = RangeQuery.of(Span.of(Bytes.of(key)));
-    running.range(
-        query,
-        true,
-        AsUser.root(
-            new Reply<Answer<Result.Ranged>>() {
-              @Override
-              public void done(Answer<Result.Ranged> answer) {
-                world.reads().ranged(ask, query, answer);
-                if (settle(mine)) {
-                  think();
-                }
-              }
+    running
+        .defaultShard()
+        .range(
+            query,
+            true,
+            AsUser.root(
+                new Reply<Answer<Result.Ranged>>() {
+                  @Override
+                  public void done(Answer<Result.Ranged> answer) {
+                    world.reads().ranged(ask, query, answer);
+                    if (settle(mine)) {
+                      think();
+                    }
+                  }
 
-              @Override
-              public void failed(ConcordException error) {
-                if (settle(mine)) {
-                  think();
-                }
-              }
-            }));
+                  @Override
+                  public void failed(ConcordException error) {
+                    if (settle(mine)) {
+                      think();
+                    }
+                  }
+                }));
   }
 
   /// Whether a write that failed with `code` has no effect, now or later.

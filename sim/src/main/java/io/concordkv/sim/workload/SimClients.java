@@ -144,15 +144,16 @@ public final class SimClients {
     if (up != null) {
       var ask = reads.linearizable(node.name(), node.id());
       var query = RangeQuery.of(Span.prefix(Bytes.EMPTY));
-      up.range(
-          query,
-          false,
-          AsUser.root(
-              (Answer<Result.Ranged> answer) -> {
-                reads.ranged(ask, query, answer);
-                done.run();
-              },
-              (ConcordException _) -> {}));
+      up.defaultShard()
+          .range(
+              query,
+              false,
+              AsUser.root(
+                  (Answer<Result.Ranged> answer) -> {
+                    reads.ranged(ask, query, answer);
+                    done.run();
+                  },
+                  (ConcordException _) -> {}));
     }
   }
 
@@ -160,12 +161,13 @@ public final class SimClients {
   public void countLeasedKeys(SimNode node, LongConsumer then) {
     var up = node.up();
     if (up != null) {
-      up.range(
-          RangeQuery.of(Span.prefix(LeaseClients.PREFIX)),
-          true,
-          AsUser.root(
-              (Answer<Result.Ranged> answer) -> then.accept(answer.value().count()),
-              (ConcordException _) -> {}));
+      up.defaultShard()
+          .range(
+              RangeQuery.of(Span.prefix(LeaseClients.PREFIX)),
+              true,
+              AsUser.root(
+                  (Answer<Result.Ranged> answer) -> then.accept(answer.value().count()),
+                  (ConcordException _) -> {}));
     }
   }
 
@@ -306,7 +308,7 @@ public final class SimClients {
   /// As [#write(SimNode, Node, Mutation)], in the name of `by`.
   void write(SimNode member, Node node, Mutation mutation, RequestSender by) {
     var ask = writes.ask(mutation, member.id());
-    node.write(mutation, users.change(by, mutation, answers(ask, _ -> {}, _ -> {})));
+    node.defaultShard().write(mutation, users.change(by, mutation, answers(ask, _ -> {}, _ -> {})));
   }
 
   /// Returns a reply that reports the answer to `ask` to the checks, then to `done` or `failed`.
@@ -343,7 +345,8 @@ public final class SimClients {
   void compact(SimNode member, Node node, long revision, boolean physical) {
     if (revision > 1) {
       var ask = writes.ask(new Mutation.Compact(revision), member.id());
-      node.compact(revision, physical, answers(ask, _ -> reads.compacted(revision), _ -> {}));
+      node.defaultShard()
+          .compact(revision, physical, answers(ask, _ -> reads.compacted(revision), _ -> {}));
     }
   }
 

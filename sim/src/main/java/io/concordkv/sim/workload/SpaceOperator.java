@@ -40,6 +40,7 @@ final class SpaceOperator {
     var running = node == null ? null : node.up();
     if (node != null && running != null) {
       running
+          .defaultShard()
           .alarms()
           .list(
               Reply.from(
@@ -57,6 +58,6 @@ final class SpaceOperator {
     if (chance.nextInt(4) > 0) {
       world.compact(node, running, world.reads().acknowledged(), chance.nextBoolean());
     }
-    running.alarms().end(alarm, Reply.from(_ -> {}, _ -> {}));
+    running.defaultShard().alarms().end(alarm, Reply.from(_ -> {}, _ -> {}));
   }
 }

@@ -145,7 +145,9 @@ final class UserAdministrator {
   <T> Reply<T> lease(RequestSender by, Node node, long lease, boolean write, Reply<T> reply) {
     // A member decides by its own state until it knows that permissions are enforced, as in etcd.
     long from =
-        node.shard().auth().enabled() ? world.told() : node.shard().applied().last().index();
+        node.defaultShard().stateMachine().auth().enabled()
+            ? world.told()
+            : node.defaultShard().stateMachine().applied().last().index();
     return reply(
         by,
         from,
@@ -155,12 +157,14 @@ final class UserAdministrator {
   }
 
   private void login(Node node, String name) {
-    node.accounts()
+    node.defaultShard()
+        .accounts()
         .account(
             name,
             Reply.from(
                 (Login login) ->
-                    node.accounts()
+                    node.defaultShard()
+                        .accounts()
                         .login(
                             login,
                             "secret" + world.freshValue(),
@@ -179,7 +183,8 @@ final class UserAdministrator {
 
   private void change(SimNode member, Node node, AuthChange change) {
     long after = replay.size();
-    node.accounts()
+    node.defaultShard()
+        .accounts()
         .change(
             change,
             AsUser.root(

@@ -191,7 +191,7 @@ final class WatchingClient {
       this.node = node;
       life = node.lives();
       room = new WatcherCapacity(name, answers());
-      handle = running.watch(this, AsUser.root());
+      handle = running.defaultShard().watch(this, AsUser.root());
     }
 
     boolean lives() {

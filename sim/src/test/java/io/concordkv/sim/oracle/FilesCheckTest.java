@@ -56,9 +56,10 @@ final class FilesCheckTest {
   void a_member_that_flushed_alone_may_have_other_files() {
     look("a", open("a"), "1");
     var other = open("b");
-    other.node.getFirst().shard().flushAlone();
+    other.node.getFirst().defaultShard().stateMachine().flushAlone();
     look("b", other, "12");
-    assertThat(other.node.getFirst().shard().engine().isDeterministic()).isFalse();
+    assertThat(other.node.getFirst().defaultShard().stateMachine().engine().isDeterministic())
+        .isFalse();
   }
 
   /// All nodes have the same ids, names and addresses: only their requests differ.
@@ -92,15 +93,16 @@ final class FilesCheckTest {
   /// Puts a value, requests a flush point, and checks the files.
   private void look(String name, Running running, String value) {
     var node = running.node.getFirst();
-    node.write(
-        put("a", value),
-        Reply.from(
-            (Answer<Result> _) -> {},
-            (ConcordException error) -> {
-              throw error;
-            }));
+    node.defaultShard()
+        .write(
+            put("a", value),
+            Reply.from(
+                (Answer<Result> _) -> {},
+                (ConcordException error) -> {
+                  throw error;
+                }));
     simulation.runFor(Duration.ofSeconds(1));
-    node.shard().flush();
+    node.defaultShard().stateMachine().flush();
     simulation.runFor(Duration.ofSeconds(1));
     files.look(name, node.defaultShard(), running.env);
   }

@@ -83,7 +83,7 @@ class StateCheckTest {
   void a_read_of_all_data_notices_a_changed_value() {
     // As many revisions as the log made, but not the same ones.
     tamper(put("c", "wrong"));
-    var contents = new KeyspaceContents(node().shard().store(), 100);
+    var contents = new KeyspaceContents(node().defaultShard().stateMachine().store(), 100);
     write(put("d", "3"), false);
     assertThat(contents.difference(contents.get(), replay.model())).contains("wrong");
   }
@@ -107,7 +107,7 @@ class StateCheckTest {
   }
 
   private void restart() {
-    node().shard().engine().sync();
+    node().defaultShard().stateMachine().engine().sync();
     node = null;
     simulation.kill(NAME);
     open();
@@ -120,13 +120,15 @@ class StateCheckTest {
   private void write(Mutation mutation, boolean watched) {
     var running = node();
     node = watched ? running : null;
-    running.write(
-        mutation,
-        Reply.from(
-            (Answer<Result> _) -> {},
-            (ConcordException error) -> {
-              throw error;
-            }));
+    running
+        .defaultShard()
+        .write(
+            mutation,
+            Reply.from(
+                (Answer<Result> _) -> {},
+                (ConcordException error) -> {
+                  throw error;
+                }));
     simulation.runFor(Duration.ofSeconds(1));
     node = running;
     if (!watched) {
@@ -135,11 +137,11 @@ class StateCheckTest {
   }
 
   private void tamper(Mutation mutation) {
-    var store = node().shard().store();
+    var store = node().defaultShard().stateMachine().store();
     var prepared = (Prepared.Ready) store.prepare(List.of(mutation));
     var batch = new WriteBatch();
     store.apply(List.of(mutation), prepared.loaded(), batch);
-    node().shard().engine().write(batch);
+    node().defaultShard().stateMachine().engine().write(batch);
   }
 
   private Node node() {
