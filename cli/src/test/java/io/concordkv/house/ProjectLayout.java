@@ -32,10 +32,7 @@ record ProjectLayout(String root) {
     SEES.put("mvcc", List.of("base", "storage.engine"));
     SEES.put("replica", List.of("base", "raft", "storage", "transport"));
     SEES.put("txn", List.of("base", "mvcc"));
-    SEES.put("cluster", List.of("base"));
-    SEES.put(
-        "node",
-        List.of("base", "raft", "storage", "transport", "mvcc", "replica", "txn", "cluster"));
+    SEES.put("node", List.of("base", "raft", "storage", "transport", "mvcc", "replica", "txn"));
     SEES.put("proto", List.of());
     SEES.put("server", List.of("node", "proto", "base", "mvcc", "txn", "tls"));
     SEES.put("client", List.of("proto", "tls"));
@@ -130,13 +127,13 @@ record ProjectLayout(String root) {
 
   /// The modules in which a node is a deterministic function of its inputs.
   static final List<String> DETERMINISTIC =
-      List.of("base", "raft", "storage", "transport", "mvcc", "replica", "txn", "cluster", "node");
+      List.of("base", "raft", "storage", "transport", "mvcc", "replica", "txn", "node");
 
   /// The modules whose state belongs to one loop. They must not use threads or locks.
   static final List<String> LOOP_OWNED = List.of("raft", "mvcc", "replica", "node");
 
   /// The modules that depend only on the Java platform.
-  static final List<String> BARE = List.of("base", "raft", "mvcc", "txn", "cluster");
+  static final List<String> BARE = List.of("base", "raft", "mvcc", "txn");
 
   static final ProjectLayout REAL = new ProjectLayout("io.concordkv");
 

@@ -97,7 +97,7 @@ public final class ConcordServer implements AutoCloseable {
             : null;
     var rules = config.httpRules();
     var calls = new CallCounts(services.definitions(), rules.extensiveMetrics());
-    var page = new MetricsPage(node, calls, rules.metrics(), config.slowCalls());
+    var page = new MetricsPage(node, rules.metrics(), config.slowCalls(), keyspaces::isLeaderless);
     if (gateway != null) {
       gateway.countWith(calls);
     }
@@ -107,7 +107,7 @@ public final class ConcordServer implements AutoCloseable {
     var probes = new HttpPaths("HTTP probes", node, checks, page, rules, null, arrivals);
     var assembly =
         new HandlerAssembly(node, keyspaces, services, config, calls, methods, paths, loop);
-    page.countWith(assembly);
+    page.register(calls, keyspaces, assembly.proxy());
     var routes = assembly.routes();
     methods.searchWith(routes);
     try {

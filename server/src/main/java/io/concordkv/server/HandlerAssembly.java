@@ -27,7 +27,6 @@ import io.concordkv.server.keyspace.RequestProxy;
 import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.metrics.CallCounts;
-import io.concordkv.server.metrics.KeyspaceCounts;
 import io.concordkv.server.rpc.EtcdServices;
 import io.concordkv.server.rpc.KeyspaceMembers;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -42,7 +41,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Assembles the handlers of each keyspace from the parts that all keyspaces of a server share.
-final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
+final class HandlerAssembly implements AutoCloseable {
   private static final long IDLE_MINUTES = 5;
 
   /// A machine that fails closes no connection: without pings, calls would wait for it for minutes.
@@ -245,29 +244,8 @@ final class HandlerAssembly implements KeyspaceCounts, AutoCloseable {
     }
   }
 
-  @Override
-  public int replicas() {
-    return keyspaces.replicas();
-  }
-
-  @Override
-  public int opening() {
-    return keyspaces.opening();
-  }
-
-  @Override
-  public int leaderless() {
-    return keyspaces.leaderless();
-  }
-
-  @Override
-  public boolean isLeaderless(String keyspace) {
-    return keyspaces.isLeaderless(keyspace);
-  }
-
-  @Override
-  public long passedCalls() {
-    return proxy.calls();
+  RequestProxy proxy() {
+    return proxy;
   }
 
   @Override

@@ -39,7 +39,7 @@ final class MetricsIT {
           "process_open_fds");
 
   private static final String PUTS =
-      "{grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"";
+      "grpc_method=\"Put\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\"";
 
   @TempDir Path directory;
 
@@ -59,11 +59,11 @@ final class MetricsIT {
       put(server, "{}", 400);
       var after = scrape(server);
       assertThat(after)
-          .containsEntry("grpc_server_started_total" + PUTS + "}", 4.0)
-          .containsEntry("grpc_server_handled_total" + PUTS + ",grpc_code=\"OK\"}", 3.0)
+          .containsEntry("grpc_server_started_total{" + PUTS + "}", 4.0)
+          .containsEntry("grpc_server_handled_total{grpc_code=\"OK\"," + PUTS + "}", 3.0)
           .containsEntry(
-              "grpc_server_handled_total" + PUTS + ",grpc_code=\"InvalidArgument\"}", 1.0)
-          .containsEntry("grpc_server_handling_seconds_count" + PUTS + "}", 4.0);
+              "grpc_server_handled_total{grpc_code=\"InvalidArgument\"," + PUTS + "}", 1.0)
+          .containsEntry("grpc_server_handling_seconds_count{" + PUTS + "}", 4.0);
       for (var name :
           List.of(
               "etcd_server_proposals_applied_total",

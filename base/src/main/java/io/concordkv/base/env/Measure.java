@@ -48,5 +48,7 @@ public enum Measure {
   SNAPSHOT_RECEIVED,
   SNAPSHOT_NOT_RECEIVED,
   /// 1 when the state of a received snapshot begins to load, -1 when it is loaded.
-  SNAPSHOT_LOADING
+  SNAPSHOT_LOADING,
+  /// A step of this leader that moves a replica. The label is its kind.
+  REPLICA_STEP
 }

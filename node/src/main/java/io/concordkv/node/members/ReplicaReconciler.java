@@ -2,6 +2,7 @@ package io.concordkv.node.members;
 
 import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
+import io.concordkv.base.env.Measure;
 import io.concordkv.node.api.KnownLeader;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.MemberType;
@@ -37,9 +38,6 @@ import org.jspecify.annotations.Nullable;
 /// delayed request could then delete the new one.
 public final class ReplicaReconciler {
   private static final Duration PERIOD = Duration.ofSeconds(1);
-
-  /// The begin of the marks that [Env#reached] gets for each step.
-  public static final String STEP = "reconciler/";
 
   /// Time for which a node must have been connected before a step needs it.
   private static final Duration STEADY = Duration.ofSeconds(5);
@@ -184,20 +182,24 @@ public final class ReplicaReconciler {
       transfer();
       return;
     }
-    env.reached(mark(step));
+    count(kind(step));
     changing = true;
     // The next period tries again after a refusal.
     writes.submitAsLeader(step, () -> changing = false, _ -> changing = false);
   }
 
-  private static String mark(Command.Membership step) {
-    return STEP
-        + switch (step) {
-          case Command.AddMember _ -> "add";
-          case Command.PromoteMember _ -> "promote";
-          case Command.ReplaceMembers _ -> "replace";
-          default -> "remove";
-        };
+  private void count(String step) {
+    env.reached("reconciler/" + step);
+    env.measure(Measure.REPLICA_STEP, step, 1);
+  }
+
+  private static String kind(Command.Membership step) {
+    return switch (step) {
+      case Command.AddMember _ -> "add";
+      case Command.PromoteMember _ -> "promote";
+      case Command.ReplaceMembers _ -> "replace";
+      default -> "remove";
+    };
   }
 
   private static boolean removes(Command.Membership step, long node) {
@@ -217,7 +219,7 @@ public final class ReplicaReconciler {
 
   /// Ends the term of this leader, if possible in favour of another one.
   private void transfer() {
-    env.reached(STEP + "transfer");
+    count("transfer");
     var others =
         shard.members().stream()
             .filter(member -> member.id() != self && member.type() == MemberType.VOTER)

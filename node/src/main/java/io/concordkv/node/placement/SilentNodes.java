@@ -38,10 +38,6 @@ public final class SilentNodes {
     }
   }
 
-  public boolean isSilent(long node) {
-    return silentSinceNanos.containsKey(node);
-  }
-
   /// Whether the node has been connected for long enough to get replicas.
   public boolean isSteady(long node) {
     var since = connectedSinceNanos.get(node);

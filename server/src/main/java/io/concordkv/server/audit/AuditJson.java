@@ -1,7 +1,16 @@
 package io.concordkv.server.audit;
 
 import com.google.protobuf.ByteString;
-import java.util.Base64;
+import java.io.StringWriter;
+import java.util.Arrays;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.SerializableString;
+import tools.jackson.core.io.CharacterEscapes;
+import tools.jackson.core.io.SerializedString;
+import tools.jackson.core.json.JsonFactory;
 
 /// A JSON object on one line, without its closing brace.
 final class AuditJson {
@@ -10,66 +19,77 @@ final class AuditJson {
 
   private final StringBuilder text = new StringBuilder(256);
 
-  static void quote(StringBuilder out, String value) {
-    out.append('"');
-    for (int i = 0; i < value.length(); i++) {
-      char c = value.charAt(i);
-      if (c == '"' || c == '\\') {
-        out.append('\\').append(c);
-      } else if (c < ' '
-          || (c >= 0x7F && c < 0xA0)
-          || c == 0x2028
-          || c == 0x2029
-          || Character.isSurrogate(c)
-          || Character.getType(c) == Character.FORMAT) {
-        out.append("\\u%04x".formatted((int) c));
-      } else {
-        out.append(c);
-      }
+  /// Escapes all characters that a terminal or an editor may hide or take as the end of a line.
+  private static final class InvisibleCharacters extends CharacterEscapes {
+    static final JsonFactory JSON =
+        JsonFactory.builder().characterEscapes(new InvisibleCharacters()).build();
+
+    private final int[] ascii = standardAsciiEscapesForJSON();
+
+    InvisibleCharacters() {
+      Arrays.fill(ascii, 0, ' ', ESCAPE_CUSTOM);
+      ascii[0x7F] = ESCAPE_CUSTOM;
     }
-    out.append('"');
+
+    @Override
+    public int[] getEscapeCodesForAscii() {
+      return ascii;
+    }
+
+    @Override
+    public @Nullable SerializableString getEscapeSequence(int c) {
+      return switch (Character.getType(c)) {
+        case Character.CONTROL,
+            Character.FORMAT,
+            Character.SURROGATE,
+            Character.LINE_SEPARATOR,
+            Character.PARAGRAPH_SEPARATOR ->
+            new SerializedString("\\u%04x".formatted(c));
+        default -> null;
+      };
+    }
+  }
+
+  private static String json(Consumer<JsonGenerator> value) {
+    var out = new StringWriter();
+    try (var json = InvisibleCharacters.JSON.createGenerator(ObjectWriteContext.empty(), out)) {
+      value.accept(json);
+    }
+    return out.toString();
+  }
+
+  static String quote(String value) {
+    return json(json -> json.writeString(value));
   }
 
   AuditJson text(String name, String value) {
-    name(name);
-    quote(text, value.length() > MAX_TEXT ? value.substring(0, MAX_TEXT) + "..." : value);
-    return this;
+    return raw(
+        name, quote(value.length() > MAX_TEXT ? value.substring(0, MAX_TEXT) + "..." : value));
   }
 
   AuditJson number(String name, long value) {
-    name(name);
-    text.append(value);
-    return this;
+    return raw(name, Long.toString(value));
   }
 
+  /// @param name a constant that needs no escapes
   AuditJson raw(String name, String json) {
-    name(name);
-    text.append(json);
+    text.append(text.isEmpty() ? "\"" : ",\"").append(name).append("\":").append(json);
     return this;
-  }
-
-  private void name(String name) {
-    text.append(text.isEmpty() ? "" : ",");
-    quote(text, name);
-    text.append(':');
   }
 
   /// A key as text, or as an object with its bytes in base64 if it is no valid UTF-8. Of a long key
   /// only the beginning is given, with the length of the key.
   static String key(ByteString key) {
-    var out = new StringBuilder();
     boolean whole = key.size() <= MAX_TEXT;
     if (whole && key.isValidUtf8()) {
-      quote(out, key.toStringUtf8());
-      return out.toString();
+      return quote(key.toStringUtf8());
     }
     var start = whole ? key : key.substring(0, MAX_TEXT);
-    return out.append("{\"base64\":\"")
-        .append(Base64.getEncoder().encodeToString(start.toByteArray()))
-        .append("\",\"length\":")
-        .append(key.size())
-        .append('}')
-        .toString();
+    return json(json ->
+        json.writeStartObject()
+            .writeBinaryProperty("base64", start.toByteArray())
+            .writeNumberProperty("length", key.size())
+            .writeEndObject());
   }
 
   @Override

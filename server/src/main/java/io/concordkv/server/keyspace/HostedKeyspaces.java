@@ -13,6 +13,8 @@ import io.concordkv.node.cluster.ShardRange;
 import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.server.auth.TokenKeyspace;
+import io.concordkv.server.metrics.MetricSamples;
+import io.concordkv.server.metrics.MetricSource;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The loop of the node replaces the whole table after each change of the shard map, when it has
 /// started and stopped its replicas.
-public final class HostedKeyspaces {
+public final class HostedKeyspaces implements MetricSource {
   /// Limit of the names in [#remark].
   private static final int MAX_NAMES = 100;
 
@@ -356,5 +358,19 @@ public final class HostedKeyspaces {
             .limit(MAX_NAMES)
             .toList();
     return names.isEmpty() ? "" : "keyspaces without a leader: " + String.join(", ", names);
+  }
+
+  @Override
+  public void collect(MetricSamples out) {
+    out.gauge(
+        "concordkv_node_replicas",
+        "Replicas of keyspaces on this member, without the default one.",
+        replicas());
+    out.gauge(
+        "concordkv_node_opening_replicas", "Replicas that this member still opens.", opening());
+    out.gauge(
+        "concordkv_node_leaderless_shards",
+        "Replicas of keyspaces that know no leader.",
+        leaderless());
   }
 }

@@ -5,6 +5,8 @@ import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.memory.PassedMemory;
+import io.concordkv.server.metrics.MetricSamples;
+import io.concordkv.server.metrics.MetricSource;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Channel;
 import io.grpc.Metadata;
@@ -25,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// yet. The headers [#PASSED] and [#PASSED_TWICE] mark it, so two nodes with different shard maps
 /// cannot send a call back and forth. The value of the first one is the address that the client
 /// called, if that selected the keyspace.
-public final class RequestProxy {
+public final class RequestProxy implements MetricSource {
   static final Metadata.Key<String> PASSED =
       Metadata.Key.of("concord-passed-on", Metadata.ASCII_STRING_MARSHALLER);
   private static final Metadata.Key<String> PASSED_TWICE =
@@ -157,5 +159,13 @@ public final class RequestProxy {
             UnsentCalls.explained(channel),
             headers,
             onward -> new PassedCall<>(call, onward).start(headers));
+  }
+
+  @Override
+  public void collect(MetricSamples out) {
+    out.counter(
+        "concordkv_server_proxied_calls_total",
+        "Calls that were passed on to a member with a replica.",
+        calls());
   }
 }

@@ -8,26 +8,23 @@ import java.util.Locale;
 import java.util.function.ToLongFunction;
 
 /// The use and the limits of the budgets for memory and for open files.
-final class BudgetMetrics {
-  private BudgetMetrics() {}
-
-  static void write(MetricsText text, MemoryBudget memory, FileBudget files) {
-    text.gauge("concordkv_memory_budget_bytes", "Memory for all uses.", memory.totalBytes());
+record BudgetMetrics(MemoryBudget memory, FileBudget files) implements MetricSource {
+  @Override
+  public void collect(MetricSamples out) {
+    out.gauge("concordkv_memory_budget_bytes", "Memory for all uses.", memory.totalBytes());
     var uses = MemoryUse.values();
-    each(text, "memory_used_bytes", "Reserved memory.", uses, memory::usedBytes);
-    each(text, "memory_free_bytes", "Memory that a use can reserve now.", uses, memory::freeBytes);
-    each(text, "memory_limit_bytes", "Most memory of a use.", uses, memory::limitBytes);
-    each(text, "files_used", "Open files and connections.", FileUse.values(), files::used);
-    each(text, "files_limit", "Limit of files and connections.", FileUse.values(), files::limit);
+    each(out, "memory_used_bytes", "Reserved memory.", uses, memory::usedBytes);
+    each(out, "memory_free_bytes", "Memory that a use can reserve now.", uses, memory::freeBytes);
+    each(out, "memory_limit_bytes", "Most memory of a use.", uses, memory::limitBytes);
+    each(out, "files_used", "Open files and connections.", FileUse.values(), files::used);
+    each(out, "files_limit", "Limit of files and connections.", FileUse.values(), files::limit);
   }
 
   private static <U extends Enum<U>> void each(
-      MetricsText text, String end, String help, U[] uses, ToLongFunction<U> value) {
-    var name = "concordkv_" + end;
-    text.metric(name, "gauge", help);
+      MetricSamples out, String end, String help, U[] uses, ToLongFunction<U> value) {
     for (var use : uses) {
-      var labels = MetricsText.labels("use", use.name().toLowerCase(Locale.ROOT));
-      text.sample(name, labels, value.applyAsLong(use));
+      var label = use.name().toLowerCase(Locale.ROOT);
+      out.gauge("concordkv_" + end, help, value.applyAsLong(use), "use", label);
     }
   }
 }

@@ -5,14 +5,14 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Function;
 
 /// Counts gRPC calls by method and status, also those of the JSON gateway.
-public final class CallCounts extends ServerStreamTracer.Factory {
+public final class CallCounts extends ServerStreamTracer.Factory implements MetricSource {
   /// The names of the status codes in Go, by number.
   private static final String[] CODES = {
     "OK",
@@ -57,7 +57,7 @@ public final class CallCounts extends ServerStreamTracer.Factory {
 
   /// The counts of one method.
   private static final class Method {
-    private final String labels;
+    private final String[] labels;
     private final boolean unary;
 
     /// The name without the service; empty unless it is a method of etcd.
@@ -74,10 +74,11 @@ public final class CallCounts extends ServerStreamTracer.Factory {
       unary = type == MethodType.UNARY;
       etcdName = fullName.startsWith("etcdserverpb.") ? fullName.substring(slash + 1) : "";
       labels =
-          MetricsText.labels(
-              "grpc_method", fullName.substring(slash + 1),
-              "grpc_service", fullName.substring(0, slash),
-              "grpc_type", name(type));
+          new String[] {
+            "grpc_method", fullName.substring(slash + 1),
+            "grpc_service", fullName.substring(0, slash),
+            "grpc_type", name(type)
+          };
       for (int i = 0; i < handled.length; i++) {
         handled[i] = new LongAdder();
       }
@@ -146,46 +147,33 @@ public final class CallCounts extends ServerStreamTracer.Factory {
     return failed;
   }
 
-  void write(MetricsText text) {
-    requests.write(text);
-    each(text, "grpc_server_started_total", "Started calls.", method -> method.started);
-    text.metric("grpc_server_handled_total", "counter", "Completed calls, by status code.");
-    for (var method : methods.values()) {
-      for (int code = 0; code < CODES.length; code++) {
-        text.sample(
-            "grpc_server_handled_total",
-            MetricsText.with(method.labels, "grpc_code", CODES[code]),
-            method.handled[code].sum());
-      }
-    }
-    each(text, "grpc_server_msg_received_total", "Requests.", method -> method.received);
-    each(text, "grpc_server_msg_sent_total", "Answers.", method -> method.sent);
-    if (durations) {
-      text.metric("grpc_server_handling_seconds", "histogram", "Duration of calls.");
-      methods
-          .values()
-          .forEach(
-              method -> method.duration.write(text, "grpc_server_handling_seconds", method.labels));
-    }
-    text.metric(
-        "etcd_network_client_grpc_received_bytes_total",
-        "counter",
-        "Bytes of requests.",
-        receivedBytes.sum());
-    text.metric(
-        "etcd_network_client_grpc_sent_bytes_total",
-        "counter",
-        "Bytes of answers.",
-        sentBytes.sum());
-    text.metric(
+  @Override
+  public void collect(MetricSamples out) {
+    requests.collect(out);
+    methods.values().forEach(method -> collect(out, method));
+    out.counter(
+        "etcd_network_client_grpc_received_bytes_total", "Bytes of requests.", receivedBytes.sum());
+    out.counter("etcd_network_client_grpc_sent_bytes_total", "Bytes of answers.", sentBytes.sum());
+    out.counter(
         "etcd_server_proposals_failed_total",
-        "counter",
         "Writes that this member could not complete.",
         failedWrites());
   }
 
-  private void each(MetricsText text, String name, String help, Function<Method, LongAdder> count) {
-    text.metric(name, "counter", help);
-    methods.values().forEach(method -> text.sample(name, method.labels, count.apply(method).sum()));
+  private void collect(MetricSamples out, Method method) {
+    var labels = method.labels;
+    out.counter("grpc_server_started_total", "Started calls.", method.started.sum(), labels);
+    out.counter("grpc_server_msg_received_total", "Requests.", method.received.sum(), labels);
+    out.counter("grpc_server_msg_sent_total", "Answers.", method.sent.sum(), labels);
+    for (int code = 0; code < CODES.length; code++) {
+      var withCode = Arrays.copyOf(labels, labels.length + 2);
+      withCode[labels.length] = "grpc_code";
+      withCode[labels.length + 1] = CODES[code];
+      long count = method.handled[code].sum();
+      out.counter("grpc_server_handled_total", "Completed calls, by status code.", count, withCode);
+    }
+    if (durations) {
+      out.histogram("grpc_server_handling_seconds", "Duration of calls.", method.duration, labels);
+    }
   }
 }

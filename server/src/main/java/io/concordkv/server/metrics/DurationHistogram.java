@@ -1,5 +1,10 @@
 package io.concordkv.server.metrics;
 
+import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
+import io.prometheus.metrics.model.snapshots.Exemplars;
+import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
+import java.util.Arrays;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 
@@ -32,7 +37,7 @@ public final class DurationHistogram {
   }
 
   /// `count` buckets; the bound of each is twice that of the one before.
-  static DurationHistogram doubling(double firstSeconds, int count) {
+  public static DurationHistogram doubling(double firstSeconds, int count) {
     return doubling(firstSeconds, count, NANOS_PER_SECOND);
   }
 
@@ -69,15 +74,11 @@ public final class DurationHistogram {
     return sumNanos.sum();
   }
 
-  /// @param labels as `{name="value"}`, or empty
-  void write(MetricsText text, String name, String labels) {
-    long total = 0;
-    for (int i = 0; i < counts.length; i++) {
-      total += counts[i].sum();
-      var bound = i < boundsSeconds.length ? MetricsText.number(boundsSeconds[i]) : "+Inf";
-      text.sample(name + "_bucket", MetricsText.with(labels, "le", bound), total);
-    }
-    text.sample(name + "_sum", labels, sum() / unit);
-    text.sample(name + "_count", labels, total);
+  HistogramDataPointSnapshot snapshot(Labels labels) {
+    var bounds = Arrays.copyOf(boundsSeconds, counts.length);
+    bounds[boundsSeconds.length] = Double.POSITIVE_INFINITY;
+    var buckets =
+        ClassicHistogramBuckets.of(bounds, Stream.of(counts).mapToLong(LongAdder::sum).toArray());
+    return new HistogramDataPointSnapshot(buckets, sum() / unit, labels, Exemplars.EMPTY, 0);
   }
 }

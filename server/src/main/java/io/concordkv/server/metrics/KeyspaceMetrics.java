@@ -9,7 +9,7 @@ import io.concordkv.node.command.Alarm;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.function.ToDoubleFunction;
+import java.util.function.ToLongFunction;
 
 /// The state of the replicas of a member, summed for each keyspace.
 final class KeyspaceMetrics {
@@ -66,39 +66,29 @@ final class KeyspaceMetrics {
   }
 
   /// @param leaderless whether a replica of a keyspace knows no leader
-  void write(MetricsText text, Predicate<String> leaderless) {
-    total(text, "keys_total", "Keys of all keyspaces.", each -> (double) each.keys);
-    total(text, "watch_stream_total", "Streams of watches.", each -> (double) each.streams);
-    total(text, "watcher_total", "Watches.", each -> (double) each.watchers);
-    total(text, "slow_watcher_total", "Watches that lag.", each -> (double) each.slowWatchers);
-    each(text, "used_bytes", "Data that counts for the quota.", each -> (double) each.usedBytes);
-    each(text, "quota_bytes", "Storage quota; 0: none.", each -> each.quotaBytes);
-    each(text, "quota_used_ratio", "Used part of the fullest shard.", each -> each.fullest);
-    each(text, "keys", "Keys.", each -> (double) each.keys);
-    each(text, "watchers", "Watches.", each -> (double) each.watchers);
-    var led = "concordkv_keyspace_has_leader";
-    text.metric(led, "gauge", "Whether all replicas know a leader.");
-    for (var name : keyspaces.keySet()) {
-      text.sample(led, MetricsText.labels("keyspace", name), leaderless.test(name) ? 0 : 1);
-    }
-    var alarms = "concordkv_keyspace_alarm";
-    text.metric(alarms, "gauge", "Whether an alarm is active.");
+  void collect(MetricSamples out, Predicate<String> leaderless) {
+    total(out, "keys_total", "Keys of all keyspaces.", each -> each.keys);
+    total(out, "watch_stream_total", "Streams of watches.", each -> each.streams);
+    total(out, "watcher_total", "Watches.", each -> each.watchers);
+    total(out, "slow_watcher_total", "Watches that lag.", each -> each.slowWatchers);
     keyspaces.forEach((name, each) -> {
-      var labels = MetricsText.labels("keyspace", name);
-      text.sample(alarms, MetricsText.with(labels, "alarm", "CORRUPT"), each.corrupt ? 1 : 0);
-      text.sample(alarms, MetricsText.with(labels, "alarm", "NOSPACE"), each.noSpace ? 1 : 0);
+      var of = "concordkv_keyspace_";
+      var label = new String[] {"keyspace", name};
+      out.gauge(of + "used_bytes", "Data that counts for the quota.", each.usedBytes, label);
+      out.gauge(of + "quota_bytes", "Storage quota; 0: none.", each.quotaBytes, label);
+      out.gauge(of + "quota_used_ratio", "Used part of the fullest shard.", each.fullest, label);
+      out.gauge(of + "keys", "Keys.", each.keys, label);
+      out.gauge(of + "watchers", "Watches.", each.watchers, label);
+      out.flag(
+          of + "has_leader", "Whether all replicas know a leader.", !leaderless.test(name), label);
+      var help = "Whether an alarm is active.";
+      out.flag(of + "alarm", help, each.corrupt, "keyspace", name, "alarm", "CORRUPT");
+      out.flag(of + "alarm", help, each.noSpace, "keyspace", name, "alarm", "NOSPACE");
     });
   }
 
-  private void total(MetricsText text, String name, String help, ToDoubleFunction<Replicas> value) {
-    double sum = keyspaces.values().stream().mapToDouble(value).sum();
-    text.metric("etcd_debugging_mvcc_" + name, "gauge", help, sum);
-  }
-
-  private void each(MetricsText text, String end, String help, ToDoubleFunction<Replicas> value) {
-    var name = "concordkv_keyspace_" + end;
-    text.metric(name, "gauge", help);
-    keyspaces.forEach((keyspace, each) ->
-        text.sample(name, MetricsText.labels("keyspace", keyspace), value.applyAsDouble(each)));
+  private void total(MetricSamples out, String name, String help, ToLongFunction<Replicas> value) {
+    long sum = keyspaces.values().stream().mapToLong(value).sum();
+    out.gauge("etcd_debugging_mvcc_" + name, help, sum);
   }
 }

@@ -1,7 +1,7 @@
 package io.concordkv.server.metrics;
 
+import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -9,11 +9,11 @@ import java.util.concurrent.atomic.LongAdder;
 final class LabelCounts {
   private static final int MAX_SERIES = 32;
 
-  private final Map<String, LongAdder> counts = new ConcurrentHashMap<>();
+  private final Map<List<String>, LongAdder> counts = new ConcurrentHashMap<>();
 
   /// Returns false, without a count, if the labels are new and the limit is reached.
-  boolean add(String labels) {
-    if (!counts.containsKey(labels) && counts.size() >= MAX_SERIES) {
+  boolean add(String... labels) {
+    if (!counts.containsKey(List.of(labels)) && counts.size() >= MAX_SERIES) {
       return false;
     }
     of(labels).increment();
@@ -21,12 +21,12 @@ final class LabelCounts {
   }
 
   /// The counter of `labels`, whatever the limit.
-  LongAdder of(String labels) {
-    return counts.computeIfAbsent(labels, _ -> new LongAdder());
+  LongAdder of(String... labels) {
+    return counts.computeIfAbsent(List.of(labels), _ -> new LongAdder());
   }
 
-  void write(MetricsText text, String name, String help) {
-    text.metric(name, "counter", help);
-    new TreeMap<>(counts).forEach((labels, count) -> text.sample(name, labels, count.sum()));
+  void collect(MetricSamples out, String name, String help) {
+    counts.forEach(
+        (labels, count) -> out.counter(name, help, count.sum(), labels.toArray(String[]::new)));
   }
 }

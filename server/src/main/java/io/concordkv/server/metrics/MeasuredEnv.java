@@ -8,7 +8,6 @@ import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.Measure;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.Workers;
-import io.concordkv.node.members.ReplicaReconciler;
 import java.util.random.RandomGenerator;
 
 /// An environment that measures the disk, and keeps the events of the node for the metrics.
@@ -75,9 +74,6 @@ public final class MeasuredEnv implements Env {
 
   @Override
   public void reached(String mark) {
-    if (mark.startsWith(ReplicaReconciler.STEP)) {
-      metrics.reconciled(mark.substring(ReplicaReconciler.STEP.length()));
-    }
     env.reached(mark);
   }
 }

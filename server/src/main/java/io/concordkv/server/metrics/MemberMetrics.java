@@ -5,9 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Function;
 import java.util.function.LongPredicate;
-import java.util.function.LongUnaryOperator;
 
 /// Measurements below the API: of the disk and of the connections to other members.
 public final class MemberMetrics {
@@ -21,7 +19,6 @@ public final class MemberMetrics {
   private final DurationHistogram stateSyncs =
       DurationHistogram.doubling(FIRST_SYNC_SECONDS, SYNC_BUCKETS);
   private final Map<Long, Peer> peers = new ConcurrentSkipListMap<>();
-  private final Map<String, LongAdder> reconcilerSteps = new ConcurrentSkipListMap<>();
   private final DurationHistogram logWrites =
       DurationHistogram.doubling(FIRST_SYNC_SECONDS, SYNC_BUCKETS);
   private final LongAdder logBytes = new LongAdder();
@@ -78,11 +75,6 @@ public final class MemberMetrics {
     return peers.computeIfAbsent(member, _ -> new Peer());
   }
 
-  /// Counts a step that moves a replica of a keyspace.
-  void reconciled(String step) {
-    reconcilerSteps.computeIfAbsent(step, _ -> new LongAdder()).increment();
-  }
-
   /// The connection to another member.
   public static final class Peer {
     private final LongAdder sentBytes = new LongAdder();
@@ -114,74 +106,41 @@ public final class MemberMetrics {
     public void answered(long nanos) {
       roundTrips.add(nanos);
     }
+
+    private void collect(MetricSamples out, String id) {
+      var of = "etcd_network_peer_";
+      var help = "Traffic with other members.";
+      out.counter(of + "sent_bytes_total", help, sentBytes.sum(), "To", id);
+      out.counter(of + "received_bytes_total", help, receivedBytes.sum(), "From", id);
+      out.counter(of + "sent_failures_total", help, sentFailures.sum(), "To", id);
+      var time = "Time from a heartbeat to its answer.";
+      out.histogram(of + "round_trip_time_seconds", time, roundTrips, "To", id);
+    }
   }
 
   /// @param members all members of the cluster, also `self`
-  void write(MetricsText text, long self, List<Long> members) {
-    measures.write(text);
-    text.histogram(
-        "etcd_disk_wal_write_duration_seconds", "Duration of writes to the log.", logWrites);
-    text.gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the log.", logBytes.sum());
-    text.counter(
+  void collect(MetricSamples out, long self, List<Long> members) {
+    measures.collect(out);
+    var disk = "etcd_disk_";
+    out.histogram(disk + "wal_write_duration_seconds", "Duration of writes to the log.", logWrites);
+    out.gauge(disk + "wal_write_bytes_total", "Bytes written to the log.", logBytes.sum());
+    out.histogram(disk + "wal_fsync_duration_seconds", "Duration of syncs of the log.", logSyncs);
+    out.histogram(
+        disk + "backend_commit_duration_seconds", "Duration of syncs of the state.", stateSyncs);
+    out.counter(
         "etcd_server_heartbeat_send_failures_total",
         "Heartbeats that this leader sent more than an interval too late.",
         lateHeartbeats.sum());
-    var others = members.stream().filter(member -> member != self).toList();
-    pairs(text, "known_peers", "gauge", self, members, _ -> 1);
-    pairs(text, "active_peers", "gauge", self, others, member -> connected.test(member) ? 1 : 0);
-    pairs(
-        text,
-        "disconnected_peers_total",
-        "counter",
-        self,
-        others,
-        member -> peer(member).disconnects.sum());
-    var log = "etcd_disk_wal_fsync_duration_seconds";
-    text.metric(log, "histogram", "Duration of syncs of the log.");
-    logSyncs.write(text, log, "");
-    var state = "etcd_disk_backend_commit_duration_seconds";
-    text.metric(state, "histogram", "Duration of syncs of the state.");
-    stateSyncs.write(text, state, "");
-    if (!reconcilerSteps.isEmpty()) {
-      var steps = "concordkv_node_reconciler_steps_total";
-      text.metric(steps, "counter", "Steps that moved replicas of keyspaces led by this member.");
-      reconcilerSteps.forEach(
-          (step, count) -> text.sample(steps, MetricsText.labels("step", step), count.sum()));
-    }
-    if (peers.isEmpty()) {
-      return;
-    }
-    counter(text, "etcd_network_peer_sent_bytes_total", "To", peer -> peer.sentBytes);
-    counter(text, "etcd_network_peer_received_bytes_total", "From", peer -> peer.receivedBytes);
-    counter(text, "etcd_network_peer_sent_failures_total", "To", peer -> peer.sentFailures);
-    var roundTrip = "etcd_network_peer_round_trip_time_seconds";
-    text.metric(roundTrip, "histogram", "Time from a heartbeat to its answer.");
-    peers.forEach((member, peer) -> peer.roundTrips.write(text, roundTrip, label("To", member)));
-  }
-
-  private static void pairs(
-      MetricsText text,
-      String end,
-      String type,
-      long self,
-      List<Long> members,
-      LongUnaryOperator value) {
-    var name = "etcd_network_" + end;
-    text.metric(name, type, "Connections with other members.");
     for (long member : members) {
-      var labels = MetricsText.with(label("Local", self), "Remote", Long.toHexString(member));
-      text.sample(name, labels, value.applyAsLong(member));
+      var help = "Connections with other members.";
+      var pair = new String[] {"Local", Long.toHexString(self), "Remote", Long.toHexString(member)};
+      out.gauge("etcd_network_known_peers", help, 1, pair);
+      if (member != self) {
+        out.flag("etcd_network_active_peers", help, connected.test(member), pair);
+        long disconnects = peer(member).disconnects.sum();
+        out.counter("etcd_network_disconnected_peers_total", help, disconnects, pair);
+      }
     }
-  }
-
-  private void counter(
-      MetricsText text, String name, String label, Function<Peer, LongAdder> count) {
-    text.metric(name, "counter", "Traffic with other members.");
-    peers.forEach(
-        (member, peer) -> text.sample(name, label(label, member), count.apply(peer).sum()));
-  }
-
-  private static String label(String name, long member) {
-    return MetricsText.labels(name, Long.toHexString(member));
+    peers.forEach((member, peer) -> peer.collect(out, Long.toHexString(member)));
   }
 }

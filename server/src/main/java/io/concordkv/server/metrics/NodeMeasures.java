@@ -4,10 +4,8 @@ import io.concordkv.base.env.Measure;
 import java.time.Instant;
 import java.util.EnumMap;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.UnaryOperator;
 
 /// The events that all shards of a node have reported, under the names of etcd. Any thread may call
 /// it.
@@ -71,131 +69,127 @@ final class NodeMeasures {
     return of(measure, "").sum();
   }
 
-  void write(MetricsText text) {
-    operations(text);
-    leases(text);
-    compactions(text);
+  void collect(MetricSamples out) {
+    operations(out);
+    leases(out);
+    compactions(out);
     snapshots(
-        text,
+        out,
         "send",
         "To",
         Measure.SNAPSHOT_SENDING,
         Measure.SNAPSHOT_SENT,
         Measure.SNAPSHOT_NOT_SENT);
     snapshots(
-        text,
+        out,
         "receive",
         "From",
         Measure.SNAPSHOT_RECEIVING,
         Measure.SNAPSHOT_RECEIVED,
         Measure.SNAPSHOT_NOT_RECEIVED);
-    text.histogram(
+    out.histogram(
         "etcd_snap_db_save_total_duration_seconds", "Time to store a snapshot.", savedSnapshots);
-    text.gauge(
+    out.gauge(
         "etcd_server_snapshot_apply_in_progress_total",
         "Received snapshots whose state is being loaded.",
         sum(Measure.SNAPSHOT_LOADING));
+    var help = "Steps that moved replicas of keyspaces led by this member.";
+    byLabel(Measure.REPLICA_STEP)
+        .forEach((step, steps) ->
+            out.counter(
+                "concordkv_node_reconciler_steps_total", help, steps.count(), "step", step));
   }
 
-  private void operations(MetricsText text) {
-    text.counter("etcd_mvcc_put_total", "Applied puts.", count(Measure.PUT));
-    text.gauge(
+  private void operations(MetricSamples out) {
+    out.counter("etcd_mvcc_put_total", "Applied puts.", count(Measure.PUT));
+    out.gauge(
         "etcd_debugging_mvcc_total_put_size_in_bytes",
         "Keys and values of all applied puts.",
         sum(Measure.PUT));
-    text.counter("etcd_mvcc_delete_total", "Applied deletions.", count(Measure.DELETE));
-    text.counter("etcd_mvcc_txn_total", "Executed transactions.", count(Measure.TRANSACTION));
-    text.counter(
+    out.counter("etcd_mvcc_delete_total", "Applied deletions.", count(Measure.DELETE));
+    out.counter("etcd_mvcc_txn_total", "Executed transactions.", count(Measure.TRANSACTION));
+    out.counter(
         "etcd_mvcc_range_total",
         "Reads of a key or a range.",
         count(Measure.RANGE) + count(Measure.NESTED_RANGE));
-    text.counter(
+    out.counter(
         "etcd_debugging_mvcc_events_total", "Events sent to watchers.", sum(Measure.WATCH_EVENTS));
-    var ranges = "etcd_server_range_duration_seconds";
-    text.metric(ranges, "histogram", "Duration of reads, without the wait for a quorum.");
-    histograms(text, ranges, Measure.RANGE, success -> MetricsText.labels("success", success));
-    var applies = "etcd_server_apply_duration_seconds";
-    text.metric(applies, "histogram", "Duration of the application of changes.");
-    histograms(text, applies, Measure.APPLIED, kind -> change(kind, "true"));
-    histograms(text, applies, Measure.REJECTED, kind -> change(kind, "false"));
-    text.counter(
+    var help = "Duration of reads, without the wait for a quorum.";
+    byLabel(Measure.RANGE)
+        .forEach((success, each) ->
+            out.histogram("etcd_server_range_duration_seconds", help, each, "success", success));
+    changes(out, Measure.APPLIED, "true");
+    changes(out, Measure.REJECTED, "false");
+    out.counter(
         "etcd_server_slow_apply_total",
         "Changes that took longer than --warning-apply-duration.",
         slowApplies.sum());
-    text.counter(
+    out.counter(
         "etcd_server_slow_read_indexes_total",
         "Reads that waited more than 500 ms for a quorum.",
         count(Measure.SLOW_READ_INDEX));
-    text.counter(
+    out.counter(
         "etcd_server_read_indexes_failed_total",
         "Reads that found no quorum.",
         count(Measure.FAILED_READ_INDEX));
   }
 
-  private static String change(String kind, String success) {
-    return MetricsText.labels("op", kind, "success", success, "version", "v3");
+  private void changes(MetricSamples out, Measure measure, String success) {
+    var name = "etcd_server_apply_duration_seconds";
+    var help = "Duration of the application of changes.";
+    byLabel(measure)
+        .forEach((kind, each) ->
+            out.histogram(name, help, each, "op", kind, "success", success, "version", "v3"));
   }
 
-  private void leases(MetricsText text) {
-    text.counter(
+  private void leases(MetricSamples out) {
+    out.counter(
         "etcd_debugging_lease_granted_total", "Granted leases.", count(Measure.LEASE_GRANTED));
-    text.counter(
+    out.counter(
         "etcd_debugging_lease_revoked_total", "Revoked leases.", count(Measure.LEASE_REVOKED));
-    text.counter(
+    out.counter(
         "etcd_debugging_lease_renewed_total",
         "Renewals by this leader.",
         count(Measure.LEASE_RENEWED));
-    text.counter(
+    out.counter(
         "etcd_debugging_server_lease_expired_total",
         "Leases that expired at this leader.",
         count(Measure.LEASE_EXPIRED));
-    histogram(text, "etcd_debugging_lease_ttl_total", "TTLs of leases.", Measure.LEASE_GRANTED);
+    histogram(out, "etcd_debugging_lease_ttl_total", "TTLs of leases.", Measure.LEASE_GRANTED);
   }
 
-  private void compactions(MetricsText text) {
+  private void compactions(MetricSamples out) {
     var prefix = "etcd_debugging_mvcc_db_compaction_";
-    text.counter(
+    out.counter(
         prefix + "keys_total", "Versions that compactions deleted.", sum(Measure.PURGED_VERSIONS));
-    text.gauge(
+    out.gauge(
         prefix + "last", "End of the last compaction, in seconds since 1970.", compactedSeconds);
     histogram(
-        text,
+        out,
         prefix + "pause_duration_milliseconds",
         "Delay of changes by a step of a compaction.",
         Measure.PURGE_PAUSE);
     histogram(
-        text,
-        prefix + "total_duration_milliseconds",
-        "Duration of compactions.",
-        Measure.COMPACTED);
+        out, prefix + "total_duration_milliseconds", "Duration of compactions.", Measure.COMPACTED);
   }
 
   private void snapshots(
-      MetricsText text, String verb, String label, Measure begun, Measure done, Measure failed) {
+      MetricSamples out, String verb, String label, Measure begun, Measure done, Measure failed) {
     var prefix = "etcd_network_snapshot_" + verb;
-    UnaryOperator<String> labels = member -> MetricsText.labels(label, member);
-    var members = new TreeMap<>(byLabel(begun)).keySet();
-    text.metric(prefix + "_success", "counter", "Complete snapshots between members.");
-    members.forEach(id -> text.sample(prefix + "_success", labels.apply(id), of(done, id).count()));
-    text.metric(prefix + "_failures", "counter", "Abandoned snapshots between members.");
-    members.forEach(
-        id -> text.sample(prefix + "_failures", labels.apply(id), of(failed, id).count()));
-    text.metric(prefix + "_inflights_total", "gauge", "Snapshots in transfer.");
-    for (var id : members) {
-      long ended = of(done, id).count() + of(failed, id).count();
-      text.sample(prefix + "_inflights_total", labels.apply(id), of(begun, id).count() - ended);
+    for (var id : byLabel(begun).keySet()) {
+      long complete = of(done, id).count();
+      long abandoned = of(failed, id).count();
+      long running = of(begun, id).count() - complete - abandoned;
+      out.counter(prefix + "_success", "Complete snapshots between members.", complete, label, id);
+      out.counter(
+          prefix + "_failures", "Abandoned snapshots between members.", abandoned, label, id);
+      out.gauge(prefix + "_inflights_total", "Snapshots in transfer.", running, label, id);
+      out.histogram(
+          prefix + "_total_duration_seconds", "Duration of snapshots.", of(done, id), label, id);
     }
-    text.metric(prefix + "_total_duration_seconds", "histogram", "Duration of snapshots.");
-    histograms(text, prefix + "_total_duration_seconds", done, labels);
   }
 
-  private void histogram(MetricsText text, String name, String help, Measure measure) {
-    text.histogram(name, help, of(measure, ""));
-  }
-
-  private void histograms(
-      MetricsText text, String name, Measure measure, UnaryOperator<String> labels) {
-    new TreeMap<>(byLabel(measure))
-        .forEach((label, histogram) -> histogram.write(text, name, labels.apply(label)));
+  private void histogram(MetricSamples out, String name, String help, Measure measure) {
+    out.histogram(name, help, of(measure, ""));
   }
 }

@@ -15,56 +15,52 @@ final class ProcessMetrics {
 
   private ProcessMetrics() {}
 
-  static void write(MetricsText text) {
+  static void collect(MetricSamples out) {
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
-      text.metric(
+      out.counter(
           "process_cpu_seconds_total",
-          "counter",
           "Processor time.",
           system.getProcessCpuTime() / NANOS_PER_SECOND);
       long open = system.getOpenFileDescriptorCount();
       long limit = system.getMaxFileDescriptorCount();
-      text.gauge("process_open_fds", "Open files.", open);
-      text.gauge("process_max_fds", "Limit of open files.", limit);
-      text.gauge("os_fd_used", "Open files.", open);
-      text.gauge("os_fd_limit", "Limit of open files.", limit);
+      out.gauge("process_open_fds", "Open files.", open);
+      out.gauge("process_max_fds", "Limit of open files.", limit);
+      out.gauge("os_fd_used", "Open files.", open);
+      out.gauge("os_fd_limit", "Limit of open files.", limit);
     }
-    text.metric(
+    out.gauge(
         "process_start_time_seconds",
-        "gauge",
         "Start of the process, in seconds since 1970.",
         ManagementFactory.getRuntimeMXBean().getStartTime() / MILLIS_PER_SECOND);
-    memory(text);
+    memory(out);
     var heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
-    text.metric("concord_heap_used_bytes", "gauge", "Used heap of the JVM.", heap.getUsed());
-    text.metric("concord_heap_max_bytes", "gauge", "Limit of the heap of the JVM.", heap.getMax());
+    out.gauge("concord_heap_used_bytes", "Used heap of the JVM.", heap.getUsed());
+    out.gauge("concord_heap_max_bytes", "Limit of the heap of the JVM.", heap.getMax());
     long collectionMillis = 0;
     for (var collector : ManagementFactory.getGarbageCollectorMXBeans()) {
       collectionMillis += Math.max(0, collector.getCollectionTime());
     }
-    text.metric(
+    out.counter(
         "concord_gc_seconds_total",
-        "counter",
         "Time of garbage collections.",
         collectionMillis / MILLIS_PER_SECOND);
   }
 
   /// Linux tells the memory in a file, in KiB. Other systems have no such metrics.
-  private static void memory(MetricsText text) {
+  private static void memory(MetricSamples out) {
     try {
       if (!Files.isReadable(STATUS)) {
         return;
       }
       for (var line : Files.readAllLines(STATUS)) {
         if (line.startsWith("VmRSS:")) {
-          text.metric(
-              "process_resident_memory_bytes", "gauge", "Resident memory.", kibibytes(line));
+          out.gauge("process_resident_memory_bytes", "Resident memory.", kibibytes(line));
         } else if (line.startsWith("VmSize:")) {
-          text.metric("process_virtual_memory_bytes", "gauge", "Virtual memory.", kibibytes(line));
+          out.gauge("process_virtual_memory_bytes", "Virtual memory.", kibibytes(line));
         }
       }
     } catch (IOException e) {
-      text.metric("concord_process_memory_unknown", "gauge", "The memory could not be read.", 1);
+      out.gauge("concord_process_memory_unknown", "The memory could not be read.", 1);
     }
   }
 

@@ -3,7 +3,6 @@ package io.concordkv.server.metrics;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.regex.Pattern;
@@ -29,10 +28,9 @@ final class RequestMetrics {
   private record Clients(LongAdder unary, LongAdder stream) {}
 
   private Clients clients(String version) {
-    var labels = MetricsText.labels("client_api_version", version);
     return new Clients(
-        requests.of(MetricsText.with(labels, "type", "unary")),
-        requests.of(MetricsText.with(labels, "type", "stream")));
+        requests.of("client_api_version", version, "type", "unary"),
+        requests.of("client_api_version", version, "type", "stream"));
   }
 
   void started(boolean unary, Metadata headers) {
@@ -59,16 +57,12 @@ final class RequestMetrics {
       case "MemberPromote" -> {
         if (status.isOk()) {
           promotions.increment();
-        } else if (!failedPromotions.add(reason(String.valueOf(status.getDescription())))) {
-          failedPromotions.of(reason("other")).increment();
+        } else if (!failedPromotions.add("Reason", String.valueOf(status.getDescription()))) {
+          failedPromotions.of("Reason", "other").increment();
         }
       }
       default -> {}
     }
-  }
-
-  private static String reason(String text) {
-    return MetricsText.labels("Reason", text);
   }
 
   private void request(String type, Status status, long nanos) {
@@ -83,21 +77,19 @@ final class RequestMetrics {
     }
   }
 
-  void write(MetricsText text) {
-    requests.write(text, "etcd_server_client_requests_total", "Calls, by version of the client.");
+  void collect(MetricSamples out) {
+    requests.collect(out, "etcd_server_client_requests_total", "Calls, by version of the client.");
     var name = "etcd_server_request_duration_seconds";
-    text.metric(name, "histogram", "Duration of requests.");
-    new TreeMap<>(succeeded)
-        .forEach((type, each) ->
-            each.write(text, name, MetricsText.labels("success", "true", "type", type)));
-    new TreeMap<>(failed)
-        .forEach((type, each) ->
-            each.write(text, name, MetricsText.labels("success", "false", "type", type)));
-    text.histogram("etcd_mvcc_hash_duration_seconds", "Duration of Hash.", hashes);
-    text.histogram("etcd_mvcc_hash_rev_duration_seconds", "Duration of HashKV.", revisionHashes);
-    text.histogram(
+    var help = "Duration of requests.";
+    succeeded.forEach(
+        (type, each) -> out.histogram(name, help, each, "success", "true", "type", type));
+    failed.forEach(
+        (type, each) -> out.histogram(name, help, each, "success", "false", "type", type));
+    out.histogram("etcd_mvcc_hash_duration_seconds", "Duration of Hash.", hashes);
+    out.histogram("etcd_mvcc_hash_rev_duration_seconds", "Duration of HashKV.", revisionHashes);
+    out.histogram(
         "etcd_disk_backend_snapshot_duration_seconds", "Duration of Snapshot.", snapshots);
-    text.counter("etcd_server_learner_promote_successes", "Promoted learners.", promotions.sum());
-    failedPromotions.write(text, "etcd_server_learner_promote_failures", "Refused promotions.");
+    out.counter("etcd_server_learner_promote_successes", "Promoted learners.", promotions.sum());
+    failedPromotions.collect(out, "etcd_server_learner_promote_failures", "Refused promotions.");
   }
 }

@@ -1,5 +1,5 @@
-/// Measurements of a running member, in the text format of Prometheus. The names are those of etcd
-/// where etcd has the same measurement, and start with `concord_` elsewhere.
+/// Measurements of a running member, written by the Prometheus client. The names are those of etcd
+/// where etcd has the same measurement. New names start with `concordkv_`.
 @NullMarked
 package io.concordkv.server.metrics;
 

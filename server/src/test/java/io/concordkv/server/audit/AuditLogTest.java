@@ -52,6 +52,13 @@ class AuditLogTest {
   }
 
   @Test
+  void invisible_characters_are_escaped() {
+    var text = new int[] {'\t', 0x7F, 0x85, 0x202E, 0x2028, 0xD800, 0xE9, '/', '\\'};
+    assertThat(AuditJson.quote(new String(text, 0, text.length)))
+        .isEqualTo("\"\\u0009\\u007f\\u0085\\u202e\\u2028\\ud800é/\\\\\"");
+  }
+
+  @Test
   void the_chain_spans_files_and_restarts() throws IOException {
     write(30, 1000, 1 << 20);
     write(30, 1000, 1 << 20);
