@@ -118,7 +118,7 @@ test-long: ## run the long tests: more seeds, crashes at every disk operation, d
 	@rm -rf */target/*-reports
 	@$(maven) $(if $(MODULE),$(only-module)) -Dgroups=long -DexcludedGroups= verify
 
-lint: ## check the code with Error Prone and NullAway, and its format
+lint: ## check the code with Error Prone and NullAway, its format, and for unused dependencies
 	@$(maven) -Plint process-test-classes
 
 test-all: lint test test-long test-clients sim ## run all checks and tests, then many simulated clusters

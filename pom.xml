@@ -303,6 +303,26 @@
               </execution>
             </executions>
           </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>unused-dependencies</id>
+                <phase>process-test-classes</phase>
+                <goals><goal>analyze-only</goal></goals>
+                <configuration>
+                  <failOnWarning>true</failOnWarning>
+                  <ignoreNonCompile>true</ignoreNonCompile>
+                  <!-- A module may use the dependencies of its dependencies: HouseTest checks its imports. -->
+                  <ignoredUsedUndeclaredDependencies><all>*</all></ignoredUsedUndeclaredDependencies>
+                  <ignoreAllNonTestScoped>true</ignoreAllNonTestScoped>
+                  <!-- Each module inherits it. -->
+                  <ignoredUnusedDeclaredDependencies><nullness>org.jspecify:jspecify</nullness></ignoredUnusedDeclaredDependencies>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
         </plugins>
       </build>
     </profile>
