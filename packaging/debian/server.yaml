@@ -9,6 +9,9 @@ listen-peer-urls: http://127.0.0.1:2380
 close-new-keyspaces: true
 keyspace-listen-exclusive: true
 
+# Only the console may call this server from a browser. Name other pages as https://a.example,...
+cors: none
+
 # A cluster of three members, here as n1:
 # name: n1
 # listen-client-urls: http://10.0.0.1:2379,http://127.0.0.1:2379

@@ -69,6 +69,8 @@ spec:
               value: "true"
             - name: CONCORD_KEYSPACE_LISTEN_EXCLUSIVE
               value: "true"
+            - name: CONCORD_CORS
+              value: none
             # The rest of the memory is for the page cache, threads and buffers.
             - name: CONCORD_JAVA_OPTS
               value: -XX:MaxRAMPercentage=50

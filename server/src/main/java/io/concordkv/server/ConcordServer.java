@@ -7,9 +7,13 @@ import io.concordkv.server.arrival.ConnectionGate;
 import io.concordkv.server.audit.AuditLog;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.health.StoreHealth;
+import io.concordkv.server.http.HealthChecks;
+import io.concordkv.server.http.HttpPaths;
+import io.concordkv.server.http.HttpService;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
+import io.concordkv.server.keyspace.KnownMembers;
 import io.concordkv.server.keyspace.SelectedKeyspace;
 import io.concordkv.server.memory.LimitTrailer;
 import io.concordkv.server.metrics.CallCounts;
@@ -103,19 +107,25 @@ public final class ConcordServer implements AutoCloseable {
     }
     var checks =
         new HealthChecks(new StoreHealth(node.defaultShard()), page.health(), keyspaces::remark);
-    var paths = new HttpPaths("HTTP pages", node, checks, page, rules, gateway, arrivals);
-    var probes = new HttpPaths("HTTP probes", node, checks, page, rules, null, arrivals);
+    var members = new KnownMembers(node.defaultShard().membership());
+    var browsers = rules.browsers(config.keyspaces().domain(), members::hosts);
+    var switches = new HttpPaths.Switches(rules.profiling(), rules.console());
+    var paths =
+        new HttpPaths("HTTP pages", node, checks, page, browsers, switches, gateway, arrivals);
+    var probes =
+        new HttpPaths("HTTP probes", node, checks, page, browsers, switches, null, arrivals);
     var assembly =
-        new HandlerAssembly(node, keyspaces, services, config, calls, methods, paths, loop);
+        new HandlerAssembly(
+            node, keyspaces, services, config, calls, methods, paths, members, loop);
     page.register(calls, keyspaces, assembly.proxy());
     var routes = assembly.routes();
     methods.searchWith(routes);
     try {
       var gate = new ConnectionGate(node.fileBudget(), node.memory());
       var httpPorts = new HttpPorts(loop, gate, config.tls());
-      httpPorts.add(config.http(), new OnePort.Http(probes, probes.front()::serve), true);
+      httpPorts.add(config.http(), new HttpService(probes, probes.front()::serve), true);
       httpPorts.add(
-          rules.listen(), new OnePort.Http(paths, exchange -> routes.serve(exchange, "")), false);
+          rules.listen(), new HttpService(paths, exchange -> routes.serve(exchange, "")), false);
       var ports =
           GrpcPorts.open(
               config.listen(),
@@ -158,7 +168,7 @@ public final class ConcordServer implements AutoCloseable {
     var arriving = new ArrivingCalls();
     var http =
         OnePort.credentials(
-            new OnePort.Http(paths, exchange -> routes.serve(exchange, listen.keyspace())),
+            new HttpService(paths, exchange -> routes.serve(exchange, listen.keyspace())),
             connections,
             listen,
             config.tls());

@@ -13,6 +13,10 @@ import io.concordkv.server.health.KeyspaceHealth;
 import io.concordkv.server.health.PassedHealth;
 import io.concordkv.server.health.ShardedHealth;
 import io.concordkv.server.health.StoreHealth;
+import io.concordkv.server.http.HealthChecks;
+import io.concordkv.server.http.HttpAnswer;
+import io.concordkv.server.http.HttpFront;
+import io.concordkv.server.http.HttpPaths;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceLocation;
 import io.concordkv.server.keyspace.KeyspaceMethods;
@@ -74,6 +78,7 @@ final class HandlerAssembly implements AutoCloseable {
       CallCounts calls,
       KeyspaceMethods shards,
       HttpPaths paths,
+      KnownMembers members,
       IoLoop loop) {
     this.node = node;
     this.keyspaces = keyspaces;
@@ -83,7 +88,7 @@ final class HandlerAssembly implements AutoCloseable {
     this.shards = shards;
     this.paths = paths;
     this.loop = loop;
-    members = new KnownMembers(node.defaultShard().membership());
+    this.members = members;
     node.observeMembers(members::refresh);
     urls = new KeyspaceUrls(config.keyspaces().domain());
     channels = new NodeChannels(members, this::dial);
@@ -161,8 +166,7 @@ final class HandlerAssembly implements AutoCloseable {
   }
 
   private HttpFront front(String name, LocalMethods methods, KeyspaceHealth health) {
-    return new HttpFront(
-        config.httpRules(), gateway(name, methods), paths.ofKeyspace(new HealthChecks(health)));
+    return paths.front(gateway(name, methods), paths.ofKeyspace(new HealthChecks(health)));
   }
 
   /// The audit log has these refusals under the keyspace of the port.
@@ -192,10 +196,8 @@ final class HandlerAssembly implements AutoCloseable {
         };
     return new KeyspaceHandlers(
         methods,
-        new HttpFront(
-            config.httpRules(),
-            gateway("", methods),
-            (_, _, then) -> then.accept(HttpAnswer.error(http, why.message()))),
+        paths.front(
+            gateway("", methods), (_, then) -> then.accept(HttpAnswer.error(http, why.message()))),
         null,
         null);
   }

@@ -1,6 +1,7 @@
 package io.concordkv.server;
 
 import io.concordkv.server.arrival.ConnectionGate;
+import io.concordkv.server.http.HttpService;
 import io.concordkv.server.secure.ServerTls;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -28,7 +29,7 @@ final class HttpPorts implements AutoCloseable {
   /// Binds addresses. If one cannot be bound, closes all and throws [IOException].
   ///
   /// @param probes whether they are for probes and metrics only
-  void add(List<ListenAddress> addresses, OnePort.Http http, boolean probes) throws IOException {
+  void add(List<ListenAddress> addresses, HttpService http, boolean probes) throws IOException {
     for (var address : addresses) {
       SocketFile.prepare(address.address());
       var bound =

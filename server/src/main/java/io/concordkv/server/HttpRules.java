@@ -1,19 +1,24 @@
 package io.concordkv.server;
 
+import io.concordkv.server.http.BrowserRules;
 import io.concordkv.server.metrics.MemberMetrics;
 import java.util.List;
-import java.util.Locale;
+import java.util.Set;
+import java.util.function.Supplier;
 
 /// Rules for HTTP requests.
 ///
 /// @param origins web pages of these origins may call the gateway and read responses; empty or `*`:
-///   all pages
+///   all pages, at the paths of etcd only
 /// @param hosts accepted values of the header `Host` on connections without TLS; empty or `*`: all
 /// @param gateway whether the JSON gateway is served
 /// @param profiling whether `/debug/pprof` explains how to profile this server
 /// @param extensiveMetrics whether `/metrics` has the duration of calls
 /// @param metrics measurements of the node, for `/metrics`
 /// @param listen additional addresses for HTTP clients, with the gateway; may be empty
+/// @param console whether the web console is served beside the gateway
+/// @param ownHosts the hosts in the advertised client URLs of this member, in lower case. The
+///   cluster learns them only when it has a quorum
 public record HttpRules(
     List<String> origins,
     List<String> hosts,
@@ -21,45 +26,45 @@ public record HttpRules(
     boolean profiling,
     boolean extensiveMetrics,
     MemberMetrics metrics,
-    List<ListenAddress> listen) {
+    List<ListenAddress> listen,
+    boolean console,
+    Set<String> ownHosts) {
   public static final HttpRules DEFAULT =
       new HttpRules(List.of(), List.of(), true, false, false, new MemberMetrics(), List.of());
-  private static final String ANY = "*";
 
   public HttpRules {
     origins = List.copyOf(origins);
     hosts = List.copyOf(hosts);
     listen = List.copyOf(listen);
+    ownHosts = Set.copyOf(ownHosts);
+  }
+
+  /// Without the console.
+  public HttpRules(
+      List<String> origins,
+      List<String> hosts,
+      boolean gateway,
+      boolean profiling,
+      boolean extensiveMetrics,
+      MemberMetrics metrics,
+      List<ListenAddress> listen) {
+    this(origins, hosts, gateway, profiling, extensiveMetrics, metrics, listen, false, Set.of());
   }
 
   public HttpRules withListen(List<ListenAddress> listen) {
-    return new HttpRules(origins, hosts, gateway, profiling, extensiveMetrics, metrics, listen);
+    return new HttpRules(
+        origins, hosts, gateway, profiling, extensiveMetrics, metrics, listen, console, ownHosts);
   }
 
-  private static boolean permits(List<String> permitted, String value) {
-    return permitted.isEmpty()
-        || permitted.contains(ANY)
-        || permitted.stream().anyMatch(value::equalsIgnoreCase);
+  /// Sets whether the console is served, and the hosts under which it may be opened.
+  public HttpRules withConsole(boolean console, Set<String> ownHosts) {
+    return new HttpRules(
+        origins, hosts, gateway, profiling, extensiveMetrics, metrics, listen, console, ownHosts);
   }
 
-  /// Returns the value of `Access-Control-Allow-Origin` for a request from `origin`; empty: none.
-  String allowedOrigin(String origin) {
-    if (permits(origins, ANY)) {
-      return ANY;
-    }
-    var wanted = canonical(origin);
-    return origins.stream().map(HttpRules::canonical).anyMatch(wanted::equals) ? origin : "";
-  }
-
-  /// An origin as browsers send it: in lower case, without a default port or a final slash.
-  private static String canonical(String origin) {
-    var text = origin.toLowerCase(Locale.ROOT);
-    text = text.endsWith("/") ? text.substring(0, text.length() - 1) : text;
-    var port = text.startsWith("https:") ? ":443" : ":80";
-    return text.endsWith(port) ? text.substring(0, text.length() - port.length()) : text;
-  }
-
-  boolean permitsHost(String host) {
-    return permits(hosts, host);
+  /// @param members the hosts in the client URLs that the cluster knows
+  BrowserRules browsers(String domain, Supplier<Set<String>> members) {
+    return new BrowserRules(
+        origins, hosts, domain, host -> ownHosts.contains(host) || members.get().contains(host));
   }
 }

@@ -1,5 +1,6 @@
 package io.concordkv.server;
 
+import io.concordkv.server.http.HttpFront;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.rpc.KeyspaceStreams;
 import org.jspecify.annotations.Nullable;

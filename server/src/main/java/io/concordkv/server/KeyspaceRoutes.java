@@ -4,6 +4,8 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.server.call.LateCalls;
 import io.concordkv.server.call.RequestMessages;
+import io.concordkv.server.http.HttpExchange;
+import io.concordkv.server.http.HttpMessage;
 import io.concordkv.server.keyspace.ExclusivePort;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceLocation;
@@ -23,6 +25,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Leads each call to the handlers of the keyspace that it selects. Any thread may call it.
@@ -205,6 +208,11 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
     var named = headers.getAll(KeyspaceSelector.HEADER);
     if (named.isEmpty()) {
       named = headers.getAll(METADATA_HEADER);
+    }
+    // A browser cannot give a WebSocket headers. Two different names select no keyspace.
+    var inQuery = request.parameter("keyspace");
+    if (!inQuery.isEmpty() && !inQuery.equals(named)) {
+      named = Stream.concat(named.stream(), inQuery.stream()).toList();
     }
     return named.isEmpty() ? null : String.join(",", named);
   }

@@ -3,6 +3,9 @@ package io.concordkv.server;
 import io.concordkv.server.arrival.ArrivingCalls;
 import io.concordkv.server.arrival.ConnectionArrivals;
 import io.concordkv.server.arrival.HeaderBlocks;
+import io.concordkv.server.http.Http2Requests;
+import io.concordkv.server.http.HttpConnection;
+import io.concordkv.server.http.HttpService;
 import io.concordkv.server.secure.ServerTls;
 import io.concordkv.server.wire.NetworkLimits;
 import io.concordkv.tls.TlsFailure;
@@ -21,7 +24,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http.HttpDecoderConfig;
-import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.ReadTimeoutHandler;
@@ -31,7 +33,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Serves gRPC, HTTP/2 and HTTP/1.1 on the same port, with and without TLS. The first bytes of a
@@ -44,9 +45,6 @@ final class OnePort {
 
   private OnePort() {}
 
-  /// The name of the handler that decodes the protocol of a connection.
-  static final String PROTOCOL = "protocol";
-
   /// The error with which a TLS server ends a connection: "unexpected message". It tells a client
   /// that the port needs TLS.
   private static final byte[] NEEDS_TLS = {21, 3, 1, 0, 2, 2, 10};
@@ -56,25 +54,13 @@ final class OnePort {
       "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n"
           .getBytes(StandardCharsets.US_ASCII);
 
-  /// The HTTP requests of a port, in any version of the protocol.
-  ///
-  /// @param paths has their limits
-  /// @param server serves each request
-  record Http(HttpPaths paths, Consumer<HttpExchange> server) {
-    /// Throws nothing for a wrong request, because other requests may share its connection.
-    void serve(HttpExchange exchange) {
-      if (HttpFront.isValid(exchange.request().uri())) {
-        server.accept(exchange);
-      } else {
-        exchange.answer(HttpAnswer.of(HttpResponseStatus.BAD_REQUEST));
-      }
-    }
-  }
-
   /// @param listen tells whether the port has TLS
   /// @param tls certificates of a secure port
   static ServerCredentials credentials(
-      Http http, ClientConnections connections, ListenAddress listen, @Nullable ServerTls tls) {
+      HttpService http,
+      ClientConnections connections,
+      ListenAddress listen,
+      @Nullable ServerTls tls) {
     var http2 = InternalProtocolNegotiators.serverPlaintext();
     return InternalNettyServerCredentials.create(
         new InternalProtocolNegotiator.ProtocolNegotiator() {
@@ -110,7 +96,7 @@ final class OnePort {
   }
 
   /// Serves HTTP on a connection, but no gRPC.
-  static ChannelHandler httpAlone(Http http, ListenAddress listen, @Nullable ServerTls tls) {
+  static ChannelHandler httpAlone(HttpService http, ListenAddress listen, @Nullable ServerTls tls) {
     Http2Door door =
         (pipeline, arrivals) -> {
           var handler = Http2Requests.alone(http, arrivals);
@@ -118,7 +104,7 @@ final class OnePort {
           return handler;
         };
     return new FirstBytes(
-        new Doors(door, http, new ClientConnections(http.paths.arrivals())), listen, tls);
+        new Doors(door, http, new ClientConnections(http.paths().arrivals())), listen, tls);
   }
 
   /// Creates the handler of an HTTP/2 connection.
@@ -127,7 +113,7 @@ final class OnePort {
   }
 
   /// The handlers of both protocols.
-  private record Doors(Http2Door http2, Http http, ClientConnections connections) {}
+  private record Doors(Http2Door http2, HttpService http, ClientConnections connections) {}
 
   /// Detects the protocol, installs its handlers, and removes itself. With TLS, a second one
   /// detects the protocol of the decrypted bytes.
@@ -275,10 +261,12 @@ final class OnePort {
     private void become(ChannelHandlerContext context, ChannelHandler first) {
       var pipeline = context.pipeline();
       var before = pipeline.context("headers") == null ? context.name() : "headers";
-      pipeline.addAfter(before, PROTOCOL, first);
+      pipeline.addAfter(before, HttpConnection.DECODER, first);
       if (first instanceof HttpServerCodec) {
         pipeline.addAfter(
-            PROTOCOL, "silence", new ReadTimeoutHandler(NetworkLimits.HTTP_SILENCE_SECONDS));
+            HttpConnection.DECODER,
+            "silence",
+            new ReadTimeoutHandler(NetworkLimits.HTTP_SILENCE_SECONDS));
         pipeline.addAfter("silence", "http", new HttpConnection(doors.http));
       } else {
         announced.forEach(context::fireUserEventTriggered);

@@ -2,7 +2,7 @@
 /// [io.concordkv.node.Node].
 ///
 /// [io.concordkv.server.ConcordServer] owns the sockets. `OnePort` detects the protocol of a
-/// connection, `HttpConnection` serves the HTTP paths, and the package `rpc` contains the gRPC
+/// connection, the package `http` serves the HTTP paths, and the package `rpc` contains the gRPC
 /// services. This module does not interpret requests: it validates them, maps them to the records
 /// of the node (package `wire`), and passes them on.
 @NullMarked

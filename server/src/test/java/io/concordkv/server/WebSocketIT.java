@@ -125,6 +125,14 @@ final class WebSocketIT {
   }
 
   @Test
+  void own_page_names_a_keyspace_in_the_query() throws InterruptedException {
+    var messages = new Messages();
+    var own = "http://127.0.0.1:" + server.port();
+    connect("/v3/kv/range?keyspace=none", messages, own).sendText("{}", true).join();
+    assertThat(messages.next()).contains("keyspace");
+  }
+
+  @Test
   void page_of_another_origin_is_refused() {
     assertThatThrownBy(() -> connect("/v3/watch", new Messages(), "http://other.example"))
         .cause()

@@ -111,6 +111,7 @@ final class UnsupportedFlags {
           "socket-reuse-address",
           "unsafe-no-fsync",
           "enable-grpc-gateway",
+          "enable-console",
           "enable-v2",
           "enable-log-rotation",
           "enable-lease-checkpoint",

@@ -110,6 +110,9 @@ final class LocalCluster {
                       + all.stream()
                           .map(each -> each.name() + "=" + each.peerUrl())
                           .collect(Collectors.joining(","))));
+      if (System.getenv("CONCORD_CORS") == null) {
+        command.add("--cors=none");
+      }
       command.addAll(plan.serverFlags(node));
       var process =
           new ProcessBuilder(command)
@@ -211,6 +214,7 @@ final class LocalCluster {
     var launcher = Path.of(System.getProperty("concord.launcher", here.toString()));
     var concord =
         ShellWord.of((launcher.equals(here.toAbsolutePath()) ? here : launcher).toString());
+    System.out.printf("Web console: %s/console/%n%n", nodes.getFirst().clientUrl());
     System.out.println(
         """
         Now try:

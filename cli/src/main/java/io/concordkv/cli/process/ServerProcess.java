@@ -91,6 +91,13 @@ final class ServerProcess {
         options.dataDir(),
         ProcessHandle.current().pid());
     var server = RunningServer.open(options, ServerProcess::die, ServerProcess::expelled);
+    if (options.http().console()) {
+      // It works without a quorum, so its address does not wait for one.
+      options.advertiseClient().stream()
+          .filter(url -> url.startsWith("http"))
+          .findFirst()
+          .ifPresent(url -> LOG.info("web console url={}/console/", url));
+    }
     server.whenReady(() -> {
       LOG.info(
           "{} name={} member={} cluster={} client-urls={}",

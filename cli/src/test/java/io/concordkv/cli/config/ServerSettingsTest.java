@@ -44,6 +44,17 @@ final class ServerSettingsTest {
   }
 
   @Test
+  void the_console_needs_the_gateway_and_is_off_for_the_stand_in_for_etcd() {
+    assertThat(options().http().console()).isTrue();
+    assertThat(options("--enable-console=false").http().console()).isFalse();
+    assertThat(options("--enable-grpc-gateway=false").http().console()).isFalse();
+    for (var flags : List.of(List.<String>of(), List.of("--enable-console"))) {
+      var etcd = ServerOptions.of(ServerSettings.of(flags, Map.of(), PREFIXES, true), "data");
+      assertThat(etcd.http().console()).isEqualTo(!flags.isEmpty());
+    }
+  }
+
+  @Test
   void flags_are_accepted_in_every_form_and_the_last_one_counts() {
     assertThat(options("--name=a", "--name", "b", "-name", "c").name()).isEqualTo("c");
     assertThat(options("-name=d").name()).isEqualTo("d");

@@ -97,6 +97,12 @@ public final class JsonGateway {
     this.counts = counts;
   }
 
+  /// Whether `path` leads to a method that etcd does not have.
+  public static boolean isOwn(String path) {
+    var method = GatewayPaths.method(path);
+    return method != null && method.startsWith("concordkv.");
+  }
+
   /// Limit of the body of one request.
   public long bodyLimitBytes() {
     return bodyLimitBytes;

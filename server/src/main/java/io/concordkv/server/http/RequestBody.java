@@ -1,4 +1,4 @@
-package io.concordkv.server;
+package io.concordkv.server.http;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.budget.MemoryReservation;

@@ -1,4 +1,4 @@
-package io.concordkv.server;
+package io.concordkv.server.http;
 
 import static io.concordkv.server.health.KeyspaceHealth.DATA_CORRUPTION;
 import static io.concordkv.server.health.KeyspaceHealth.LINEARIZABLE_READ;
@@ -12,12 +12,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import tools.jackson.core.io.JsonStringEncoder;
 
 /// The paths `/health`, `/livez` and `/readyz` of one keyspace. The last two run a list of named
 /// checks; a path below them, such as `/readyz/data_corruption`, runs one.
 ///
 /// @param remark the text that `/health` adds to a positive answer; empty: none
-record HealthChecks(KeyspaceHealth health, HealthCounts counts, Supplier<String> remark) {
+public record HealthChecks(KeyspaceHealth health, HealthCounts counts, Supplier<String> remark) {
   private static final String LIVE = "/livez";
   private static final String READY = "/readyz";
   private static final List<String> LIVE_CHECKS = List.of(SERIALIZABLE_READ);
@@ -26,7 +27,7 @@ record HealthChecks(KeyspaceHealth health, HealthCounts counts, Supplier<String>
 
   /// For a keyspace beside the default one. Its problems are not those of the member, so no metric
   /// counts them.
-  HealthChecks(KeyspaceHealth health) {
+  public HealthChecks(KeyspaceHealth health) {
     this(health, new HealthCounts(), () -> "");
   }
 
@@ -55,8 +56,14 @@ record HealthChecks(KeyspaceHealth health, HealthCounts counts, Supplier<String>
     var reason = problem.isEmpty() ? remark.get() : problem;
     var json =
         "{\"health\":\"%s\",\"reason\":\"%s\"}"
-            .formatted(problem.isEmpty(), reason.replaceAll("[\"\\\\\\p{Cntrl}]", "'"));
+            .formatted(problem.isEmpty(), reason.isEmpty() ? "" : escaped(reason));
     return problem.isEmpty() ? HttpAnswer.text(json) : HttpAnswer.error(503, json);
+  }
+
+  private static CharSequence escaped(String text) {
+    var escaped = new StringBuilder();
+    JsonStringEncoder.getInstance().quoteAsString(text, escaped);
+    return escaped;
   }
 
   /// Returns the checks that `path` selects, or an empty list if `path` is no probe.
@@ -109,6 +116,6 @@ record HealthChecks(KeyspaceHealth health, HealthCounts counts, Supplier<String>
     if (!failures.isEmpty()) {
       return HttpAnswer.error(503, lines.toString());
     }
-    return HttpAnswer.text((verbose ? lines : "") + "ok\n").unsniffed();
+    return HttpAnswer.text((verbose ? lines : "") + "ok\n");
   }
 }

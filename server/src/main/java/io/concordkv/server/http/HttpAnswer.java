@@ -1,16 +1,22 @@
-package io.concordkv.server;
+package io.concordkv.server.http;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
 /// An HTTP response.
-record HttpAnswer(int status, String body, Map<String, String> headers) {
-  private static final String TEXT = "text/plain; charset=utf-8";
+public record HttpAnswer(int status, Bytes body, Map<String, String> headers) {
+  static final String TEXT = "text/plain; charset=utf-8";
 
-  HttpAnswer {
+  public HttpAnswer {
     headers = new LinkedHashMap<>(headers);
+  }
+
+  HttpAnswer(int status, String body, Map<String, String> headers) {
+    this(status, Bytes.wrap(body.getBytes(StandardCharsets.UTF_8)), headers);
   }
 
   static HttpAnswer empty() {
@@ -26,8 +32,8 @@ record HttpAnswer(int status, String body, Map<String, String> headers) {
   }
 
   /// An error response in the format of Go's `http.Error`: the text and a line feed.
-  static HttpAnswer error(int status, String text) {
-    return new HttpAnswer(status, text + "\n", Map.of("Content-Type", TEXT)).unsniffed();
+  public static HttpAnswer error(int status, String text) {
+    return new HttpAnswer(status, text + "\n", Map.of("Content-Type", TEXT));
   }
 
   /// An error response whose text is its status.
@@ -41,10 +47,6 @@ record HttpAnswer(int status, String body, Map<String, String> headers) {
 
   static HttpAnswer onlyGet() {
     return error(405, "Method Not Allowed").with("Allow", "GET");
-  }
-
-  HttpAnswer unsniffed() {
-    return with("X-Content-Type-Options", "nosniff");
   }
 
   /// The response to a body that exceeds the limit for the gateway.

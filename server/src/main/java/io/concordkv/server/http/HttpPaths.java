@@ -1,4 +1,4 @@
-package io.concordkv.server;
+package io.concordkv.server.http;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.budget.MemoryAccount;
@@ -13,14 +13,14 @@ import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.health.SharedRuns;
 import io.concordkv.server.metrics.MetricsPage;
 import io.concordkv.server.wire.ApiLevel;
-import io.concordkv.server.wire.NetworkLimits;
-import io.netty.handler.codec.http.QueryStringDecoder;
-import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Routes HTTP paths to their handlers. A response may come from any thread.
-final class HttpPaths {
+public final class HttpPaths {
   private static final String VERSION =
       "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%s\",\"storage\":\"%s\"}"
           .formatted(ApiLevel.SERVER, ApiLevel.CLUSTER, ApiLevel.STORAGE);
@@ -28,8 +28,27 @@ final class HttpPaths {
   private static final String METRICS_TYPE =
       "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
 
-  private final SharedRuns<HttpAnswer> scrapes;
-  private final boolean profiling;
+  /// The optional paths of a port.
+  ///
+  /// @param profiling whether `/debug/pprof` explains how to profile this server
+  /// @param console whether `/console/` has the web console
+  public record Switches(boolean profiling, boolean console) {}
+
+  private interface Handler {
+    void answer(HttpMessage request, String path, Consumer<HttpAnswer> then);
+  }
+
+  /// @param path with a final slash, the route also has all paths below it
+  private record Route(String path, Handler handler) {
+    boolean has(String wanted) {
+      return path.endsWith("/") ? wanted.startsWith(path) : wanted.equals(path);
+    }
+  }
+
+  /// The paths that are the same for all keyspaces.
+  private final List<Route> routes = new ArrayList<>();
+
+  private final BrowserRules rules;
   private final HttpFront front;
   private final MemoryBudget memory;
   private final String owner;
@@ -38,29 +57,55 @@ final class HttpPaths {
   /// @param owner the account of the memory of its responses
   /// @param checks those of the default keyspace
   /// @param gateway null: the gateway is not served
-  HttpPaths(
+  public HttpPaths(
       String owner,
       Node node,
       HealthChecks checks,
       MetricsPage metrics,
-      HttpRules rules,
+      BrowserRules rules,
+      Switches switches,
       @Nullable JsonGateway gateway,
       ArrivalMemory arrivals) {
     this.arrivals = arrivals;
     this.owner = owner;
     memory = node.memory();
-    this.scrapes =
-        new SharedRuns<>((_, then) -> metrics(node, metrics, then), HttpAnswer.tooManyRequests());
-    this.profiling = rules.profiling();
+    this.rules = rules;
+    var scrapes =
+        new SharedRuns<HttpAnswer>(
+            (_, then) -> metrics(node, metrics, then), HttpAnswer.tooManyRequests());
+    routes.add(new Route("/metrics", (_, path, then) -> scrapes.run(path, then)));
+    add(
+        "/version",
+        (method, _) -> method.equals("GET") ? HttpAnswer.json(VERSION) : HttpAnswer.onlyGet());
+    add("/debug/", (method, path) -> DebugPaths.answer(method, path, switches.profiling));
+    // The console calls only the gateway.
+    if (switches.console && gateway != null) {
+      routes.add(new Route(ConsoleFiles.PATH, new ConsoleFiles()::answer));
+      add("/console", (method, _) -> HttpFront.redirect(method, ConsoleFiles.PATH));
+    }
     this.front = new HttpFront(rules, gateway, ofKeyspace(checks));
   }
 
-  HttpFront front() {
+  /// Adds a route whose answer follows at once from the method and the path.
+  private void add(String route, BiFunction<String, String, HttpAnswer> answer) {
+    routes.add(
+        new Route(
+            route,
+            (request, path, then) -> then.accept(answer.apply(request.method().name(), path))));
+  }
+
+  /// The front of the default keyspace.
+  public HttpFront front() {
     return front;
   }
 
+  /// The front of another keyspace.
+  public HttpFront front(@Nullable JsonGateway gateway, HttpFront.Paths paths) {
+    return new HttpFront(rules, gateway, paths);
+  }
+
   /// The memory of requests that have not arrived completely.
-  ArrivalMemory arrivals() {
+  public ArrivalMemory arrivals() {
     return arrivals;
   }
 
@@ -71,20 +116,17 @@ final class HttpPaths {
   }
 
   /// The paths of a keyspace. Only its health differs from that of others.
-  HttpFront.Paths ofKeyspace(HealthChecks checks) {
-    return (method, uri, then) -> {
-      var query =
-          new QueryStringDecoder(uri, StandardCharsets.UTF_8, true, NetworkLimits.HTTP_PARAMETERS);
+  public HttpFront.Paths ofKeyspace(HealthChecks checks) {
+    return (request, then) -> {
+      var query = request.query();
       var path = query.path();
-      if (path.equals("/version")) {
-        then.accept(method.equals("GET") ? HttpAnswer.json(VERSION) : HttpAnswer.onlyGet());
-      } else if (path.equals("/metrics")) {
-        scrapes.run(path, then);
-      } else if (path.startsWith("/debug/")) {
-        then.accept(DebugPaths.answer(method, path, profiling));
-      } else {
-        checks.answer(method, path, query.parameters(), then);
+      for (var route : routes) {
+        if (route.has(path)) {
+          route.handler.answer(request, path, then);
+          return;
+        }
       }
+      checks.answer(request.method().name(), path, query.parameters(), then);
     };
   }
 

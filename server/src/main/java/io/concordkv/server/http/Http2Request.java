@@ -1,4 +1,4 @@
-package io.concordkv.server;
+package io.concordkv.server.http;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.server.arrival.ArrivingRequest;
@@ -42,7 +42,7 @@ final class Http2Request implements HttpExchange.Output {
   private final ChannelHandlerContext context;
   private final Http2ConnectionHandler handler;
   private final int stream;
-  private final OnePort.Http http;
+  private final HttpService http;
   private final ChannelPromise closed;
   private final HttpHeaders headers = new DefaultHttpHeaders();
   private HttpMethod method = HttpMethod.GET;
@@ -53,10 +53,7 @@ final class Http2Request implements HttpExchange.Output {
   private boolean taken;
 
   Http2Request(
-      ChannelHandlerContext context,
-      Http2ConnectionHandler handler,
-      int stream,
-      OnePort.Http http) {
+      ChannelHandlerContext context, Http2ConnectionHandler handler, int stream, HttpService http) {
     this.context = context;
     this.handler = handler;
     this.stream = stream;

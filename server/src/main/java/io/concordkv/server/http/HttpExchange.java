@@ -1,4 +1,4 @@
-package io.concordkv.server;
+package io.concordkv.server.http;
 
 import io.concordkv.server.gateway.GatewayResponse;
 import io.concordkv.server.gateway.JsonGateway;
@@ -22,7 +22,6 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import java.net.SocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.RejectedExecutionException;
@@ -32,11 +31,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// A request and its response. Any thread may respond, but only one at a time.
-final class HttpExchange implements GatewayResponse {
+public final class HttpExchange implements GatewayResponse {
   private static final Logger LOG = LoggerFactory.getLogger(HttpExchange.class);
 
   /// A server in Go announces the length of smaller bodies only.
   private static final int LARGE_BYTES = 2048;
+
+  /// A page may load the files of its own member, and call it. It cannot be framed, and cannot make
+  /// markup of a text.
+  private static final String POLICY =
+      "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
+          + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
+          + " require-trusted-types-for 'script'";
 
   /// The way of a response to its client: an HTTP/1.1 connection or an HTTP/2 stream.
   interface Output {
@@ -75,7 +81,7 @@ final class HttpExchange implements GatewayResponse {
     keepAlive = request.keepAlive();
   }
 
-  HttpMessage request() {
+  public HttpMessage request() {
     return request;
   }
 
@@ -106,7 +112,7 @@ final class HttpExchange implements GatewayResponse {
   }
 
   void answer(HttpAnswer answer) {
-    var body = answer.body().getBytes(StandardCharsets.UTF_8);
+    var body = answer.body().sharedArray();
     if (hold(body)) {
       complete(answer.status(), answer.headers(), body);
     } else {
@@ -158,6 +164,12 @@ final class HttpExchange implements GatewayResponse {
   private void addHeaders(HttpResponse response, Map<String, String> more) {
     headers.forEach(response.headers()::set);
     more.forEach(response.headers()::set);
+    // No browser may guess that a response with a stored value is a page.
+    var type = more.getOrDefault("Content-Type", HttpAnswer.TEXT);
+    response.headers().set("Content-Type", type).set("X-Content-Type-Options", "nosniff");
+    if (!type.startsWith("application/json") && !type.startsWith("text/plain")) {
+      response.headers().set("Content-Security-Policy", POLICY);
+    }
     if (!keepAlive) {
       response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
     } else if (!request.chunked()) {

@@ -1,10 +1,9 @@
-package io.concordkv.server;
+package io.concordkv.server.http;
 
 import io.concordkv.server.gateway.GatewayRequest;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.wire.NetworkLimits;
 import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import java.util.ArrayDeque;
 import java.util.Map;
@@ -15,23 +14,26 @@ import org.jspecify.annotations.Nullable;
 
 /// Checks the host and origin of an HTTP request, and passes it to the JSON gateway or to the other
 /// paths.
-final class HttpFront {
+public final class HttpFront {
   private static final String GATEWAY = "/v3/";
   private static final String OLD_GATEWAY = "/v3beta/";
-  private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
+
+  /// A browser reads a backslash as a slash, so a redirect with one could lead to another host.
+  private static final Pattern CONTROL = Pattern.compile("[\\p{Cntrl}\\\\]");
+
   private static final Pattern BAD_ESCAPE = Pattern.compile("%(?![0-9A-Fa-f]{2})");
 
   /// Serves the paths outside the gateway.
-  interface Paths {
-    void answer(String method, String uri, Consumer<HttpAnswer> then);
+  public interface Paths {
+    void answer(HttpMessage request, Consumer<HttpAnswer> then);
   }
 
-  private final HttpRules rules;
+  private final BrowserRules rules;
   private final @Nullable JsonGateway gateway;
   private final Paths paths;
 
   /// @param gateway null: only `paths` are served
-  HttpFront(HttpRules rules, @Nullable JsonGateway gateway, Paths paths) {
+  HttpFront(BrowserRules rules, @Nullable JsonGateway gateway, Paths paths) {
     this.rules = rules;
     this.gateway = gateway;
     this.paths = paths;
@@ -52,14 +54,20 @@ final class HttpFront {
     return gateway == null ? NetworkLimits.HTTP_BODY_BYTES : gateway.bodyLimitBytes();
   }
 
-  void serve(HttpExchange exchange) {
+  public void serve(HttpExchange exchange) {
     var request = exchange.request();
     var host = host(request.headers().get(HttpHeaderNames.HOST, ""));
     if (!exchange.secure() && !rules.permitsHost(host)) {
       exchange.answer(HttpAnswer.error(421, unknownHost(host)));
       return;
     }
-    var origin = rules.allowedOrigin(request.headers().get(HttpHeaderNames.ORIGIN, ""));
+    var uri = request.uri();
+    var path = new QueryStringDecoder(uri).path();
+    if (path.startsWith(OLD_GATEWAY)) {
+      path = GATEWAY + path.substring(OLD_GATEWAY.length());
+    }
+    boolean ofEtcd = !JsonGateway.isOwn(path) && !path.startsWith(ConsoleFiles.PATH);
+    var origin = rules.allowedOrigin(request.headers().get(HttpHeaderNames.ORIGIN, ""), ofEtcd);
     if (!origin.isEmpty()) {
       exchange.header("Access-Control-Allow-Origin", origin);
       exchange.header("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE");
@@ -69,11 +77,6 @@ final class HttpFront {
     if (method.equals("OPTIONS")) {
       exchange.answer(HttpAnswer.empty());
       return;
-    }
-    var uri = request.uri();
-    var path = new QueryStringDecoder(uri).path();
-    if (path.startsWith(OLD_GATEWAY)) {
-      path = GATEWAY + path.substring(OLD_GATEWAY.length());
     }
     var clean = clean(path);
     if (gateway != null && (clean + "/").equals(GATEWAY)) {
@@ -87,11 +90,22 @@ final class HttpFront {
               .replaceAll(each -> "%%%02X".formatted((int) each.group().charAt(0)));
       exchange.answer(redirect(method, query < 0 ? location : location + uri.substring(query)));
     } else if (gateway == null || !path.startsWith(GATEWAY)) {
-      paths.answer(method, uri, exchange::answer);
-    } else if (origin.isEmpty() && isOfForeignPage(request.headers())) {
-      // Browsers send simple POSTs and WebSockets without asking, and only hide the response.
-      exchange.answer(HttpAnswer.error(403, "add the origin of this page to --cors"));
-    } else if (WebSocketCall.isRequested(request.headers())) {
+      paths.answer(request, exchange::answer);
+    } else {
+      var refusal =
+          origin.isEmpty() ? rules.refusal(request.headers(), host, exchange.secure()) : null;
+      if (refusal == null) {
+        call(exchange, gateway, path);
+      } else {
+        exchange.answer(refusal);
+      }
+    }
+  }
+
+  private static void call(HttpExchange exchange, JsonGateway gateway, String path) {
+    var request = exchange.request();
+    var method = request.method().name();
+    if (WebSocketCall.isRequested(request.headers())) {
       exchange.upgrade(gateway, path);
     } else {
       gateway.serve(
@@ -99,19 +113,6 @@ final class HttpFront {
           request.body().sharedArray(),
           exchange);
     }
-  }
-
-  /// Whether a web page sent the request, unless a proxy serves that page beside the gateway.
-  private static boolean isOfForeignPage(HttpHeaders headers) {
-    var site = headers.get("Sec-Fetch-Site");
-    var origin = headers.get(HttpHeaderNames.ORIGIN);
-    if (origin == null || WebSocketCall.isRequested(headers)) {
-      return origin != null;
-    }
-    // Browsers name the site only with TLS.
-    return site == null
-        ? !origin.equalsIgnoreCase("http://" + headers.get(HttpHeaderNames.HOST))
-        : !site.equals("same-origin");
   }
 
   /// The name in a `Host` header, without the port.
@@ -136,7 +137,7 @@ final class HttpFront {
     return path.endsWith("/") && !elements.isEmpty() ? clean + "/" : clean;
   }
 
-  private static HttpAnswer redirect(String method, String location) {
+  static HttpAnswer redirect(String method, String location) {
     Map<String, String> headers = new TreeMap<>();
     headers.put("Location", location);
     if (!method.equals("GET") && !method.equals("HEAD")) {

@@ -1,4 +1,4 @@
-package io.concordkv.server;
+package io.concordkv.server.http;
 
 import io.concordkv.server.arrival.ConnectionArrivals;
 import io.concordkv.server.arrival.HttpHeaderBytes;
@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves one HTTP/1.1 connection. It passes the requests to [HttpPaths] one at a time, in order.
 /// It stops reading while a request is pending. Request bodies are skipped, except for the gateway.
-final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
+public final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
+  /// The name of the handler that decodes the protocol of a connection.
+  public static final String DECODER = "protocol";
+
   /// Time limit for reading the rest of a request after the last response.
   private static final long LINGER_MILLIS = 500;
 
@@ -45,7 +48,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private static final Pattern ABSOLUTE =
       Pattern.compile("(?i)https?://(?:[^/?@]*@)?([^/?]*)/?(.*)", Pattern.DOTALL);
 
-  private final OnePort.Http http;
+  private final HttpService http;
 
   /// The complete requests without a response. The first one is being served; the others arrived in
   /// the same read.
@@ -65,7 +68,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   /// @param refusal the response if the request is not to be served
   private record Received(HttpMessage message, RequestBody body, @Nullable HttpAnswer refusal) {}
 
-  HttpConnection(OnePort.Http http) {
+  public HttpConnection(HttpService http) {
     this.http = http;
     arrivals = new ConnectionArrivals(http.paths().arrivals());
     arrivingHeaders = new HttpHeaderBytes(arrivals);
@@ -75,7 +78,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   public void handlerAdded(ChannelHandlerContext context) {
     arrivals.attach(context.channel());
     context.channel().config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
-    context.pipeline().addBefore(OnePort.PROTOCOL, null, arrivingHeaders);
+    context.pipeline().addBefore(DECODER, null, arrivingHeaders);
   }
 
   @Override

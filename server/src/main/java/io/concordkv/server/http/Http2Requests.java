@@ -1,4 +1,4 @@
-package io.concordkv.server;
+package io.concordkv.server.http;
 
 import io.concordkv.server.arrival.ConnectionArrivals;
 import io.concordkv.server.wire.NetworkLimits;
@@ -24,21 +24,18 @@ import java.util.Map;
 /// Serves the requests of an HTTP/2 connection that are no gRPC calls. A proxy sends both kinds on
 /// one connection, so the content type of each stream decides. The frames of other streams go on to
 /// the listener of gRPC. Only the thread of the connection uses it.
-final class Http2Requests extends Http2FrameListenerDecorator {
+public final class Http2Requests extends Http2FrameListenerDecorator {
   private static final AsciiString GRPC = AsciiString.of("application/grpc");
 
   private final Http2ConnectionHandler handler;
-  private final OnePort.Http http;
+  private final HttpService http;
   private final ConnectionArrivals arrivals;
   private final boolean grpc;
   private final Map<Integer, Http2Request> open = new HashMap<>();
   private int latestStream;
 
   private Http2Requests(
-      Http2ConnectionHandler handler,
-      OnePort.Http http,
-      ConnectionArrivals arrivals,
-      boolean grpc) {
+      Http2ConnectionHandler handler, HttpService http, ConnectionArrivals arrivals, boolean grpc) {
     super(handler.decoder().frameListener());
     this.handler = handler;
     this.http = http;
@@ -47,12 +44,13 @@ final class Http2Requests extends Http2FrameListenerDecorator {
   }
 
   /// Serves the requests that arrive at the handler of a gRPC connection.
-  static void beside(Http2ConnectionHandler grpc, OnePort.Http http, ConnectionArrivals arrivals) {
+  public static void beside(
+      Http2ConnectionHandler grpc, HttpService http, ConnectionArrivals arrivals) {
     new Http2Requests(grpc, http, arrivals, true).listen();
   }
 
   /// Returns the handler of a connection without gRPC.
-  static Http2ConnectionHandler alone(OnePort.Http http, ConnectionArrivals arrivals) {
+  public static Http2ConnectionHandler alone(HttpService http, ConnectionArrivals arrivals) {
     var handler =
         new Http2ConnectionHandlerBuilder()
             .server(true)
@@ -69,7 +67,7 @@ final class Http2Requests extends Http2FrameListenerDecorator {
 
   /// Returns a handler that closes the connection of `handler` when it is broken or has no request
   /// for a long time. Its place is behind `handler`.
-  static ChannelHandler closing(Http2ConnectionHandler handler) {
+  public static ChannelHandler closing(Http2ConnectionHandler handler) {
     return new IdleStateHandler(NetworkLimits.HTTP_SILENCE_SECONDS, 0, 0) {
       @Override
       protected void channelIdle(ChannelHandlerContext context, IdleStateEvent event) {

@@ -1,4 +1,4 @@
-package io.concordkv.server;
+package io.concordkv.server.http;
 
 import io.concordkv.server.arrival.HttpHeaderBytes;
 import io.concordkv.server.gateway.GatewayRequest;
