@@ -13,14 +13,14 @@ import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
-import io.concordkv.server.local.LocalAnswers;
+import io.concordkv.server.local.CallGroup;
 import io.concordkv.server.local.LocalMethods;
 import io.grpc.Attributes;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusException;
-import org.jspecify.annotations.Nullable;
 
 /// Sends requests to the services of this server in the name of a caller: with the metadata and the
 /// connection of its call, so that its permissions and limits hold. The methods block, so use them
@@ -32,8 +32,9 @@ public final class CallerRequests {
   private final LocalMethods methods;
   private final Metadata headers;
   private final Attributes attributes;
-  private @Nullable LocalAnswers pending;
-  private @Nullable Status end;
+
+  /// Without the deadline of the caller: the requests of [#afterEnd] run after it.
+  private final CallGroup calls = new CallGroup(Context.ROOT);
 
   public CallerRequests(LocalMethods methods, Metadata headers, Attributes attributes) {
     this.methods = methods;
@@ -43,17 +44,7 @@ public final class CallerRequests {
 
   /// Ends the pending request, and lets all further ones fail with `why`. Any thread may call it.
   public void end(Status why) {
-    LocalAnswers last;
-    synchronized (this) {
-      if (end != null) {
-        return;
-      }
-      end = why;
-      last = pending;
-    }
-    if (last != null) {
-      last.close();
-    }
+    calls.end(why);
   }
 
   /// Returns requests of the same caller that [#end] does not affect. They clean up after it.
@@ -85,27 +76,14 @@ public final class CallerRequests {
 
   /// Opens a watch stream. Close it before the next request.
   WatchedEvents watch(WatchCreateRequest request) throws StatusException {
-    return new WatchedEvents(open(WatchGrpc.getWatchMethod()), request);
+    return new WatchedEvents(
+        calls.open(methods, WatchGrpc.getWatchMethod(), headers, attributes, null), request);
   }
 
   private <Q extends MessageLite, A> A call(MethodDescriptor<Q, A> method, Q request)
       throws StatusException {
-    try (var answers = open(method)) {
-      answers.send(request);
-      answers.halfClose();
+    try (var answers = calls.open(methods, method, headers, attributes, request)) {
       return answers.next(method);
     }
-  }
-
-  private LocalAnswers open(MethodDescriptor<?, ?> method) throws StatusException {
-    var answers = new LocalAnswers();
-    synchronized (this) {
-      if (end != null) {
-        throw end.asException();
-      }
-      pending = answers;
-    }
-    answers.start(methods, method.getFullMethodName(), headers, attributes);
-    return answers;
   }
 }

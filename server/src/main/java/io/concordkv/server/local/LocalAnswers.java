@@ -12,6 +12,7 @@ import java.io.InputStream;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The answers of one local call. A thread takes them one by one, and waits for each. The call
@@ -31,6 +32,16 @@ public final class LocalAnswers implements LocalCall.Receiver, AutoCloseable {
   private boolean closed;
   private boolean over;
   private Runnable sent = () -> {};
+
+  private final Consumer<LocalAnswers> whenClosed;
+
+  public LocalAnswers() {
+    this(_ -> {});
+  }
+
+  LocalAnswers(Consumer<LocalAnswers> whenClosed) {
+    this.whenClosed = whenClosed;
+  }
 
   public void start(LocalMethods methods, String method, Metadata headers, Attributes attributes) {
     var started = methods.start(method, headers, attributes, this);
@@ -154,6 +165,7 @@ public final class LocalAnswers implements LocalCall.Receiver, AutoCloseable {
       last = call;
       release = sent;
     }
+    whenClosed.accept(this);
     arrived.add(why);
     demand.release();
     if (last != null) {

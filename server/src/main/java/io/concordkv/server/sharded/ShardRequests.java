@@ -6,6 +6,7 @@ import io.concordkv.proto.v1.IdentifyRequest;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.ShardName;
+import io.concordkv.server.local.CallGroup;
 import io.concordkv.server.local.LocalAnswers;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.local.OneAnswer;
@@ -18,9 +19,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
@@ -34,22 +33,17 @@ public final class ShardRequests {
   private final Metadata headers;
   private final Attributes connection;
 
-  /// Has the deadline of the call.
-  private final Context context = Context.current();
-
-  /// Tasks that end the open requests.
-  private final Set<Runnable> open = new HashSet<>();
-
-  private @Nullable Status end;
+  private final CallGroup calls = new CallGroup(Context.current());
 
   /// The open request of a shard. Its methods block, so use them on a virtual thread.
-  public final class Answers<A> implements AutoCloseable {
+  public static final class Answers<A> implements AutoCloseable {
     private final MethodDescriptor<?, A> method;
     private final AssembledAnswer.@Nullable Part part;
-    private final LocalAnswers answers = new LocalAnswers();
-    private final Runnable stop = answers::close;
+    private final LocalAnswers answers;
 
-    private Answers(MethodDescriptor<?, A> method, AssembledAnswer.@Nullable Part part) {
+    private Answers(
+        MethodDescriptor<?, A> method, AssembledAnswer.@Nullable Part part, LocalAnswers answers) {
+      this.answers = answers;
       this.part = part;
       this.method = method;
     }
@@ -74,7 +68,6 @@ public final class ShardRequests {
 
     @Override
     public void close() {
-      remove(stop);
       answers.close();
     }
   }
@@ -113,16 +106,7 @@ public final class ShardRequests {
       long shard, MethodDescriptor<?, A> method, MessageLite request, OneAnswer<A> answer) {
     methods.find(
         ShardName.of(keyspace, shard),
-        found ->
-            context.run(() -> {
-              var call = found.start(method.getFullMethodName(), headers(), connection, answer);
-              if (add(call::cancel) == null) {
-                call.send(LocalAnswers.encoded(request));
-                call.halfClose();
-              } else {
-                call.cancel();
-              }
-            }),
+        found -> calls.send(found, method, headers(), connection, request, answer),
         refused -> answer.closed(ErrorStatuses.of(refused), () -> {}));
   }
 
@@ -158,23 +142,9 @@ public final class ShardRequests {
       @Nullable MessageLite request,
       AssembledAnswer.@Nullable Part part)
       throws StatusException {
-    var found = find(name);
-    var answers = new Answers<>(method, part);
-    var ended = add(answers.stop);
-    if (ended != null) {
-      throw ended.asException();
-    }
     var attributes = part == null ? connection : part.with(connection);
-    context.run(() -> {
-      answers.answers.start(found, method.getFullMethodName(), headers(), attributes);
-      if (request != null) {
-        answers.answers.send(request);
-      }
-      if (method.getType().clientSendsOneMessage()) {
-        answers.answers.halfClose();
-      }
-    });
-    return answers;
+    return new Answers<>(
+        method, part, calls.open(find(name), method, headers(), attributes, request));
   }
 
   /// Sends the same request to several shards, and returns their small answers in this order.
@@ -223,34 +193,13 @@ public final class ShardRequests {
     }
   }
 
-  /// Returns null, or the reason why no request may start.
-  private synchronized @Nullable Status add(Runnable stop) {
-    if (end == null) {
-      open.add(stop);
-    }
-    return end;
-  }
-
-  private synchronized void remove(Runnable stop) {
-    open.remove(stop);
-  }
-
   /// Whether [#end] was called.
-  public synchronized boolean ended() {
-    return end != null;
+  public boolean ended() {
+    return calls.ended();
   }
 
   /// Ends all requests, and lets further ones fail with `why`.
   public void end(Status why) {
-    List<Runnable> last;
-    synchronized (this) {
-      if (end != null) {
-        return;
-      }
-      end = why;
-      last = List.copyOf(open);
-      open.clear();
-    }
-    last.forEach(Runnable::run);
+    calls.end(why);
   }
 }

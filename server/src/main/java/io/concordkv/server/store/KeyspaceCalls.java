@@ -4,9 +4,7 @@ import com.google.protobuf.MessageLite;
 import io.concordkv.base.ConcordException;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.ShardName;
-import io.concordkv.server.local.LocalAnswers;
-import io.concordkv.server.local.LocalCall;
-import io.concordkv.server.local.LocalMethods;
+import io.concordkv.server.local.CallGroup;
 import io.concordkv.server.local.OneAnswer;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -16,7 +14,6 @@ import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -39,12 +36,7 @@ public final class KeyspaceCalls {
   private final Metadata received;
   private final Attributes connection;
   private final Consumer<Status> failed;
-
-  /// Has the deadline of the request.
-  private final Context context = Context.current();
-
-  private final List<LocalCall<?, ?>> open = new ArrayList<>();
-  private boolean over;
+  private final CallGroup calls = new CallGroup(Context.current());
 
   /// Create it on the thread on which the request has arrived.
   ///
@@ -118,12 +110,13 @@ public final class KeyspaceCalls {
       MessageLite request,
       Attributes attributes,
       Consumer<A> done) {
-    if (isOver()) {
+    if (calls.ended()) {
       return;
     }
+    var answer = new OneAnswer<A>(value -> received(value, done), status -> fail(keyspace, status));
     methods.find(
         shard == ShardQueries.ONLY ? keyspace : ShardName.of(keyspace, shard),
-        found -> context.run(() -> start(found, keyspace, method, request, attributes, done)),
+        found -> calls.send(found, method, headers(keyspace), attributes, request, answer),
         error -> refuse(keyspace, error));
   }
 
@@ -138,39 +131,10 @@ public final class KeyspaceCalls {
     fail(keyspace, ErrorStatuses.of(why));
   }
 
-  private <A> void start(
-      LocalMethods found,
-      String keyspace,
-      MethodDescriptor<?, A> method,
-      MessageLite request,
-      Attributes attributes,
-      Consumer<A> done) {
-    var call =
-        found.start(
-            method.getFullMethodName(),
-            headers(keyspace),
-            attributes,
-            new OneAnswer<A>(answer -> received(answer, done), status -> fail(keyspace, status)));
-    synchronized (this) {
-      if (!over) {
-        open.add(call);
-      }
-    }
-    call.send(LocalAnswers.encoded(request));
-    call.halfClose();
-    if (isOver()) {
-      call.cancel();
-    }
-  }
-
   private <A> void received(A answer, Consumer<A> done) {
-    if (!isOver()) {
+    if (!calls.ended()) {
       done.accept(answer);
     }
-  }
-
-  private synchronized boolean isOver() {
-    return over;
   }
 
   /// The headers that prove the user of a call to `keyspace`.
@@ -207,16 +171,6 @@ public final class KeyspaceCalls {
 
   /// Ends all calls. Their answers are ignored. Returns false if they have ended before.
   public boolean end() {
-    List<LocalCall<?, ?>> last;
-    synchronized (this) {
-      if (over) {
-        return false;
-      }
-      over = true;
-      last = List.copyOf(open);
-      open.clear();
-    }
-    last.forEach(LocalCall::cancel);
-    return true;
+    return calls.end(Status.CANCELLED);
   }
 }
