@@ -1,5 +1,6 @@
 package io.concordkv.server;
 
+import io.concordkv.base.Check;
 import io.concordkv.node.Node;
 import io.concordkv.server.arrival.ArrivalMemory;
 import io.concordkv.server.arrival.ArrivingCalls;
@@ -76,6 +77,7 @@ public final class ConcordServer implements AutoCloseable {
   /// null for none.
   public static ConcordServer open(
       Node node, ServerConfig config, IoLoop loop, @Nullable AuditLog audit) {
+    Check.that(!config.listen().isEmpty(), "a server needs a listen address");
     var arrivals = ArrivalMemory.of(node.memory());
     var keyspaces = new HostedKeyspaces(node);
     var methods = new KeyspaceMethods();
@@ -85,7 +87,7 @@ public final class ConcordServer implements AutoCloseable {
             node,
             keyspaces,
             methods,
-            config.limits(),
+            config.limits().within(node.memory()),
             config.auth(),
             config.slowCalls(),
             audit,

@@ -44,7 +44,6 @@ public record ServerConfig(
     listen = List.copyOf(listen);
     http = List.copyOf(http);
     settings = List.copyOf(settings);
-    Check.that(!listen.isEmpty(), "a server needs a listen address");
     Check.that(
         tls != null
             || Stream.concat(listen.stream(), http.stream()).allMatch(each -> !each.secure()),
@@ -55,6 +54,24 @@ public record ServerConfig(
   /// Returns a builder with the default values.
   public static Builder builder() {
     return new Builder();
+  }
+
+  /// Returns a builder with these values.
+  public Builder toBuilder() {
+    var copy = new Builder();
+    copy.listen = listen;
+    copy.http = http;
+    copy.limits = limits;
+    copy.connections = connections;
+    copy.electionTimeout = electionTimeout;
+    copy.drain = drain;
+    copy.tls = tls;
+    copy.auth = auth;
+    copy.httpRules = httpRules;
+    copy.keyspaces = keyspaces;
+    copy.slowCalls = slowCalls;
+    copy.settings = settings;
+    return copy;
   }
 
   /// Each method sets the component of the same name. [#build] checks the values.

@@ -25,7 +25,7 @@ final class GoFlags {
       }
       if (equals >= 0) {
         flags.put(name, text.substring(equals + 1));
-      } else if (UnsupportedFlags.isSwitch(name)) {
+      } else if (UnsupportedFlags.isSwitch(name) && !hasSeparateValue(name, arguments, i + 1)) {
         flags.put(name, "true");
       } else if (i + 1 < arguments.size()) {
         i++;
@@ -35,6 +35,13 @@ final class GoFlags {
       }
     }
     return flags;
+  }
+
+  /// Released versions read the next argument as the value of `--audit-log-required`.
+  private static boolean hasSeparateValue(String name, List<String> arguments, int next) {
+    return name.equals(ServerSetting.AUDIT_LOG_REQUIRED.key())
+        && next < arguments.size()
+        && !arguments.get(next).startsWith("-");
   }
 
   static boolean known(String key) {

@@ -1,56 +1,37 @@
 package io.concordkv.cli.config;
 
 import io.concordkv.base.NetworkUrl;
-import io.concordkv.mvcc.watch.WatchOptions;
-import io.concordkv.node.api.ComparisonRules;
-import io.concordkv.node.api.HistoryRetention;
-import io.concordkv.node.api.LeaderRules;
 import io.concordkv.node.api.NodeConfig;
-import io.concordkv.node.cluster.KeyspaceDescriptor;
-import io.concordkv.raft.RaftConfig;
-import io.concordkv.server.ConnectionRules;
-import io.concordkv.server.HttpRules;
+import io.concordkv.server.ServerConfig;
 import io.concordkv.server.audit.AuditRules;
-import io.concordkv.server.auth.AuthOptions;
-import io.concordkv.txn.DeadlockRule;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The complete and validated options of one server.
+/// The complete and validated options of one server: its identity, its addresses, and one record
+/// for each subject.
 ///
 /// @param peerWire transport protocol between members
 /// @param initialCluster peer URLs of the initial members by name, in the given order
 /// @param joining whether the cluster already exists; ignored once there is data
-/// @param snapshotEntries applied entries between two flushes of the state
-/// @param catchUpEntries applied entries kept in memory for slow members
-/// @param quotaBytes 0: the default
-/// @param promotionMargin in entries; 0: no automatic promotion of learners
-/// @param leaseDriftPercent 0: no leader leases
-/// @param retention history that the leader keeps if no client compacts
-/// @param comparison when members compare their data
-/// @param leaseCheckpoints whether a new leader knows the remaining time of leases
-/// @param watchProgress interval of progress notifications to idle watches
 /// @param listenHttp addresses for HTTP without gRPC; may be empty
 /// @param listenGateway those of them that serve the gateway, too
-/// @param connections limits of client connections
-/// @param auth logins of users
+/// @param labels labels of this member for the placement of replicas
+/// @param node settings of the node
+/// @param server settings for serving clients, without addresses and certificates
 /// @param clientTls TLS of the addresses for clients
 /// @param peerTls TLS between members
 /// @param start options that matter only while the member starts
-/// @param http rules for HTTP requests
 /// @param audit null: no audit log
 /// @param keyspaces how clients select a keyspace
 public record ServerOptions(
@@ -64,42 +45,18 @@ public record ServerOptions(
     Map<String, List<String>> initialCluster,
     boolean joining,
     String token,
-    long snapshotEntries,
-    long catchUpEntries,
-    Duration heartbeat,
-    Duration election,
-    int maxRequestBytes,
-    int maxTxnOperations,
-    long quotaBytes,
-    boolean strictReconfigCheck,
-    int maxLearners,
-    long promotionMargin,
-    int electionPriority,
-    int leaseDriftPercent,
-    HistoryRetention retention,
-    ComparisonRules comparison,
-    boolean leaseCheckpoints,
-    Duration watchProgress,
     List<ListenUrl> listenHttp,
     List<ListenUrl> listenGateway,
-    ConnectionRules connections,
-    AuthOptions auth,
-    HttpRules http,
+    SortedMap<String, String> labels,
+    NodeConfig node,
+    ServerConfig server,
+    RequestOptions requests,
     LogOptions logging,
     TlsOptions clientTls,
     TlsOptions peerTls,
     StartOptions start,
     @Nullable AuditRules audit,
     KeyspaceOptions keyspaces) {
-  /// Minimum interval. Shorter values are raised to it, as in etcd.
-  private static final Duration SHORTEST_PROGRESS = Duration.ofMillis(100);
-
-  /// Minimum ping interval that gRPC servers written in Go apply by default.
-  private static final Duration UNTOLD_PING = Duration.ofMinutes(5);
-
-  /// The maximum of an unsigned 32-bit counter.
-  private static final long MAX_STREAMS = 0xFFFF_FFFFL;
-
   /// @param dataDirOtherwise default data directory; `{name}` stands for the name of the member
   public static ServerOptions of(ServerSettings settings, String dataDirOtherwise) {
     return of(settings, dataDirOtherwise, _ -> false);
@@ -134,13 +91,6 @@ public record ServerOptions(
       }
       settings.warn(stale.getMessage() + ". It is ignored: the data directory has the members");
     }
-    var heartbeat = settings.number(ServerSetting.HEARTBEAT_INTERVAL, 1, 60_000);
-    var election = settings.number(ServerSetting.ELECTION_TIMEOUT, 1, 600_000);
-    if (election < 5 * heartbeat) {
-      throw new ConfigException(
-          "--election-timeout (%d ms) must be at least five times --heartbeat-interval (%d ms)"
-              .formatted(election, heartbeat));
-    }
     return new ServerOptions(
         name,
         dataDir,
@@ -152,31 +102,14 @@ public record ServerOptions(
         cluster,
         joining(settings),
         settings.text(ServerSetting.INITIAL_CLUSTER_TOKEN),
-        entries(settings, ServerSetting.SNAPSHOT_COUNT),
-        entries(settings, ServerSetting.SNAPSHOT_CATCHUP_ENTRIES),
-        Duration.ofMillis(heartbeat),
-        Duration.ofMillis(election),
-        limit(settings, ServerSetting.MAX_REQUEST_BYTES, 1024, Integer.MAX_VALUE),
-        limit(settings, ServerSetting.MAX_TXN_OPS, 1, NodeConfig.MAX_OPERATIONS),
-        settings.number(ServerSetting.QUOTA_BACKEND_BYTES, Long.MIN_VALUE, Long.MAX_VALUE),
-        settings.flag(ServerSetting.STRICT_RECONFIG_CHECK),
-        limit(settings, ServerSetting.MAX_LEARNERS, 0, 1000),
-        settings.number(ServerSetting.LEARNER_PROMOTION_MARGIN, 0, 1_000_000),
-        Math.toIntExact(
-            settings.number(ServerSetting.ELECTION_PRIORITY, 0, RaftConfig.HIGHEST_PRIORITY)),
-        Math.toIntExact(
-            settings.number(ServerSetting.LEADER_LEASE_DRIFT, 0, LeaderRules.MAX_DRIFT_PERCENT)),
-        RetentionSettings.of(settings),
-        ComparisonSettings.of(settings),
-        ComparisonSettings.leaseCheckpoints(settings),
-        watchProgress(settings),
         listenHttp,
         settings.given(ServerSetting.LISTEN_CLIENT_HTTP_URLS)
             ? urls(settings, ServerSetting.LISTEN_CLIENT_HTTP_URLS)
             : List.of(),
-        connections(settings),
-        AuthSettings.of(settings),
-        HttpSettings.of(settings),
+        PlacementSettings.labels(settings),
+        NodeSettings.of(settings),
+        ServingSettings.of(settings),
+        RequestOptions.of(settings),
         LogOptions.of(settings),
         clientTls,
         peerTls,
@@ -185,41 +118,12 @@ public record ServerOptions(
         keyspaces);
   }
 
-  /// 0 stands for the default, as in etcd.
-  private static long entries(ServerSettings settings, ServerSetting setting) {
-    long entries = settings.number(setting, 0, Long.MAX_VALUE);
-    return entries == 0 ? Long.parseLong(setting.otherwise()) : entries;
-  }
-
-  /// Users of etcd lift a limit with a very large number. It counts as `most`.
-  private static int limit(ServerSettings settings, ServerSetting setting, int least, int most) {
-    return (int) Math.min(settings.number(setting, least, Long.MAX_VALUE), most);
-  }
-
-  private static Duration watchProgress(ServerSettings settings) {
-    var interval = settings.duration(ServerSetting.WATCH_PROGRESS_NOTIFY_INTERVAL);
-    if (interval.isZero()) {
-      return WatchOptions.DEFAULT.progressInterval();
-    }
-    return interval.compareTo(SHORTEST_PROGRESS) < 0 ? SHORTEST_PROGRESS : interval;
-  }
-
   private static List<ListenUrl> listenHttp(ServerSettings settings) {
     return Stream.of(ServerSetting.LISTEN_METRICS_URLS, ServerSetting.LISTEN_CLIENT_HTTP_URLS)
         .filter(settings::given)
         .flatMap(setting -> urls(settings, setting).stream())
         .distinct()
         .toList();
-  }
-
-  private static ConnectionRules connections(ServerSettings settings) {
-    long streams = settings.number(ServerSetting.MAX_CONCURRENT_STREAMS, 0, MAX_STREAMS);
-    var shortestPing = settings.duration(ServerSetting.GRPC_KEEPALIVE_MIN_TIME);
-    return new ConnectionRules(
-        streams == 0 ? Integer.MAX_VALUE : (int) Math.min(streams, Integer.MAX_VALUE),
-        shortestPing.isZero() ? UNTOLD_PING : shortestPing,
-        settings.duration(ServerSetting.GRPC_KEEPALIVE_INTERVAL),
-        settings.duration(ServerSetting.GRPC_KEEPALIVE_TIMEOUT));
   }
 
   private static boolean joining(ServerSettings settings) {
@@ -347,80 +251,5 @@ public record ServerOptions(
 
   private static Set<String> places(List<String> urls) {
     return urls.stream().map(NetworkUrl::placeOf).collect(Collectors.toSet());
-  }
-
-  /// How clients that send no request header select a keyspace.
-  ///
-  /// @param domain host names below it select a keyspace; empty: none do
-  /// @param listen addresses that select a keyspace
-  /// @param placement which members have the replicas
-  /// @param deadlocks what happens to transactions that wait for each other's locks
-  /// @param closeNew whether new keyspaces are closed while the default one has authentication
-  /// @param exclusivePorts whether each address in `listen` refuses all other keyspaces
-  public record KeyspaceOptions(
-      String domain,
-      List<Address> listen,
-      PlacementOptions placement,
-      DeadlockRule deadlocks,
-      boolean closeNew,
-      boolean exclusivePorts) {
-    private static final Pattern DOMAIN =
-        Pattern.compile("[a-z0-9]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*");
-
-    /// A listen address of a keyspace.
-    public record Address(String keyspace, ListenUrl url) {}
-
-    public KeyspaceOptions {
-      listen = List.copyOf(listen);
-    }
-
-    public KeyspaceOptions(
-        String domain, List<Address> listen, PlacementOptions placement, DeadlockRule deadlocks) {
-      this(domain, listen, placement, deadlocks, false, false);
-    }
-
-    static KeyspaceOptions of(ServerSettings settings) {
-      var domain = settings.text(ServerSetting.KEYSPACE_DOMAIN).toLowerCase(Locale.ROOT);
-      if (!domain.isEmpty() && !DOMAIN.matcher(domain).matches()) {
-        throw new ConfigException(
-            settings.origin(ServerSetting.KEYSPACE_DOMAIN)
-                + ": \""
-                + domain
-                + "\" is not a domain such as kv.example.com");
-      }
-      var origin = settings.origin(ServerSetting.KEYSPACE_LISTEN);
-      var listen = new ArrayList<Address>();
-      for (var part : settings.list(ServerSetting.KEYSPACE_LISTEN)) {
-        int equals = part.indexOf('=');
-        var name = equals < 0 ? "" : part.substring(0, equals).strip();
-        if (!KeyspaceDescriptor.isValidName(name)) {
-          throw new ConfigException(
-              "%s: \"%s\" is not of the form NAME=http://host:port, with the name of a keyspace"
-                  .formatted(origin, part));
-        }
-        listen.add(new Address(name, ListenUrl.parse(part.substring(equals + 1), origin)));
-      }
-      return new KeyspaceOptions(
-          domain,
-          listen,
-          PlacementOptions.of(settings),
-          deadlocks(settings),
-          settings.flag(ServerSetting.CLOSE_NEW_KEYSPACES),
-          settings.flag(ServerSetting.KEYSPACE_LISTEN_EXCLUSIVE));
-    }
-
-    private static DeadlockRule deadlocks(ServerSettings settings) {
-      return switch (settings.text(ServerSetting.DEADLOCKS)) {
-        case "prevent" -> DeadlockRule.PREVENT;
-        case "detect" -> DeadlockRule.DETECT;
-        default ->
-            throw new ConfigException(
-                settings.origin(ServerSetting.DEADLOCKS) + " must be prevent or detect");
-      };
-    }
-
-    List<ListenUrl> urls() {
-      return listen.stream().map(Address::url).toList();
-    }
   }
 }

@@ -168,6 +168,19 @@ public enum ServerSetting {
     return meaning;
   }
 
+  /// Whether the flag is on without a value.
+  boolean isSwitch() {
+    return otherwise.equals("true") || otherwise.equals("false") || name().startsWith("ENABLE_");
+  }
+
+  /// Whether the value may contain a password or a token, and must not be displayed.
+  boolean isSecret() {
+    return this == DISCOVERY_USER
+        || this == DISCOVERY_PASSWORD
+        || this == DISCOVERY_TOKEN
+        || this == ENCRYPTION_KEY_COMMAND;
+  }
+
   /// Finds a setting by its key. Accepts the former `experimental-` names, too.
   public static Optional<ServerSetting> of(String key) {
     if (key.equals("experimental-snapshot-catch-up-entries")) {

@@ -1,12 +1,15 @@
 package io.concordkv.cli.config;
 
 import io.concordkv.cli.text.GoIntegers;
+import io.concordkv.server.wire.SettingValue;
+import io.concordkv.server.wire.SettingValue.Origin;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// All settings with their origins. For each setting, a flag takes precedence over a variable, a
 /// variable over the file, and the file over the default. With `fileAlone`, a file replaces all
@@ -79,6 +82,7 @@ public final class ServerSettings {
       warnings.add(
           "all settings come from the file " + file + ", so these are ignored: " + ignored);
     }
+    all.put(ServerSetting.CONFIG_FILE.key(), path);
     return sorted(all, warnings, fileAlone);
   }
 
@@ -113,6 +117,24 @@ public final class ServerSettings {
   /// Warnings about probable mistakes, one line each.
   public List<String> warnings() {
     return warnings;
+  }
+
+  /// All settings with their values and origins, without secrets.
+  List<SettingValue> describe() {
+    return Stream.of(ServerSetting.values()).map(this::describe).toList();
+  }
+
+  private SettingValue describe(ServerSetting setting) {
+    if (!given(setting)) {
+      return new SettingValue(setting.key(), setting.otherwise(), Origin.DEFAULT, "");
+    }
+    var text = setting.isSecret() ? SettingValue.HIDDEN : text(setting);
+    var origin = origin(setting);
+    if (origin.contains(" in ")) {
+      return new SettingValue(setting.key(), text, Origin.FILE, text(ServerSetting.CONFIG_FILE));
+    }
+    return new SettingValue(
+        setting.key(), text, origin.startsWith("-") ? Origin.FLAG : Origin.VARIABLE, origin);
   }
 
   void warn(String warning) {
@@ -161,6 +183,11 @@ public final class ServerSettings {
     }
     throw new ConfigException(
         origin(setting) + ": \"" + text + "\" is not a number from " + least + " to " + most);
+  }
+
+  /// Users of etcd lift a limit with a very large number. It counts as `most`.
+  int limit(ServerSetting setting, int least, int most) {
+    return (int) Math.min(number(setting, least, Long.MAX_VALUE), most);
   }
 
   /// Returns a duration that is not negative.

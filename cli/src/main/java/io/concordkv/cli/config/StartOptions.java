@@ -5,17 +5,20 @@ package io.concordkv.cli.config;
 /// @param walDir directory of the log; empty: `wal` in the data directory
 /// @param forceNewCluster whether the member becomes the only one of its cluster
 /// @param lenient whether the data directory decides over the settings, as in etcd
+/// @param encrypted whether the settings name keys for the data directory
 public record StartOptions(
-    String walDir, boolean forceNewCluster, DiscoveryOptions discovery, boolean lenient) {
-  public StartOptions(String walDir, boolean forceNewCluster, DiscoveryOptions discovery) {
-    this(walDir, forceNewCluster, discovery, false);
-  }
-
+    String walDir,
+    boolean forceNewCluster,
+    DiscoveryOptions discovery,
+    boolean lenient,
+    boolean encrypted) {
   static StartOptions of(ServerSettings settings) {
     return new StartOptions(
         settings.text(ServerSetting.WAL_DIR),
         settings.flag(ServerSetting.FORCE_NEW_CLUSTER),
         DiscoveryOptions.of(settings),
-        settings.likeEtcd());
+        settings.likeEtcd(),
+        settings.given(ServerSetting.ENCRYPTION_KEY_FILE)
+            || settings.given(ServerSetting.ENCRYPTION_KEY_COMMAND));
   }
 }

@@ -87,39 +87,20 @@ final class UnsupportedFlags {
           entry("proxy-refresh-interval", ""),
           entry("proxy-write-timeout", ""));
 
-  /// Flags that are on without a value.
+  /// Those of these flags that are on without a value.
   private static final List<String> SWITCHES =
       List.of(
-          "close-new-keyspaces",
-          "keyspace-listen-exclusive",
-          "strict-reconfig-check",
           "debug",
-          "client-cert-auth",
-          "peer-client-cert-auth",
-          "auto-tls",
-          "peer-auto-tls",
           "pre-vote",
-          "enable-pprof",
-          "force-new-cluster",
-          "initial-corrupt-check",
-          "compact-hash-check-enabled",
-          "discovery-insecure-skip-tls-verify",
-          "discovery-insecure-transport",
           "initial-election-tick-advance",
           "set-member-localaddr",
           "socket-reuse-port",
           "socket-reuse-address",
           "unsafe-no-fsync",
-          "enable-grpc-gateway",
-          "enable-console",
           "enable-v2",
-          "enable-log-rotation",
-          "enable-lease-checkpoint",
-          "enable-lease-checkpoint-persist",
           "enable-distributed-tracing",
           "memory-mlock",
           "txn-mode-write-with-shared-buffer",
-          "peer-skip-client-san-verification",
           "stop-grpc-service-on-defrag");
 
   private UnsupportedFlags() {}
@@ -158,7 +139,7 @@ final class UnsupportedFlags {
 
   /// Whether the flag takes no value, so that the next word is not part of it.
   static boolean isSwitch(String key) {
-    return SWITCHES.contains(plain(key));
+    return ServerSetting.of(key).map(ServerSetting::isSwitch).orElse(SWITCHES.contains(plain(key)));
   }
 
   static Stream<String> all() {

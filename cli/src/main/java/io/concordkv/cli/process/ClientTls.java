@@ -1,5 +1,6 @@
 package io.concordkv.cli.process;
 
+import io.concordkv.cli.config.KeyspaceOptions;
 import io.concordkv.cli.config.ListenUrl;
 import io.concordkv.cli.config.ServerOptions;
 import io.concordkv.server.secure.ServerTls;
@@ -30,9 +31,7 @@ final class ClientTls {
         Stream.of(
                 options.listenClient(),
                 options.listenHttp(),
-                options.keyspaces().listen().stream()
-                    .map(ServerOptions.KeyspaceOptions.Address::url)
-                    .toList())
+                options.keyspaces().listen().stream().map(KeyspaceOptions.Address::url).toList())
             .flatMap(List::stream);
     if (urls.noneMatch(ListenUrl::secure)) {
       if (tls.usable() || tls.authenticated()) {

@@ -69,7 +69,7 @@ final class PeerDialer implements MemberDialer {
             env.fileBudget());
     opened.onExpelled(expelled);
     transport = opened;
-    return new MeasuredTransport(opened, env.clock(), options.http().metrics());
+    return new MeasuredTransport(opened, env.clock(), options.server().httpRules().metrics());
   }
 
   private Wire.Maker wire() {

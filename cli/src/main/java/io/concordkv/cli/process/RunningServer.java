@@ -1,44 +1,51 @@
 package io.concordkv.cli.process;
 
-import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.crypt.EncryptedFileSystem;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.RealEnv;
+import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.config.DiscoveryOptions;
+import io.concordkv.cli.config.RequestOptions;
 import io.concordkv.cli.config.ServerOptions;
 import io.concordkv.cli.discovery.FirstMembers;
+import io.concordkv.cli.outcome.ProgramVersion;
+import io.concordkv.cli.restoration.RestoredDirectory;
 import io.concordkv.node.MemberDialer;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Bootstrap;
-import io.concordkv.node.api.LeaderRules;
-import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.server.ConcordServer;
 import io.concordkv.server.IoLoop;
 import io.concordkv.server.ServerConfig;
 import io.concordkv.server.audit.AuditLog;
-import io.concordkv.server.keyspace.KeyspaceRules;
 import io.concordkv.server.metrics.MeasuredEnv;
 import io.concordkv.server.secure.ServerTls;
 import io.concordkv.server.wire.RequestLimits;
 import io.concordkv.transport.peer.PeerTransport.Expulsion;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A running node with its client and peer ports. It closes its parts in the reverse order of their
-/// creation.
-final class RunningServer implements AutoCloseable {
+/// A server in the calling process: a node with its client and peer ports.
+///
+/// It changes no state of the process and never ends it, so a process can run several servers. Each
+/// sizes its budgets for the whole heap. The caller sets up what all servers share: the
+/// destinations of the log, and the keys for encrypted files
+/// ([io.concordkv.cli.config.EncryptionSettings]).
+public final class RunningServer implements AutoCloseable {
   /// Time limit for transferring the leadership and closing the node.
   private static final Duration STOP = Duration.ofSeconds(5);
 
@@ -49,64 +56,96 @@ final class RunningServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RunningServer.class);
 
   private final IoLoop loop;
-  private final RealEnv env;
-  private final Node node;
-  private final ConcordServer server;
-  private final @Nullable AuditLog audit;
 
-  private RunningServer(
-      RealEnv env, Node node, ConcordServer server, IoLoop loop, @Nullable AuditLog audit) {
-    this.audit = audit;
+  // Null until the start has opened them.
+  private @Nullable AuditLog audit;
+  private @Nullable RealEnv env;
+  private @Nullable Node node;
+  private @Nullable ConcordServer server;
+
+  private final AtomicBoolean closed = new AtomicBoolean();
+
+  private RunningServer(IoLoop loop) {
     this.loop = loop;
-    this.env = env;
-    this.node = node;
-    this.server = server;
   }
 
-  /// Returns when the ports are open. Calls `fatal` if the node cannot continue, and `expelled` if
-  /// the other members have removed it.
-  static RunningServer open(
+  /// Prepares the data directory, and returns when the ports are open. A failed start closes all
+  /// parts that it has opened.
+  ///
+  /// @param fatal called if the state of the node can no longer be trusted. It should end the
+  ///   process
+  /// @param expelled called on the node's loop if the other members have removed this one. It
+  ///   should close the server on another thread
+  public static RunningServer start(
+      ServerOptions options, Consumer<Throwable> fatal, Consumer<Expulsion> expelled) {
+    var directory = Path.of(options.dataDir());
+    if (options.start().encrypted()
+        && !(RealEnv.filesIn(directory) instanceof EncryptedFileSystem)) {
+      throw new ConfigException(
+          "the settings name encryption keys, but this process has not loaded them: call EncryptionSettings.use before the start");
+    }
+    WalDirectory.link(directory, options.start().walDir());
+    RestoredDirectory.prepare(directory);
+    if (options.start().forceNewCluster()) {
+      ForcedCluster.make(directory);
+    }
+    LOG.info(
+        "starting version={} api={} name={} data-dir={} pid={}",
+        ProgramVersion.own(),
+        ProgramVersion.API,
+        options.name(),
+        options.dataDir(),
+        ProcessHandle.current().pid());
+    var running = new RunningServer(IoLoop.open(fatal));
+    try {
+      running.open(options, fatal, expelled);
+    } catch (RuntimeException | Error failure) {
+      running.release();
+      throw failure;
+    }
+    RestoredDirectory.started(directory);
+    return running;
+  }
+
+  private void open(
       ServerOptions options, Consumer<Throwable> fatal, Consumer<Expulsion> expelled) {
     // Unusable certificates are reported before any data is opened.
     var tls = ClientTls.of(options);
     var peerTls = PeerCertificates.of(options);
-    var audit = options.audit() == null ? null : AuditLog.open(options.audit());
-    var loop = IoLoop.open(fatal);
+    audit = options.audit() == null ? null : AuditLog.open(options.audit());
     var directory = Path.of(options.dataDir());
     var env =
         Runtime.getRuntime().availableProcessors() < CORES_FOR_TWO_LOOPS
             ? RealEnv.on(loop, directory, options.name(), fatal)
             : RealEnv.open(directory, options.name(), fatal);
+    this.env = env;
     if (env.files() instanceof EncryptedFileSystem encrypted) {
       encrypted.requireKeys("");
     }
-    var requests =
-        RequestLimit.of(
-            options.maxRequestBytes(), RequestLimits.DEFAULT.requestBytes(), heapBytes());
-    if (!requests.problem().isEmpty()) {
-      LOG.warn(requests.problem());
-    }
-    var operations = RequestLimit.operationsProblem(options.maxTxnOperations());
-    if (!operations.isEmpty()) {
-      LOG.warn(operations);
-    }
-    var config = nodeConfig(options, requests.bytes(), env.memory());
+    var limits = limits(options.requests());
+    var config =
+        options.node().toBuilder()
+            .mvcc(
+                options
+                    .node()
+                    .mvcc()
+                    .withMaxAnswerBytes(env.memory().limitBytes(MemoryUse.ANSWERS)))
+            .acceptRequests(limits.requestBytes(), limits.txnOperations())
+            .build();
     var bootstrap = bootstrap(options, env.files(), peerTls);
-    var measured = new MeasuredEnv(env, options.http().metrics());
+    var measured = new MeasuredEnv(env, options.server().httpRules().metrics());
     var node = onLoop(measured, config, bootstrap, new PeerDialer(env, options, peerTls, expelled));
+    this.node = node;
     warnOfIgnoredSettings(bootstrap, node);
     node.transactions().observeBlocked(problem -> LOG.warn("{}", problem));
     node.observeDamage(problem -> LOG.error("data {}", problem));
     node.placement().observeShortages(ShortageLog::write);
     node.observeLimits(LOG::warn);
-    node.defaultShard()
-        .whenReady(() -> node.placement().publish(options.keyspaces().placement().labels()));
+    node.defaultShard().whenReady(() -> node.placement().publish(options.labels()));
     var whole = new CompletableFuture<Boolean>();
     node.whenStatePresent(() -> whole.complete(true));
     whole.join();
-    var server =
-        ConcordServer.open(node, serverConfig(options, requests.bytes(), tls), loop, audit);
-    return new RunningServer(env, node, server, loop, audit);
+    server = ConcordServer.open(node, serverConfig(options, limits, tls), loop, audit);
   }
 
   private static Node onLoop(Env env, NodeConfig config, Bootstrap bootstrap, MemberDialer dialer) {
@@ -157,106 +196,89 @@ final class RunningServer implements AutoCloseable {
     }
   }
 
-  private static long heapBytes() {
-    return Runtime.getRuntime().maxMemory();
+  private static RequestLimits limits(RequestOptions wanted) {
+    var usual = RequestLimits.DEFAULT;
+    var size =
+        RequestLimit.of(wanted.maxBytes(), usual.requestBytes(), Runtime.getRuntime().maxMemory());
+    Stream.of(size.problem(), RequestLimit.operationsProblem(wanted.maxTxnOperations()))
+        .filter(problem -> !problem.isEmpty())
+        .forEach(LOG::warn);
+    return new RequestLimits(
+        size.bytes(),
+        wanted.maxTxnOperations(),
+        wanted.quotaBytes() == 0 ? usual.quotaBytes() : wanted.quotaBytes());
   }
 
-  private static NodeConfig nodeConfig(
-      ServerOptions options, int requestBytes, MemoryBudget memory) {
-    var base = NodeConfig.DEFAULT;
-    var config =
-        NodeConfig.builder()
-            .tick(options.heartbeat())
-            .electionTicks(
-                Math.toIntExact(options.election().toNanos() / options.heartbeat().toNanos()))
-            .snapshotEntries(options.snapshotEntries())
-            .catchUpEntries(options.catchUpEntries())
-            .mvcc(base.mvcc().withMaxAnswerBytes(memory.limitBytes(MemoryUse.ANSWERS)))
-            .watch(base.watch().withProgressInterval(options.watchProgress()))
-            .members(
-                new MemberRules(
-                    options.strictReconfigCheck(),
-                    options.maxLearners(),
-                    options.promotionMargin(),
-                    options.keyspaces().placement().replaceAfter(),
-                    options.keyspaces().placement().balancing()))
-            .leaders(
-                new LeaderRules(
-                    options.leaseDriftPercent(),
-                    options.electionPriority(),
-                    options.keyspaces().deadlocks()))
-            .background(
-                base.background().toBuilder()
-                    .retention(options.retention())
-                    .comparison(options.comparison())
-                    .leaseCheckpoints(options.leaseCheckpoints())
-                    .quotaBytes(Math.max(0, options.quotaBytes()))
-                    .build())
-            .build();
-    return config.toBuilder().acceptRequests(requestBytes, options.maxTxnOperations()).build();
-  }
-
+  /// Adds the parts that need the machine: resolved addresses, certificates and the size of the
+  /// heap.
   private static ServerConfig serverConfig(
-      ServerOptions options, int requestBytes, @Nullable ServerTls tls) {
-    var limits =
-        new RequestLimits(
-            requestBytes,
-            options.maxTxnOperations(),
-            options.quotaBytes() == 0 ? RequestLimits.DEFAULT.quotaBytes() : options.quotaBytes());
+      ServerOptions options, RequestLimits limits, @Nullable ServerTls tls) {
     var gateway = options.listenGateway();
     var probes = options.listenHttp().stream().filter(url -> !gateway.contains(url)).toList();
-    return ServerConfig.builder()
+    return options.server().toBuilder()
         .listen(ListenAddresses.ofClients(options))
         .tls(tls)
         .http(ListenAddresses.ofClients(probes))
         .limits(limits)
-        .connections(options.connections())
-        .auth(options.auth())
-        .httpRules(options.http().withListen(ListenAddresses.ofClients(gateway)))
-        .keyspaces(
-            new KeyspaceRules(
-                options.keyspaces().domain(),
-                ClientTls.dialing(options),
-                options.keyspaces().closeNew(),
-                options.keyspaces().exclusivePorts()))
-        .electionTimeout(options.election())
-        .slowCalls(options.logging().slowCalls())
+        .httpRules(options.server().httpRules().withListen(ListenAddresses.ofClients(gateway)))
+        .keyspaces(options.keyspaces().rules(ClientTls.dialing(options)))
         .build();
   }
 
-  long member() {
-    return node.id();
+  public long member() {
+    return Objects.requireNonNull(node).id();
   }
 
-  long cluster() {
-    return node.cluster();
+  public long cluster() {
+    return Objects.requireNonNull(node).cluster();
   }
 
-  void whenReady(Runnable task) {
-    node.defaultShard().whenReady(task);
+  /// Runs `task` on the node's loop once the cluster has a leader and knows this member.
+  public void whenReady(Runnable task) {
+    Objects.requireNonNull(node).defaultShard().whenReady(task);
   }
 
   /// Completes pending calls, transfers the leadership, and answers the remaining requests, all
-  /// within a bounded time.
+  /// within a bounded time. Further calls do nothing. Do not call it on the node's loop.
   @Override
   public void close() {
-    server.drain();
+    if (closed.compareAndSet(false, true) && release()) {
+      LOG.info("stopped");
+    }
+  }
+
+  /// Closes the open parts. Returns false if the node has not stopped in time.
+  private boolean release() {
+    if (server != null) {
+      server.drain();
+    }
+    if (node != null && !stop(node)) {
+      return false;
+    }
+    if (server != null) {
+      server.close();
+    }
+    if (audit != null) {
+      audit.close();
+    }
+    if (env != null) {
+      env.close();
+    }
+    loop.close();
+    return true;
+  }
+
+  private static boolean stop(Node node) {
     var stopped = new CountDownLatch(1);
     node.stop(stopped::countDown);
     try {
-      if (!stopped.await(STOP.toMillis(), TimeUnit.MILLISECONDS)) {
-        LOG.warn("stopping exceeds {} s and is aborted", STOP.toSeconds());
-        return;
+      if (stopped.await(STOP.toMillis(), TimeUnit.MILLISECONDS)) {
+        return true;
       }
-      server.close();
-      if (audit != null) {
-        audit.close();
-      }
-      env.close();
-      loop.close();
-      LOG.info("stopped");
+      LOG.warn("stopping exceeds {} s and is aborted", STOP.toSeconds());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    return false;
   }
 }

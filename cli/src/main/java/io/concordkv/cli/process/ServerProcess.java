@@ -7,8 +7,6 @@ import io.concordkv.cli.config.ServerOptions;
 import io.concordkv.cli.logging.LogConfigurator;
 import io.concordkv.cli.logging.StartMessages;
 import io.concordkv.cli.outcome.ExitCode;
-import io.concordkv.cli.outcome.ProgramVersion;
-import io.concordkv.cli.restoration.RestoredDirectory;
 import io.concordkv.tls.TlsException;
 import io.concordkv.transport.peer.PeerTransport.Expulsion;
 import java.io.UncheckedIOException;
@@ -64,40 +62,12 @@ final class ServerProcess {
     return ExitCode.OK.number();
   }
 
-  /// Prepares the logs and the data directory, and then does the same as [#open].
+  /// Sets up the log, and returns once the ports are open. `ready` runs when the server has a
+  /// leader and is known to it.
   static RunningServer start(ServerOptions options, List<String> notes, Runnable ready) {
     LogConfigurator.use(options.logging());
     notes.forEach(LOG::info);
-    if (!options.start().walDir().isEmpty()) {
-      WalDirectory.link(Path.of(options.dataDir()), options.start().walDir());
-    }
-    var directory = Path.of(options.dataDir());
-    RestoredDirectory.prepare(directory);
-    if (options.start().forceNewCluster()) {
-      ForcedCluster.make(directory);
-    }
-    var server = open(options, ready);
-    RestoredDirectory.started(directory);
-    return server;
-  }
-
-  /// Returns once the ports are open; `ready` runs when the server has a leader and is known to it.
-  static RunningServer open(ServerOptions options, Runnable ready) {
-    LOG.info(
-        "starting version={} api={} name={} data-dir={} pid={}",
-        ProgramVersion.own(),
-        ProgramVersion.API,
-        options.name(),
-        options.dataDir(),
-        ProcessHandle.current().pid());
-    var server = RunningServer.open(options, ServerProcess::die, ServerProcess::expelled);
-    if (options.http().console()) {
-      // It works without a quorum, so its address does not wait for one.
-      options.advertiseClient().stream()
-          .filter(url -> url.startsWith("http"))
-          .findFirst()
-          .ifPresent(url -> LOG.info("web console url={}/console/", url));
-    }
+    var server = RunningServer.start(options, ServerProcess::die, ServerProcess::expelled);
     server.whenReady(() -> {
       LOG.info(
           "{} name={} member={} cluster={} client-urls={}",

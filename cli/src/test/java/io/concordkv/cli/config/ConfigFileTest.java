@@ -86,7 +86,8 @@ final class ConfigFileTest {
     "~, true",
   })
   void yaml_has_more_words_for_true_and_false(String word, boolean value) {
-    assertThat(concord("strict-reconfig-check: " + word).strictReconfigCheck()).isEqualTo(value);
+    assertThat(concord("strict-reconfig-check: " + word).node().members().strict())
+        .isEqualTo(value);
   }
 
   @Test
@@ -179,8 +180,8 @@ final class ConfigFileTest {
         socket-options: {reuse-port: false, reuse-address: false}
         """;
     for (var options : List.of(concord(sample), etcd(sample))) {
-      assertThat(options.snapshotEntries()).isEqualTo(10_000);
-      assertThat(options.strictReconfigCheck()).isFalse();
+      assertThat(options.node().snapshotEntries()).isEqualTo(10_000);
+      assertThat(options.node().members().strict()).isFalse();
       assertThat(options.dataDir()).isEqualTo("data");
     }
     assertThat(settings(sample, true).warnings()).isEmpty();
@@ -197,7 +198,7 @@ final class ConfigFileTest {
     var options = ServerOptions.of(settings, "{name}.etcd");
     assertThat(options.dataDir()).isEqualTo("file");
     assertThat(options.name()).isEqualTo("default");
-    assertThat(options.snapshotEntries()).isEqualTo(100_000);
+    assertThat(options.node().snapshotEntries()).isEqualTo(100_000);
     assertThat(settings.warnings())
         .singleElement()
         .asString()
@@ -274,7 +275,7 @@ final class ConfigFileTest {
   @Test
   void nanoseconds_are_read_under_the_former_name_of_a_key() {
     var options = etcd("experimental-watch-progress-notify-interval: 5000000000\n");
-    assertThat(options.watchProgress()).hasSeconds(5);
+    assertThat(options.node().watch().progressInterval()).hasSeconds(5);
   }
 
   @Test

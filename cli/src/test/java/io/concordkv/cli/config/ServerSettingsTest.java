@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.concordkv.node.api.ComparisonRules;
 import io.concordkv.node.api.HistoryRetention;
 import io.concordkv.server.ConnectionRules;
+import io.concordkv.server.wire.SettingValue;
+import io.concordkv.server.wire.SettingValue.Origin;
 import io.concordkv.server.wire.SlowCallRules;
 import io.concordkv.txn.DeadlockRule;
 import java.io.IOException;
@@ -39,18 +41,18 @@ final class ServerSettingsTest {
     assertThat(options.listenClient()).containsExactly(new ListenUrl("127.0.0.1", 2379));
     assertThat(options.initialCluster())
         .isEqualTo(Map.of("default", List.of("http://127.0.0.1:2380")));
-    assertThat(options.election().toMillis()).isEqualTo(1000);
+    assertThat(options.node().electionTimeout().toMillis()).isEqualTo(1000);
     assertThat(options.peerWire()).isEqualTo(PeerWire.TCP);
   }
 
   @Test
   void the_console_needs_the_gateway_and_is_off_for_the_stand_in_for_etcd() {
-    assertThat(options().http().console()).isTrue();
-    assertThat(options("--enable-console=false").http().console()).isFalse();
-    assertThat(options("--enable-grpc-gateway=false").http().console()).isFalse();
+    assertThat(options().server().httpRules().console()).isTrue();
+    assertThat(options("--enable-console=false").server().httpRules().console()).isFalse();
+    assertThat(options("--enable-grpc-gateway=false").server().httpRules().console()).isFalse();
     for (var flags : List.of(List.<String>of(), List.of("--enable-console"))) {
       var etcd = ServerOptions.of(ServerSettings.of(flags, Map.of(), PREFIXES, true), "data");
-      assertThat(etcd.http().console()).isEqualTo(!flags.isEmpty());
+      assertThat(etcd.server().httpRules().console()).isEqualTo(!flags.isEmpty());
     }
   }
 
@@ -76,8 +78,43 @@ final class ServerSettingsTest {
     assertThat(options.name()).isEqualTo("flag");
     assertThat(options.dataDir()).isEqualTo("own");
     assertThat(options.token()).isEqualTo("etcd");
-    assertThat(options.snapshotEntries()).isEqualTo(7);
-    assertThat(options.catchUpEntries()).isEqualTo(5000);
+    assertThat(options.node().snapshotEntries()).isEqualTo(7);
+    assertThat(options.node().catchUpEntries()).isEqualTo(5000);
+  }
+
+  @Test
+  void the_server_gets_all_values_with_their_origins_but_no_secret(@TempDir Path directory)
+      throws IOException {
+    var file = directory.resolve("config.yaml");
+    Files.writeString(file, "experimental-max-learners: 2\ndiscovery-password: secret\n");
+    var environment = Map.of("ETCD_DATA_DIR", "a in b", "CONCORD_DISCOVERY_USER", "app:secret");
+    var settings =
+        options(environment, "--config=" + file, "--name=a", "--encryption-key-command=echo secret")
+            .server()
+            .settings();
+
+    assertThat(settings)
+        .hasSameSizeAs(ServerSetting.values())
+        .contains(
+            new SettingValue("name", "a", Origin.FLAG, "--name"),
+            new SettingValue("data-dir", "a in b", Origin.VARIABLE, "ETCD_DATA_DIR"),
+            new SettingValue("max-learners", "2", Origin.FILE, file.toString()),
+            new SettingValue("max-txn-ops", "128", Origin.DEFAULT, ""),
+            new SettingValue("discovery-password", "(hidden)", Origin.FILE, file.toString()))
+        .noneMatch(setting -> setting.value().contains("secret"));
+  }
+
+  @Test
+  void every_switch_is_on_without_a_value() {
+    for (var setting : ServerSetting.values()) {
+      if (List.of("true", "false").contains(setting.otherwise())) {
+        var settings =
+            ServerSettings.of(List.of("--" + setting.key(), "--name=a"), Map.of(), PREFIXES);
+        assertThat(settings.text(setting)).as(setting.key()).isEqualTo("true");
+      }
+    }
+    assertThat(GoFlags.parse(List.of("--audit-log-required", "false")))
+        .isEqualTo(Map.of("audit-log-required", "false"));
   }
 
   @Test
@@ -106,17 +143,17 @@ final class ServerSettingsTest {
 
   @Test
   void the_retention_has_the_formats_of_etcd() {
-    assertThat(options().retention()).isEqualTo(new HistoryRetention.All());
-    assertThat(options("--auto-compaction-retention=5m").retention())
+    assertThat(options().node().background().retention()).isEqualTo(new HistoryRetention.All());
+    assertThat(options("--auto-compaction-retention=5m").node().background().retention())
         .isEqualTo(new HistoryRetention.Period(Duration.ofMinutes(5)));
-    assertThat(options("--auto-compaction-retention=24").retention())
+    assertThat(options("--auto-compaction-retention=24").node().background().retention())
         .isEqualTo(new HistoryRetention.Period(Duration.ofHours(24)));
-    assertThat(options("--auto-compaction-retention=0h").retention())
+    assertThat(options("--auto-compaction-retention=0h").node().background().retention())
         .isEqualTo(new HistoryRetention.All());
     var mode = "--auto-compaction-mode=revision";
-    assertThat(options(mode, "--auto-compaction-retention=1000").retention())
+    assertThat(options(mode, "--auto-compaction-retention=1000").node().background().retention())
         .isEqualTo(new HistoryRetention.Revisions(1000));
-    assertThat(options(mode).retention()).isEqualTo(new HistoryRetention.All());
+    assertThat(options(mode).node().background().retention()).isEqualTo(new HistoryRetention.All());
     assertThatThrownBy(() -> options(mode, "--auto-compaction-retention=5m"))
         .hasMessageContaining("is not a number");
     assertThatThrownBy(() -> options("--auto-compaction-retention=-1"))
@@ -132,24 +169,37 @@ final class ServerSettingsTest {
   @Test
   void members_compare_their_data_with_the_flags_or_the_feature_gates_of_etcd() {
     var minute = Duration.ofMinutes(1);
-    assertThat(options().comparison()).isEqualTo(ComparisonRules.NONE);
-    assertThat(options("--corrupt-check-time=5m").comparison())
+    assertThat(options().node().background().comparison()).isEqualTo(ComparisonRules.NONE);
+    assertThat(options("--corrupt-check-time=5m").node().background().comparison())
         .isEqualTo(new ComparisonRules(false, Duration.ofMinutes(5), Duration.ZERO));
     assertThat(options("--feature-gates=InitialCorruptCheck=true,CompactHashCheck=true"))
-        .extracting(ServerOptions::comparison)
+        .extracting(options -> options.node().background().comparison())
         .isEqualTo(new ComparisonRules(true, Duration.ZERO, minute));
-    assertThat(options("--experimental-initial-corrupt-check").comparison().atStart()).isTrue();
-    assertThat(options("--feature-gates=AllAlpha=true").leaseCheckpoints()).isTrue();
-    assertThat(options("--experimental-enable-lease-checkpoint").leaseCheckpoints()).isTrue();
-    assertThat(options().leaseCheckpoints()).isFalse();
-    assertThat(options("--experimental-compact-hash-check-enabled").comparison())
+    assertThat(
+            options("--experimental-initial-corrupt-check")
+                .node()
+                .background()
+                .comparison()
+                .atStart())
+        .isTrue();
+    assertThat(options("--feature-gates=AllAlpha=true").node().background().leaseCheckpoints())
+        .isTrue();
+    assertThat(
+            options("--experimental-enable-lease-checkpoint")
+                .node()
+                .background()
+                .leaseCheckpoints())
+        .isTrue();
+    assertThat(options().node().background().leaseCheckpoints()).isFalse();
+    assertThat(
+            options("--experimental-compact-hash-check-enabled").node().background().comparison())
         .isEqualTo(new ComparisonRules(false, Duration.ZERO, minute));
   }
 
   @Test
   void connection_limits_are_settings() {
-    assertThat(options().connections()).isEqualTo(ConnectionRules.DEFAULT);
-    assertThat(options().watchProgress()).isEqualTo(Duration.ofMinutes(10));
+    assertThat(options().server().connections()).isEqualTo(ConnectionRules.DEFAULT);
+    assertThat(options().node().watch().progressInterval()).isEqualTo(Duration.ofMinutes(10));
     var chosen =
         options(
             "--max-concurrent-streams=7",
@@ -157,11 +207,11 @@ final class ServerSettingsTest {
             "--grpc-keepalive-interval=0",
             "--grpc-keepalive-timeout=3s",
             "--experimental-watch-progress-notify-interval=5s");
-    assertThat(chosen.connections())
+    assertThat(chosen.server().connections())
         .isEqualTo(
             new ConnectionRules(7, Duration.ofSeconds(1), Duration.ZERO, Duration.ofSeconds(3)));
-    assertThat(chosen.watchProgress()).isEqualTo(Duration.ofSeconds(5));
-    assertThat(options("--watch-progress-notify-interval=1ns").watchProgress())
+    assertThat(chosen.node().watch().progressInterval()).isEqualTo(Duration.ofSeconds(5));
+    assertThat(options("--watch-progress-notify-interval=1ns").node().watch().progressInterval())
         .isEqualTo(Duration.ofMillis(100));
   }
 
@@ -208,19 +258,19 @@ final class ServerSettingsTest {
 
   @Test
   void limits_of_member_changes_are_settings() {
-    assertThat(options().strictReconfigCheck()).isTrue();
-    assertThat(options().maxLearners()).isEqualTo(1);
+    assertThat(options().node().members().strict()).isTrue();
+    assertThat(options().node().members().maxLearners()).isEqualTo(1);
     var loose = options("--strict-reconfig-check=false", "--experimental-max-learners", "3");
-    assertThat(loose.strictReconfigCheck()).isFalse();
-    assertThat(loose.maxLearners()).isEqualTo(3);
+    assertThat(loose.node().members().strict()).isFalse();
+    assertThat(loose.node().members().maxLearners()).isEqualTo(3);
     assertThatThrownBy(() -> options("--strict-reconfig-check=perhaps"))
         .hasMessageContaining("neither true nor false");
   }
 
   @Test
   void deadlocks_are_prevented_or_detected() {
-    assertThat(options().keyspaces().deadlocks()).isEqualTo(DeadlockRule.PREVENT);
-    assertThat(options("--deadlocks=detect").keyspaces().deadlocks())
+    assertThat(options().node().leaders().deadlocks()).isEqualTo(DeadlockRule.PREVENT);
+    assertThat(options("--deadlocks=detect").node().leaders().deadlocks())
         .isEqualTo(DeadlockRule.DETECT);
     assertThatThrownBy(() -> options("--deadlocks=ignore"))
         .hasMessage("--deadlocks must be prevent or detect");
@@ -228,15 +278,15 @@ final class ServerSettingsTest {
 
   @Test
   void priority_and_lease_drift_are_bounded_settings() {
-    assertThat(options().leaseDriftPercent()).isZero();
-    assertThat(options().electionPriority()).isEqualTo(10);
-    assertThat(options().promotionMargin()).isZero();
+    assertThat(options().node().leaders().leaseDriftPercent()).isZero();
+    assertThat(options().node().leaders().priority()).isEqualTo(10);
+    assertThat(options().node().members().promotionMargin()).isZero();
     var chosen =
         options(
             "--leader-lease-drift=5", "--election-priority=3", "--learner-promotion-margin=1000");
-    assertThat(chosen.leaseDriftPercent()).isEqualTo(5);
-    assertThat(chosen.electionPriority()).isEqualTo(3);
-    assertThat(chosen.promotionMargin()).isEqualTo(1000);
+    assertThat(chosen.node().leaders().leaseDriftPercent()).isEqualTo(5);
+    assertThat(chosen.node().leaders().priority()).isEqualTo(3);
+    assertThat(chosen.node().members().promotionMargin()).isEqualTo(1000);
     assertThatThrownBy(() -> options("--leader-lease-drift=51"))
         .hasMessage("--leader-lease-drift: \"51\" is not a number from 0 to 50");
     assertThatThrownBy(() -> options("--election-priority=11")).hasMessageContaining("0 to 10");
@@ -343,7 +393,7 @@ final class ServerSettingsTest {
     "08, 8",
   })
   void numbers_have_the_formats_of_etcd(String text, long number) {
-    assertThat(options("--snapshot-count=" + text).snapshotEntries()).isEqualTo(number);
+    assertThat(options("--snapshot-count=" + text).node().snapshotEntries()).isEqualTo(number);
   }
 
   @ParameterizedTest
@@ -362,10 +412,10 @@ final class ServerSettingsTest {
             "--max-learners=0",
             "--max-request-bytes=10737418240",
             "--max-txn-ops=2147483647");
-    assertThat(options.snapshotEntries()).isEqualTo(100_000);
-    assertThat(options.maxLearners()).isZero();
-    assertThat(options.maxRequestBytes()).isEqualTo(Integer.MAX_VALUE);
-    assertThat(options.maxTxnOperations()).isEqualTo(1 << 20);
+    assertThat(options.node().snapshotEntries()).isEqualTo(100_000);
+    assertThat(options.node().members().maxLearners()).isZero();
+    assertThat(options.requests().maxBytes()).isEqualTo(Integer.MAX_VALUE);
+    assertThat(options.requests().maxTxnOperations()).isEqualTo(1 << 20);
   }
 
   @ParameterizedTest

@@ -99,7 +99,7 @@ final class RefusedConnectionsIT {
 
   private static RunningServer open(List<String> flags) {
     var options = ServerOptions.of(ServerSettings.of(flags, Map.of(), List.of("ETCD_")), "data");
-    return RunningServer.open(
+    return RunningServer.start(
         options,
         failure -> LoggerFactory.getLogger(RefusedConnectionsIT.class).error("stopped", failure),
         _ -> {});

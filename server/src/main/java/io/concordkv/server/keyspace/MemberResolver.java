@@ -19,7 +19,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Resolves the host names of members that gRPC refuses, such as `etcd_1`.
+/// Resolves the host names of members that gRPC refuses, such as `etcd_1`. The Java client has its
+/// own resolver: it shares no module with the server that may use gRPC's transport.
 public final class MemberResolver extends NameResolver {
   private static final String SCHEME = "concord-member";
 

@@ -108,7 +108,7 @@ public final class EtcdServices implements KeyspaceStreams {
     this(
         node,
         node.defaultShard(),
-        new StoreGateway(node.transactions(), keyspaces, methods, limits.requestBytes()),
+        new StoreGateway(node.transactions(), keyspaces, methods, limits),
         limits,
         auth,
         audit,

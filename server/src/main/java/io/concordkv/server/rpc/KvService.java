@@ -62,7 +62,7 @@ final class KvService {
   }
 
   private void put(PutRequest request, UnaryCall<PutResponse> call) {
-    RequestChecks.check(request);
+    RequestChecks.check(request, limits.keyBytes());
     checkSize(call);
     store.write(
         KvRequests.put(request),
@@ -78,7 +78,7 @@ final class KvService {
   }
 
   private void txn(TxnRequest request, UnaryCall<TxnResponse> call) {
-    RequestChecks.check(request, limits.txnOperations());
+    RequestChecks.check(request, limits.txnOperations(), limits.keyBytes());
     var commit = KvRequests.txn(request);
     var reply =
         KvService.<Result, TxnResponse>reply(

@@ -4,7 +4,6 @@ import com.google.protobuf.MessageLite;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
-import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.DeleteRangeResponse;
@@ -55,17 +54,6 @@ public final class ShardedKvService {
     A run(ShardRequests requests, AssembledAnswer memory) throws StatusException;
   }
 
-  /// With a budget of its own, for the whole heap.
-  public ShardedKvService(
-      ShardedRules rules, ShardedCalls calls, RequestLimits limits, OpenStreams streams) {
-    this(
-        rules,
-        calls,
-        limits,
-        streams,
-        new KeyspaceMemory(MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()), ""));
-  }
-
   public ShardedKvService(
       ShardedRules rules,
       ShardedCalls calls,
@@ -108,7 +96,7 @@ public final class ShardedKvService {
   }
 
   private void put(PutRequest request, UnaryCall<PutResponse> call) {
-    RequestChecks.check(request);
+    RequestChecks.check(request, limits.keyBytes());
     ShardedRules.check(request);
     pass(rules.shard(request.getKey()), KVGrpc.getPutMethod(), request, call);
   }
@@ -124,7 +112,7 @@ public final class ShardedKvService {
   }
 
   private void txn(TxnRequest request, UnaryCall<TxnResponse> call) {
-    RequestChecks.check(request, limits.txnOperations());
+    RequestChecks.check(request, limits.txnOperations(), limits.keyBytes());
     pass(rules.shard(request), KVGrpc.getTxnMethod(), request, call);
   }
 

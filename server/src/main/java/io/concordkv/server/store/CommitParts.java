@@ -14,6 +14,7 @@ import io.concordkv.proto.v1.Write;
 import io.concordkv.server.wire.ByteStrings;
 import io.concordkv.server.wire.KvRequests;
 import io.concordkv.server.wire.RequestChecks;
+import io.concordkv.server.wire.RequestLimits;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -45,10 +46,10 @@ final class CommitParts {
   }
 
   /// @param names replaces an empty name by that of the selected keyspace
-  /// @param requestBytes maximum size of the part of one keyspace
+  /// @param limits those of the part of one keyspace
   /// @throws ConcordException if the request is invalid or exceeds a limit
-  CommitParts(CommitRequest request, UnaryOperator<String> names, int requestBytes) {
-    this.requestBytes = requestBytes;
+  CommitParts(CommitRequest request, UnaryOperator<String> names, RequestLimits limits) {
+    requestBytes = limits.requestBytes();
     int place = 0;
     for (var read : request.getValidateList()) {
       var range = read.getRange();
@@ -77,7 +78,10 @@ final class CommitParts {
           .operations
           .addSuccess(operation(write));
     }
-    parts.values().forEach(part -> RequestChecks.check(part.operations.build(), MAX_OPERATIONS));
+    parts
+        .values()
+        .forEach(part ->
+            RequestChecks.check(part.operations.build(), MAX_OPERATIONS, limits.keyBytes()));
   }
 
   private static RequestOp operation(Write write) {

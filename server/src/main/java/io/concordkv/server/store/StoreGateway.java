@@ -20,6 +20,7 @@ import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceShards;
 import io.concordkv.server.wire.ByteStrings;
+import io.concordkv.server.wire.RequestLimits;
 import io.concordkv.txn.TransactionRank;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -48,18 +49,18 @@ public final class StoreGateway {
   private final Transactions transactions;
   private final HostedKeyspaces keyspaces;
   private final KeyspaceMethods methods;
-  private final int requestBytes;
+  private final RequestLimits limits;
 
-  /// @param requestBytes maximum size of the part of one keyspace
+  /// @param limits those of the part of one keyspace
   public StoreGateway(
       Transactions transactions,
       HostedKeyspaces keyspaces,
       KeyspaceMethods methods,
-      int requestBytes) {
+      RequestLimits limits) {
     this.transactions = transactions;
     this.keyspaces = keyspaces;
     this.methods = methods;
-    this.requestBytes = requestBytes;
+    this.limits = limits;
   }
 
   /// The methods that [KeyspaceCalls] use.
@@ -106,7 +107,7 @@ public final class StoreGateway {
         != io.concordkv.node.transaction.CommitRequest.KEY_BYTES) {
       throw new ConcordException(ErrorCode.BAD_IDEMPOTENCY_KEY);
     }
-    var parts = new CommitParts(request, calls::keyspace, requestBytes);
+    var parts = new CommitParts(request, calls::keyspace, limits);
     identify(
         parts.keyspaces(),
         calls,

@@ -3,7 +3,6 @@ package io.concordkv.server.wire;
 import com.google.protobuf.ByteString;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;
@@ -15,10 +14,6 @@ import java.util.List;
 /// Validates requests as etcd does before it reads its data, in the same order. Each check throws a
 /// [ConcordException].
 public final class RequestChecks {
-  /// The longest key that this process stores. A flush and a compaction hold over 100 keys at once.
-  private static final long MAX_KEY_BYTES =
-      MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()).totalBytes() / 512;
-
   private RequestChecks() {}
 
   public static void check(RangeRequest request) {
@@ -31,7 +26,8 @@ public final class RequestChecks {
     }
   }
 
-  public static void check(PutRequest request) {
+  /// @param keyBytes [RequestLimits#keyBytes]
+  public static void check(PutRequest request, long keyBytes) {
     if (request.getKey().isEmpty()) {
       throw new ConcordException(ErrorCode.KEY_EMPTY);
     }
@@ -41,20 +37,20 @@ public final class RequestChecks {
     if (request.getIgnoreLease() && request.getLease() != 0) {
       throw new ConcordException(ErrorCode.LEASE_PROVIDED);
     }
-    long stored = storedBytes(request.getKey());
-    if (stored > MAX_KEY_BYTES) {
+    long stored = storedBytes(request.getKey(), keyBytes);
+    if (stored > keyBytes) {
       throw new ConcordException(
           ErrorCode.MEMORY_LIMIT,
           ("%s: the limit for the length of a key is %d bytes, but the key takes %d. Use a shorter"
                   + " one, or give the member more memory with CONCORD_JAVA_OPTS=-Xmx...")
-              .formatted(ErrorCode.MEMORY_LIMIT.message(), MAX_KEY_BYTES, stored));
+              .formatted(ErrorCode.MEMORY_LIMIT.message(), keyBytes, stored));
     }
   }
 
   /// A stored key has two bytes for each zero. They are counted only if they can exceed the limit.
-  private static long storedBytes(ByteString key) {
+  private static long storedBytes(ByteString key, long keyBytes) {
     long bytes = key.size();
-    if (2 * bytes > MAX_KEY_BYTES) {
+    if (2 * bytes > keyBytes) {
       for (var each = key.iterator(); each.hasNext(); ) {
         bytes += each.nextByte() == 0 ? 1 : 0;
       }
@@ -72,15 +68,15 @@ public final class RequestChecks {
   /// after the longest list of the level around it. This rule alone would let the total grow with
   /// each level. So the total of all operations and comparisons is bounded too, each counted once
   /// per enclosing transaction.
-  public static void check(TxnRequest request, int operations) {
-    if (checkLists(request, operations, 1) > NodeConfig.MAX_TXN_OPERATIONS) {
+  public static void check(TxnRequest request, int operations, long keyBytes) {
+    if (checkLists(request, operations, keyBytes, 1) > NodeConfig.MAX_TXN_OPERATIONS) {
       throw new ConcordException(ErrorCode.TOO_MANY_OPERATIONS);
     }
     PutOnce.check(request);
   }
 
   /// Returns the number of comparisons and operations, each multiplied by its depth.
-  private static long checkLists(TxnRequest request, int budget, int depth) {
+  private static long checkLists(TxnRequest request, int budget, long keyBytes, int depth) {
     int longest =
         Math.max(
             request.getCompareCount(),
@@ -94,18 +90,20 @@ public final class RequestChecks {
       }
     }
     return (long) depth * request.getCompareCount()
-        + checkOperations(request.getSuccessList(), budget - longest, depth)
-        + checkOperations(request.getFailureList(), budget - longest, depth);
+        + checkOperations(request.getSuccessList(), budget - longest, keyBytes, depth)
+        + checkOperations(request.getFailureList(), budget - longest, keyBytes, depth);
   }
 
-  private static long checkOperations(List<RequestOp> operations, int budget, int depth) {
+  private static long checkOperations(
+      List<RequestOp> operations, int budget, long keyBytes, int depth) {
     long count = (long) depth * operations.size();
     for (var operation : operations) {
       switch (operation.getRequestCase()) {
         case REQUEST_RANGE -> check(operation.getRequestRange());
-        case REQUEST_PUT -> check(operation.getRequestPut());
+        case REQUEST_PUT -> check(operation.getRequestPut(), keyBytes);
         case REQUEST_DELETE_RANGE -> check(operation.getRequestDeleteRange());
-        case REQUEST_TXN -> count += checkLists(operation.getRequestTxn(), budget, depth + 1);
+        case REQUEST_TXN ->
+            count += checkLists(operation.getRequestTxn(), budget, keyBytes, depth + 1);
         case REQUEST_NOT_SET -> throw new ConcordException(ErrorCode.KEY_NOT_FOUND);
       }
     }

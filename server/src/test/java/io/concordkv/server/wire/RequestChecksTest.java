@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;
@@ -19,11 +20,25 @@ import org.junit.jupiter.api.Test;
 
 final class RequestChecksTest {
   private static final int OPERATIONS = 128;
+  private static final int KEY_BYTES = 1000;
+
+  @Test
+  void the_limit_for_keys_follows_the_budget_of_the_node() {
+    var small = RequestLimits.DEFAULT.within(MemoryBudget.ofHeap(64 << 20));
+    var large = RequestLimits.DEFAULT.within(MemoryBudget.ofHeap(1 << 30));
+    var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k".repeat(200_000))).build();
+    var txn = TxnRequest.newBuilder().addFailure(RequestOp.newBuilder().setRequestPut(put)).build();
+
+    refused(ErrorCode.MEMORY_LIMIT, () -> RequestChecks.check(put, small.keyBytes()));
+    refused(ErrorCode.MEMORY_LIMIT, () -> RequestChecks.check(txn, OPERATIONS, small.keyBytes()));
+    assertThatCode(() -> RequestChecks.check(put, large.keyBytes())).doesNotThrowAnyException();
+  }
 
   @Test
   void every_request_needs_a_key() {
     refused(ErrorCode.KEY_EMPTY, () -> RequestChecks.check(RangeRequest.getDefaultInstance()));
-    refused(ErrorCode.KEY_EMPTY, () -> RequestChecks.check(PutRequest.getDefaultInstance()));
+    refused(
+        ErrorCode.KEY_EMPTY, () -> RequestChecks.check(PutRequest.getDefaultInstance(), KEY_BYTES));
     refused(
         ErrorCode.KEY_EMPTY, () -> RequestChecks.check(DeleteRangeRequest.getDefaultInstance()));
     refused(
@@ -46,10 +61,12 @@ final class RequestChecksTest {
   void an_ignored_value_or_lease_must_be_empty() {
     var value = PutRequest.newBuilder().setKey(bytes("a")).setValue(bytes("b"));
     refused(
-        ErrorCode.VALUE_PROVIDED, () -> RequestChecks.check(value.setIgnoreValue(true).build()));
+        ErrorCode.VALUE_PROVIDED,
+        () -> RequestChecks.check(value.setIgnoreValue(true).build(), KEY_BYTES));
     var lease = PutRequest.newBuilder().setKey(bytes("a")).setLease(1);
     refused(
-        ErrorCode.LEASE_PROVIDED, () -> RequestChecks.check(lease.setIgnoreLease(true).build()));
+        ErrorCode.LEASE_PROVIDED,
+        () -> RequestChecks.check(lease.setIgnoreLease(true).build(), KEY_BYTES));
   }
 
   @Test
@@ -73,7 +90,7 @@ final class RequestChecksTest {
   void an_inner_transaction_gets_the_rest_of_the_outer_limit() {
     var two = List.of(txn(success(put("a"), put("b"))), put("c"));
     accepted(success(two), 4);
-    refused(ErrorCode.TOO_MANY_OPERATIONS, () -> RequestChecks.check(success(two), 3));
+    refused(ErrorCode.TOO_MANY_OPERATIONS, () -> RequestChecks.check(success(two), 3, KEY_BYTES));
   }
 
   @Test
@@ -83,10 +100,14 @@ final class RequestChecksTest {
     accepted(success(half, half), most);
     refused(
         ErrorCode.TOO_MANY_OPERATIONS,
-        () -> RequestChecks.check(success(half, half, read("a"), read("a"), read("a")), most));
+        () ->
+            RequestChecks.check(
+                success(half, half, read("a"), read("a"), read("a")), most, KEY_BYTES));
     refused(
         ErrorCode.TOO_MANY_OPERATIONS,
-        () -> RequestChecks.check(success(Collections.nCopies(most + 1, read("a"))), 1 << 20));
+        () ->
+            RequestChecks.check(
+                success(Collections.nCopies(most + 1, read("a"))), 1 << 20, KEY_BYTES));
   }
 
   @Test
@@ -98,7 +119,9 @@ final class RequestChecksTest {
     }
     accepted(success(operations), 1 << 20);
     operations.add(put("d20000"));
-    refused(ErrorCode.DUPLICATE_KEY, () -> RequestChecks.check(success(operations), 1 << 20));
+    refused(
+        ErrorCode.DUPLICATE_KEY,
+        () -> RequestChecks.check(success(operations), 1 << 20, KEY_BYTES));
   }
 
   @Test
@@ -108,7 +131,8 @@ final class RequestChecksTest {
     for (var key : List.of("a", "b", "c", "d", "e", "f", "g")) {
       var all = new ArrayList<>(overlapping);
       all.add(put(key));
-      refused(ErrorCode.DUPLICATE_KEY, () -> RequestChecks.check(success(all), OPERATIONS));
+      refused(
+          ErrorCode.DUPLICATE_KEY, () -> RequestChecks.check(success(all), OPERATIONS, KEY_BYTES));
     }
     var beside = new ArrayList<>(overlapping);
     beside.addAll(List.of(put("aa"), put("h")));
@@ -157,11 +181,12 @@ final class RequestChecksTest {
   }
 
   private static void accepted(TxnRequest request, int operations) {
-    assertThatCode(() -> RequestChecks.check(request, operations)).doesNotThrowAnyException();
+    assertThatCode(() -> RequestChecks.check(request, operations, KEY_BYTES))
+        .doesNotThrowAnyException();
   }
 
   private static void refused(ErrorCode code, TxnRequest request) {
-    refused(code, () -> RequestChecks.check(request, OPERATIONS));
+    refused(code, () -> RequestChecks.check(request, OPERATIONS, KEY_BYTES));
   }
 
   private static void refused(ErrorCode code, Runnable check) {

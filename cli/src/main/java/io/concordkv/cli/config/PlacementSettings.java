@@ -1,7 +1,6 @@
 package io.concordkv.cli.config;
 
 import io.concordkv.node.placement.BalancingStrategy;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Locale;
@@ -9,22 +8,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// How replicas of keyspaces are spread over the members.
-///
-/// @param labels those of this member
-/// @param replaceAfter time of silence after which other members replace one
-/// @param balancing null: the leader moves no replicas to balance the members
-public record PlacementOptions(
-    SortedMap<String, String> labels,
-    Duration replaceAfter,
-    @Nullable BalancingStrategy balancing) {
+/// Reads the settings that spread the replicas of keyspaces over the members.
+final class PlacementSettings {
   private static final String OFF = "off";
 
-  public PlacementOptions {
-    labels = Collections.unmodifiableSortedMap(new TreeMap<>(labels));
-  }
+  private PlacementSettings() {}
 
-  static PlacementOptions of(ServerSettings settings) {
+  static SortedMap<String, String> labels(ServerSettings settings) {
     var labels = new TreeMap<String, String>();
     for (var label : settings.list(ServerSetting.NODE_LABELS)) {
       int equals = label.indexOf('=');
@@ -35,11 +25,11 @@ public record PlacementOptions(
       }
       labels.put(label.substring(0, equals), label.substring(equals + 1));
     }
-    return new PlacementOptions(
-        labels, settings.duration(ServerSetting.REPLACE_AFTER), balancing(settings));
+    return Collections.unmodifiableSortedMap(labels);
   }
 
-  private static @Nullable BalancingStrategy balancing(ServerSettings settings) {
+  /// Null: the leader moves no replicas to balance the members.
+  static @Nullable BalancingStrategy balancing(ServerSettings settings) {
     var text = settings.text(ServerSetting.BALANCING).strip().toUpperCase(Locale.ROOT);
     if (text.equalsIgnoreCase(OFF)) {
       return null;
