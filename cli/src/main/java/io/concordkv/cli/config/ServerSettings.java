@@ -120,7 +120,7 @@ public final class ServerSettings {
   }
 
   /// All settings with their values and origins, without secrets.
-  List<SettingValue> describe() {
+  public List<SettingValue> describe() {
     return Stream.of(ServerSetting.values()).map(this::describe).toList();
   }
 
@@ -137,41 +137,41 @@ public final class ServerSettings {
         setting.key(), text, origin.startsWith("-") ? Origin.FLAG : Origin.VARIABLE, origin);
   }
 
-  void warn(String warning) {
+  public void warn(String warning) {
     warnings.add(warning);
   }
 
   /// Whether `text` leaves a switch or path unset.
-  static boolean isOff(String text) {
+  public static boolean isOff(String text) {
     return text.isBlank() || FALSE.contains(text.strip());
   }
 
-  boolean likeEtcd() {
+  public boolean likeEtcd() {
     return likeEtcd;
   }
 
-  boolean given(ServerSetting setting) {
+  public boolean given(ServerSetting setting) {
     var value = values.get(setting);
     return value != null && !value.text().isEmpty();
   }
 
-  String text(ServerSetting setting) {
+  public String text(ServerSetting setting) {
     var value = values.get(setting);
     return value == null || value.text().isEmpty() ? setting.otherwise() : value.text();
   }
 
   /// Whether a setting came from the configuration file.
-  boolean fromFile(ServerSetting setting) {
+  public boolean fromFile(ServerSetting setting) {
     return origin(setting).startsWith(setting.key() + " in ");
   }
 
   /// The origin of a setting, for messages.
-  String origin(ServerSetting setting) {
+  public String origin(ServerSetting setting) {
     var value = values.get(setting);
     return value == null ? "--" + setting.key() : value.origin();
   }
 
-  long number(ServerSetting setting, long least, long most) {
+  public long number(ServerSetting setting, long least, long most) {
     var text = text(setting);
     try {
       var number = GoIntegers.parse(text);
@@ -186,12 +186,12 @@ public final class ServerSettings {
   }
 
   /// Users of etcd lift a limit with a very large number. It counts as `most`.
-  int limit(ServerSetting setting, int least, int most) {
+  public int limit(ServerSetting setting, int least, int most) {
     return (int) Math.min(number(setting, least, Long.MAX_VALUE), most);
   }
 
   /// Returns a duration that is not negative.
-  Duration duration(ServerSetting setting) {
+  public Duration duration(ServerSetting setting) {
     var text = text(setting);
     try {
       return SettingDurations.parse(text);
@@ -201,7 +201,7 @@ public final class ServerSettings {
     }
   }
 
-  boolean flag(ServerSetting setting) {
+  public boolean flag(ServerSetting setting) {
     return isOn(origin(setting), text(setting));
   }
 
@@ -216,7 +216,7 @@ public final class ServerSettings {
     return TRUE.contains(text);
   }
 
-  List<String> list(ServerSetting setting) {
+  public List<String> list(ServerSetting setting) {
     return List.of(text(setting).split(",")).stream()
         .map(String::strip)
         .filter(part -> !part.isEmpty())

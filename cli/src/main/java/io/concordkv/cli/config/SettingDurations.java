@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /// Parses durations as etcd does: `5m`, `1h30m`, `1.5s`, `300ms`. Only `0` needs no unit.
-final class SettingDurations {
+public final class SettingDurations {
   private static final Pattern PART = Pattern.compile("([0-9]+\\.?[0-9]*|\\.[0-9]+)([a-zµμ]+)");
 
   private static final Map<String, Long> NANOS =
@@ -23,7 +23,7 @@ final class SettingDurations {
   private SettingDurations() {}
 
   /// @throws NumberFormatException also for more than 292 years
-  static Duration parse(String text) {
+  public static Duration parse(String text) {
     var rest = text.strip();
     if (rest.equals("0")) {
       return Duration.ZERO;

@@ -1,4 +1,4 @@
-/// Reads flags, environment and configuration file into the options of a server.
+/// Reads flags, environment and configuration file into the settings of a server.
 @NullMarked
 package io.concordkv.cli.config;
 

@@ -3,7 +3,7 @@ package io.concordkv.cli.discovery;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.NetworkUrl;
-import io.concordkv.cli.config.DiscoveryOptions;
+import io.concordkv.cli.options.DiscoveryOptions;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;

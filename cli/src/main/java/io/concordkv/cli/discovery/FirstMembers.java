@@ -1,7 +1,7 @@
 package io.concordkv.cli.discovery;
 
-import io.concordkv.cli.config.DiscoveryOptions;
-import io.concordkv.cli.config.ServerOptions;
+import io.concordkv.cli.options.DiscoveryOptions;
+import io.concordkv.cli.options.ServerOptions;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;

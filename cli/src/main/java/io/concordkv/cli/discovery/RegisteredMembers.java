@@ -3,7 +3,7 @@ package io.concordkv.cli.discovery;
 import com.google.protobuf.ByteString;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.cli.config.DiscoveryOptions;
+import io.concordkv.cli.options.DiscoveryOptions;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.RangeRequest;

@@ -9,7 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
-import io.concordkv.cli.config.LogOptions;
+import io.concordkv.cli.options.LogOptions;
 import org.slf4j.LoggerFactory;
 
 /// Logs one line per event, at first to standard error from level INFO. The configuration is in

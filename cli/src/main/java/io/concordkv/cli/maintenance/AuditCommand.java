@@ -1,7 +1,7 @@
 package io.concordkv.cli.maintenance;
 
-import io.concordkv.cli.config.AuditSettings;
 import io.concordkv.cli.config.ConfigException;
+import io.concordkv.cli.options.AuditSettings;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.server.audit.AuditVerifier;
 import java.io.IOException;

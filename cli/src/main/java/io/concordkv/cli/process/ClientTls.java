@@ -1,8 +1,8 @@
 package io.concordkv.cli.process;
 
-import io.concordkv.cli.config.KeyspaceOptions;
-import io.concordkv.cli.config.ListenUrl;
-import io.concordkv.cli.config.ServerOptions;
+import io.concordkv.cli.options.KeyspaceOptions;
+import io.concordkv.cli.options.ListenUrl;
+import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.server.secure.ServerTls;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;

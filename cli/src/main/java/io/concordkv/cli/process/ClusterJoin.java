@@ -3,7 +3,7 @@ package io.concordkv.cli.process;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.NetworkUrl;
-import io.concordkv.cli.config.ServerOptions;
+import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.node.api.Bootstrap.Existing;
 import io.concordkv.node.shard.Member;
 import io.concordkv.tls.TlsException;

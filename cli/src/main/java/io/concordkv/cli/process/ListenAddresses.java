@@ -1,7 +1,7 @@
 package io.concordkv.cli.process;
 
-import io.concordkv.cli.config.ListenUrl;
-import io.concordkv.cli.config.ServerOptions;
+import io.concordkv.cli.options.ListenUrl;
+import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.server.ListenAddress;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,8 +1,8 @@
 package io.concordkv.cli.process;
 
-import io.concordkv.cli.config.ListenUrl;
-import io.concordkv.cli.config.ServerOptions;
-import io.concordkv.cli.config.TlsOptions;
+import io.concordkv.cli.options.ListenUrl;
+import io.concordkv.cli.options.ServerOptions;
+import io.concordkv.cli.options.TlsOptions;
 import io.concordkv.tls.SelfSigned;
 import java.nio.file.Path;
 import java.util.ArrayList;

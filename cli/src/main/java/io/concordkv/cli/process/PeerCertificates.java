@@ -1,9 +1,9 @@
 package io.concordkv.cli.process;
 
 import io.concordkv.base.NetworkUrl;
-import io.concordkv.cli.config.ListenUrl;
-import io.concordkv.cli.config.ServerOptions;
-import io.concordkv.cli.config.TlsOptions;
+import io.concordkv.cli.options.ListenUrl;
+import io.concordkv.cli.options.ServerOptions;
+import io.concordkv.cli.options.TlsOptions;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.transport.peer.PeerTls;
 import java.net.InetSocketAddress;

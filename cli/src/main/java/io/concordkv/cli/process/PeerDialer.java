@@ -3,7 +3,7 @@ package io.concordkv.cli.process;
 import io.concordkv.base.NetworkUrl;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.env.RealEnv;
-import io.concordkv.cli.config.ServerOptions;
+import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.node.MemberDialer;
 import io.concordkv.node.shard.Member;
 import io.concordkv.transport.Transport;

@@ -2,13 +2,13 @@ package io.concordkv.cli.process;
 
 import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.config.EncryptionSettings;
-import io.concordkv.cli.config.LogOptions;
-import io.concordkv.cli.config.ServerOptions;
 import io.concordkv.cli.config.ServerSetting;
 import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.dump.EncryptedPaths;
 import io.concordkv.cli.gateway.GatewayCommand;
 import io.concordkv.cli.logging.StartMessages;
+import io.concordkv.cli.options.LogOptions;
+import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.outcome.ProgramVersion;
 import io.concordkv.node.EtcdDirectoryImport;

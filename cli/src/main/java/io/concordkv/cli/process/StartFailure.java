@@ -1,7 +1,7 @@
 package io.concordkv.cli.process;
 
-import io.concordkv.cli.config.ListenUrl;
-import io.concordkv.cli.config.ServerOptions;
+import io.concordkv.cli.options.ListenUrl;
+import io.concordkv.cli.options.ServerOptions;
 import java.io.IOException;
 import java.net.BindException;
 import java.util.stream.Collectors;

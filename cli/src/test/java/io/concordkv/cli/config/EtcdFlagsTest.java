@@ -2,6 +2,7 @@ package io.concordkv.cli.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.cli.options.ServerOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

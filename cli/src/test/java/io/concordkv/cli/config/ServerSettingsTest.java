@@ -3,6 +3,11 @@ package io.concordkv.cli.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.cli.options.ListenUrl;
+import io.concordkv.cli.options.LogOptions;
+import io.concordkv.cli.options.LogRotation;
+import io.concordkv.cli.options.PeerWire;
+import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.node.api.ComparisonRules;
 import io.concordkv.node.api.HistoryRetention;
 import io.concordkv.server.ConnectionRules;

@@ -3,6 +3,7 @@ package io.concordkv.cli.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.cli.options.ServerOptions;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.cli.config.ConfigException;
-import io.concordkv.cli.config.ServerOptions;
 import io.concordkv.cli.config.ServerSettings;
+import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;

@@ -1,5 +1,7 @@
-package io.concordkv.cli.config;
+package io.concordkv.cli.options;
 
+import io.concordkv.cli.config.ServerSetting;
+import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.server.ConnectionRules;
 import io.concordkv.server.ServerConfig;
 import java.time.Duration;

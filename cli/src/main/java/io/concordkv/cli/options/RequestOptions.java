@@ -1,5 +1,7 @@
-package io.concordkv.cli.config;
+package io.concordkv.cli.options;
 
+import io.concordkv.cli.config.ServerSetting;
+import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.node.api.NodeConfig;
 
 /// The requested limits of requests and data. A server with a small heap accepts less.

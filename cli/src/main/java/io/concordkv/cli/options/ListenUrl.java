@@ -1,6 +1,7 @@
-package io.concordkv.cli.config;
+package io.concordkv.cli.options;
 
 import io.concordkv.base.NetworkUrl;
+import io.concordkv.cli.config.ConfigException;
 
 /// A listen or advertised address such as `http://127.0.0.1:2379`.
 ///

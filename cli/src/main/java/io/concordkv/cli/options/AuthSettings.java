@@ -1,5 +1,9 @@
-package io.concordkv.cli.config;
+package io.concordkv.cli.options;
 
+import io.concordkv.cli.config.ConfigException;
+import io.concordkv.cli.config.ServerSetting;
+import io.concordkv.cli.config.ServerSettings;
+import io.concordkv.cli.config.SettingDurations;
 import io.concordkv.server.auth.AuthOptions;
 import io.concordkv.server.auth.JwtTokens;
 import java.time.Duration;

@@ -1,5 +1,8 @@
-package io.concordkv.cli.config;
+package io.concordkv.cli.options;
 
+import io.concordkv.cli.config.ConfigException;
+import io.concordkv.cli.config.ServerSetting;
+import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.server.wire.SlowCallRules;
 import java.util.List;
 import java.util.Locale;

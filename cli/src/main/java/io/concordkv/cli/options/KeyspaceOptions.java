@@ -1,5 +1,8 @@
-package io.concordkv.cli.config;
+package io.concordkv.cli.options;
 
+import io.concordkv.cli.config.ConfigException;
+import io.concordkv.cli.config.ServerSetting;
+import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.server.keyspace.KeyspaceRules;
 import io.concordkv.tls.TlsSettings;

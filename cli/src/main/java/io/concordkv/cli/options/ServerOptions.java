@@ -1,6 +1,10 @@
-package io.concordkv.cli.config;
+package io.concordkv.cli.options;
 
 import io.concordkv.base.NetworkUrl;
+import io.concordkv.cli.config.ConfigException;
+import io.concordkv.cli.config.DefaultHost;
+import io.concordkv.cli.config.ServerSetting;
+import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.server.ServerConfig;
 import io.concordkv.server.audit.AuditRules;

@@ -1,6 +1,9 @@
-package io.concordkv.cli.config;
+package io.concordkv.cli.options;
 
 import io.concordkv.base.NetworkUrl;
+import io.concordkv.cli.config.ConfigException;
+import io.concordkv.cli.config.ServerSetting;
+import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.server.HttpRules;
 import io.concordkv.server.metrics.MemberMetrics;
 import java.util.List;

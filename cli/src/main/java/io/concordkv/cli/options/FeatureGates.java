@@ -1,5 +1,7 @@
-package io.concordkv.cli.config;
+package io.concordkv.cli.options;
 
+import io.concordkv.cli.config.ConfigException;
+import io.concordkv.cli.config.ServerSettings;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;

@@ -1,4 +1,8 @@
-package io.concordkv.cli.config;
+package io.concordkv.cli.options;
+
+import io.concordkv.cli.config.ConfigException;
+import io.concordkv.cli.config.ServerSetting;
+import io.concordkv.cli.config.ServerSettings;
 
 /// The transport protocol between members.
 public enum PeerWire {

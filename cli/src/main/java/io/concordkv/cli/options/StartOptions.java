@@ -1,4 +1,7 @@
-package io.concordkv.cli.config;
+package io.concordkv.cli.options;
+
+import io.concordkv.cli.config.ServerSetting;
+import io.concordkv.cli.config.ServerSettings;
 
 /// Options that matter only while a member starts.
 ///

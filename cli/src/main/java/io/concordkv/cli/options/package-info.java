@@ -1,0 +1,5 @@
+/// Reads the settings of each subject into the record of the code that uses them.
+@NullMarked
+package io.concordkv.cli.options;
+
+import org.jspecify.annotations.NullMarked;
