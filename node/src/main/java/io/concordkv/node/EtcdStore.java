@@ -4,6 +4,8 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
+import io.concordkv.mvcc.browse.BrowsePage;
+import io.concordkv.mvcc.browse.BrowseQuery;
 import io.concordkv.mvcc.store.MvccStore.KeyspaceHash;
 import io.concordkv.mvcc.watch.WatchSink;
 import io.concordkv.node.access.AccessControl;
@@ -30,6 +32,9 @@ public interface EtcdStore {
   /// Reads keys. A serializable read uses the local state. A linearizable read sees every write
   /// that was acknowledged before the call.
   void range(RangeQuery query, boolean serializable, Reply<Answer<Result.Ranged>> reply);
+
+  /// Lists folders and keys, or the versions of a key, under the rules of [#range].
+  void browse(BrowseQuery query, boolean serializable, Reply<Answer<BrowsePage>> reply);
 
   /// Writes: a put, a deletion, a guarded commit, the end of a lease. A read-only guarded commit
   /// does not go through the log.

@@ -8,6 +8,8 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
+import io.concordkv.mvcc.browse.BrowsePage;
+import io.concordkv.mvcc.browse.BrowseQuery;
 import io.concordkv.mvcc.store.MvccStore.KeyspaceHash;
 import io.concordkv.mvcc.watch.WatchSink;
 import io.concordkv.node.access.AccessControl;
@@ -219,6 +221,11 @@ public final class HostedShard implements EtcdStore {
   @Override
   public void range(RangeQuery query, boolean serializable, Reply<Answer<Result.Ranged>> reply) {
     keyspace.range(query, serializable, reply);
+  }
+
+  @Override
+  public void browse(BrowseQuery query, boolean serializable, Reply<Answer<BrowsePage>> reply) {
+    keyspace.browse(query, serializable, reply);
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.concordkv.mvcc.store;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.CommitObstacle;
 import io.concordkv.mvcc.DeletedEvents;
 import io.concordkv.mvcc.Event;
 import io.concordkv.mvcc.EventParts;

@@ -6,6 +6,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Span;
+import io.concordkv.mvcc.browse.BrowsePage;
 import io.concordkv.storage.engine.Cursor;
 import io.concordkv.storage.engine.KeyRange;
 
@@ -50,6 +51,12 @@ final class KeyspaceFormat {
 
     KeyValue pair(Bytes key, long modRevision) {
       return new KeyValue(key, createRevision, modRevision, version, lease, value);
+    }
+
+    /// @param shown the value, or none
+    BrowsePage.Version summary(long modRevision, Bytes shown) {
+      return new BrowsePage.Version(
+          modRevision, createRevision, version, lease, value.length(), shown);
     }
   }
 

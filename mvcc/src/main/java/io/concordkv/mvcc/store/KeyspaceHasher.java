@@ -55,6 +55,17 @@ public final class KeyspaceHasher implements AutoCloseable {
     return true;
   }
 
+  /// Runs all remaining steps, and closes the hasher.
+  MvccStore.KeyspaceHash finish() {
+    try (this) {
+      boolean complete = false;
+      while (!complete) {
+        complete = step();
+      }
+      return result();
+    }
+  }
+
   private boolean isReadable(Bytes key, Bytes value) {
     var at = format.readDataKey(key);
     if (at.main() > revision) {

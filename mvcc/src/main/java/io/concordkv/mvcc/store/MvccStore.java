@@ -4,6 +4,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.CommitObstacle;
 import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
@@ -199,7 +200,7 @@ public final class MvccStore {
   }
 
   /// As [#read(Operation.GuardedCommit)], with a limit as in [#range(RangeQuery, long)].
-  public Supplier<Result.Committed> read(Operation.GuardedCommit readOnly, long mostBytes) {
+  public ReadOnlyCommit read(Operation.GuardedCommit readOnly, long mostBytes) {
     available();
     return new ReadOnlyCommit(
         readOnly,
@@ -304,6 +305,12 @@ public final class MvccStore {
       keyspace.superseded.addAll(scan.found);
       keyspace.superseded.compact(compactRevision());
     }
+  }
+
+  /// Freezes the keyspace for listings of keys and versions.
+  public FrozenKeyspace freeze() {
+    available();
+    return new FrozenKeyspace(keyspace.live.freeze(), engine.view(), format, keyspace.meta());
   }
 
   /// Freezes the current pairs and leases for a copy in another format.
@@ -420,16 +427,7 @@ public final class MvccStore {
       throw new ConcordException(wrong);
     }
     long upTo = revision == 0 ? revision() : revision;
-    var hasher = new KeyspaceHasher(engine.view(), format, compactRevision(), upTo);
-    return () -> {
-      try (hasher) {
-        boolean complete = false;
-        while (!complete) {
-          complete = hasher.step();
-        }
-        return hasher.result();
-      }
-    };
+    return new KeyspaceHasher(engine.view(), format, compactRevision(), upTo)::finish;
   }
 
   /// Computes the hash that the compact revision had before its compaction. Null unless this store

@@ -11,8 +11,9 @@ import io.concordkv.storage.engine.View;
 import java.util.ArrayList;
 import java.util.function.Supplier;
 
-/// A guarded commit that writes nothing, evaluated against frozen data.
-final class ReadOnlyCommit implements Supplier<Result.Committed> {
+/// A guarded commit that writes nothing, evaluated against frozen data. It holds a view of the
+/// engine until it has run or is closed.
+public final class ReadOnlyCommit implements Supplier<Result.Committed>, AutoCloseable {
   private final Operation.GuardedCommit commit;
   private final LiveView live;
   private final View view;
@@ -44,6 +45,12 @@ final class ReadOnlyCommit implements Supplier<Result.Committed> {
       var versions = new VersionReader(view, format, maxAnswerBytes);
       return run(BranchSelector.choose(commit, live, versions::value), versions);
     }
+  }
+
+  /// Call it in place of [#get()].
+  @Override
+  public void close() {
+    view.close();
   }
 
   private Result.Committed run(BranchSelector.Choice choice, VersionReader versions) {

@@ -13,6 +13,7 @@ import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Reads stored versions from a frozen view, on a worker.
@@ -86,9 +87,25 @@ final class VersionReader {
   /// Reads `span` at `revision`.
   private Scan scan(Span span, long revision, long limit, boolean keysOnly) {
     var pairs = new ArrayList<KeyValue>();
+    long count =
+        forEach(
+            span,
+            revision,
+            (at, version) -> {
+              if (pairs.size() < limit) {
+                var pair = version.pair(at.key(), at.main());
+                pairs.add(counted(keysOnly ? keyOnly(pair) : pair));
+              }
+            });
+    return new Scan(pairs, count);
+  }
+
+  /// Visits the keys of `span` that existed at `revision`, in order. Returns their number.
+  long forEach(
+      Span span, long revision, BiConsumer<KeyspaceFormat.DataKey, KeyspaceFormat.Version> visit) {
     long count = 0;
     if (span.isEmpty()) {
-      return new Scan(pairs, 0);
+      return 0;
     }
     try (var cursor = view.scan(format.dataRange(span), Order.ASCENDING)) {
       boolean more = cursor.next();
@@ -101,15 +118,12 @@ final class VersionReader {
         var version = format.readVersion(cursor.value());
         if (!version.tombstone()) {
           count++;
-          if (pairs.size() < limit) {
-            var pair = version.pair(at.key(), at.main());
-            pairs.add(counted(keysOnly ? keyOnly(pair) : pair));
-          }
+          visit.accept(at, version);
         }
         more = !span.single() && format.nextKey(cursor, at.key());
       }
     }
-    return new Scan(pairs, count);
+    return count;
   }
 
   /// The pair of `key` at `revision`, null if it did not exist.

@@ -2,12 +2,12 @@ package io.concordkv.node.intent;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.InvariantError;
+import io.concordkv.mvcc.CommitObstacle;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.store.ChangeOnly;
-import io.concordkv.mvcc.store.CommitObstacle;
 import io.concordkv.mvcc.store.LoadedValues;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.node.auth.OperationRules;

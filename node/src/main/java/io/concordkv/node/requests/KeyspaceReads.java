@@ -9,7 +9,11 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.RangeRead;
 import io.concordkv.mvcc.Result;
+import io.concordkv.mvcc.browse.BrowsePage;
+import io.concordkv.mvcc.browse.BrowseQuery;
+import io.concordkv.mvcc.store.FrozenKeyspace;
 import io.concordkv.mvcc.store.MvccStore;
+import io.concordkv.mvcc.store.ReadOnlyCommit;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestDelay;
@@ -135,6 +139,7 @@ public final class KeyspaceReads {
     } else {
       work(
           read::run,
+          read::close,
           RequestStep.of(
               reply,
               result -> {
@@ -142,6 +147,36 @@ public final class KeyspaceReads {
                 reply.done(result);
               }));
     }
+  }
+
+  /// Reads a page on a worker. The loop only freezes the keyspace.
+  ///
+  /// @param serializable as for [#range]
+  public void browse(BrowseQuery query, boolean serializable, Reply<BrowsePage> reply) {
+    reserve(
+        Math.min(query.answerBytes(), memory.limitBytes()),
+        reply,
+        (held, mostBytes) ->
+            locked.await(
+                () -> !serializable && transactions.reader(query.range()) != null,
+                () -> List.of(query.span()),
+                held,
+                () -> read(query, mostBytes, held)));
+  }
+
+  private void read(BrowseQuery query, long mostBytes, Reply<BrowsePage> reply) {
+    if (reading >= maxReading) {
+      reply.failed(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));
+      return;
+    }
+    FrozenKeyspace frozen;
+    try {
+      frozen = store.freeze();
+    } catch (ConcordException refused) {
+      reply.failed(refused);
+      return;
+    }
+    work(() -> frozen.read(query, mostBytes), frozen::close, reply);
   }
 
   /// Runs a commit that writes nothing. A worker compares and reads the keys, so their number has
@@ -165,23 +200,24 @@ public final class KeyspaceReads {
       reply.failed(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));
       return;
     }
-    Supplier<Result.Committed> read;
+    ReadOnlyCommit read;
     try {
       read = store.read(commit, mostBytes);
     } catch (ConcordException refused) {
       reply.failed(refused);
       return;
     }
-    work(read, RequestStep.of(reply, reply::done));
+    work(read, read::close, RequestStep.of(reply, reply::done));
   }
 
-  private <T> void work(Supplier<T> read, Reply<T> reply) {
+  /// @param discard releases the view of a read that does not run
+  private <T> void work(Supplier<T> read, Runnable discard, Reply<T> reply) {
     reading++;
     long startNanos = env.clock().nanos();
     env.workers()
         .run(
             Lane.READ,
-            () -> attempt(reply, read),
+            () -> attempt(reply, read, discard),
             env.loop(),
             attempt -> {
               reading--;
@@ -200,8 +236,9 @@ public final class KeyspaceReads {
   }
 
   /// On a worker. Nothing is read for a caller that has ended its call.
-  private static <T> Attempt<T> attempt(Reply<?> reply, Supplier<T> reading) {
+  private static <T> Attempt<T> attempt(Reply<?> reply, Supplier<T> reading, Runnable discard) {
     if (reply.cancelled()) {
+      discard.run();
       return new Attempt.Refused<>(new ConcordException(ErrorCode.CANCELED));
     }
     try {

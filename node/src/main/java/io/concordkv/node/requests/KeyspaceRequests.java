@@ -5,8 +5,11 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
+import io.concordkv.mvcc.browse.BrowsePage;
+import io.concordkv.mvcc.browse.BrowseQuery;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.api.RequestStep;
 
 /// The requests of clients for keys: reads, writes and compactions. Any thread may call it.
 public final class KeyspaceRequests {
@@ -52,6 +55,24 @@ public final class KeyspaceRequests {
       guard.range(query.span(), reply, () -> reads.range(query, serializable, reply));
     } else {
       reads.range(query, serializable, reply);
+    }
+  }
+
+  /// Lists folders and keys, or the versions of a key, under the rules of [#range].
+  public void browse(BrowseQuery query, boolean serializable, Reply<Answer<BrowsePage>> reply) {
+    dispatcher.start(
+        reply,
+        caller -> admission.admit(serializable, caller, () -> page(query, serializable, caller)));
+  }
+
+  private void page(BrowseQuery query, boolean serializable, Reply<Answer<BrowsePage>> caller) {
+    var reply =
+        RequestStep.<BrowsePage>of(
+            caller, page -> caller.done(new Answer<>(headers.of(page.revision()), page)));
+    if (guard.enforced()) {
+      guard.range(query.span(), reply, () -> reads.browse(query, serializable, reply));
+    } else {
+      reads.browse(query, serializable, reply);
     }
   }
 

@@ -41,7 +41,8 @@ final class TestShard implements ShardListener {
   private static final Duration LIMIT = Duration.ofMinutes(1);
 
   private final Simulation simulation;
-  private final SimEnv env;
+  final SimEnv env;
+  LsmEngine engine;
   private ShardStateMachine state;
 
   /// The results of the applied entries, in order.
@@ -50,13 +51,18 @@ final class TestShard implements ShardListener {
   TestShard(Simulation simulation, String name) {
     this.simulation = simulation;
     env = simulation.env(name);
+    engine = openEngine();
     state = open();
+  }
+
+  private LsmEngine openEngine() {
+    return LsmEngine.openDeterministic(env, "state", LsmOptions.DEFAULT);
   }
 
   private ShardStateMachine open() {
     return new ShardStateMachine(
         env,
-        LsmEngine.openDeterministic(env, "state", LsmOptions.DEFAULT),
+        engine,
         new FlushSchedule(50, 1 << 20),
         MvccOptions.DEFAULT,
         WatchOptions.DEFAULT,
@@ -132,6 +138,8 @@ final class TestShard implements ShardListener {
     state.flushAlone();
     until(() -> state.durableIndex() == index());
     state.close();
+    engine = openEngine();
+    engine = openEngine();
     state = open();
     if (index() != log.size()) {
       throw new AssertionError("the state is not that of the last entry");

@@ -1,4 +1,4 @@
-package io.concordkv.mvcc.store;
+package io.concordkv.mvcc;
 
 import io.concordkv.base.ErrorCode;
 

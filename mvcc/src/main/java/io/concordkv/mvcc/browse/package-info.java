@@ -1,0 +1,6 @@
+/// Queries and results for tools that browse a keyspace: the folders and keys below a prefix, and
+/// the versions of a key. `store.FrozenKeyspace` runs them.
+@NullMarked
+package io.concordkv.mvcc.browse;
+
+import org.jspecify.annotations.NullMarked;

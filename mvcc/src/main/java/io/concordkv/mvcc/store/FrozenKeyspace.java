@@ -1,0 +1,95 @@
+package io.concordkv.mvcc.store;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.mvcc.browse.BrowsePage;
+import io.concordkv.mvcc.browse.BrowseQuery;
+import io.concordkv.mvcc.browse.ListingQuery;
+import io.concordkv.mvcc.browse.ListingScan;
+import io.concordkv.mvcc.browse.PageSpace;
+import io.concordkv.mvcc.browse.VersionsQuery;
+import io.concordkv.mvcc.index.LiveView;
+import io.concordkv.storage.engine.KeyRange;
+import io.concordkv.storage.engine.Order;
+import io.concordkv.storage.engine.View;
+import java.util.ArrayList;
+
+/// A keyspace at one point in time, for queries on a worker. Freezing takes O(1). It holds a view
+/// of the engine until it is read or closed.
+public final class FrozenKeyspace implements AutoCloseable {
+  private final LiveView live;
+  private final View view;
+  private final KeyspaceFormat format;
+  private final KeyspaceFormat.Meta meta;
+
+  FrozenKeyspace(LiveView live, View view, KeyspaceFormat format, KeyspaceFormat.Meta meta) {
+    this.live = live;
+    this.view = view;
+    this.format = format;
+    this.meta = meta;
+  }
+
+  /// Reads one page and closes this object. The page takes at most `mostBytes` of memory.
+  ///
+  /// Throws [ConcordException]: compacted or future revision, or a first row above `mostBytes`.
+  public BrowsePage read(BrowseQuery query, long mostBytes) {
+    try (view) {
+      return page(query, mostBytes);
+    }
+  }
+
+  private BrowsePage page(BrowseQuery query, long mostBytes) {
+    var wrong = RangeArrangement.wrong(query.range(), meta.revision(), meta.compactRevision());
+    if (wrong != null) {
+      throw new ConcordException(wrong);
+    }
+    long revision = query.revision() > 0 ? query.revision() : meta.revision();
+    var space = new PageSpace(mostBytes);
+    return switch (query) {
+      case ListingQuery listing -> {
+        var scan = new ListingScan(listing, space, meta.revision());
+        if (revision == meta.revision()) {
+          yield scan.latest(live);
+        }
+        new VersionReader(view, format)
+            .forEach(
+                query.span(),
+                revision,
+                (at, version) -> scan.add(at.key(), version.summary(at.main(), Bytes.EMPTY)));
+        yield scan.result();
+      }
+      case VersionsQuery versions -> versions(versions, revision, space);
+    };
+  }
+
+  /// The versions of a key are adjacent rows. Rows that only await their purge are left out, so all
+  /// members give the same answer.
+  private BrowsePage versions(VersionsQuery query, long revision, PageSpace space) {
+    long compacted = meta.compactRevision();
+    var found = new ArrayList<BrowsePage.Version>();
+    var rows = new KeyRange(format.dataSeek(query.key(), revision), format.dataPast(query.key()));
+    boolean more = false;
+    try (var cursor = view.scan(rows, Order.ASCENDING)) {
+      for (long newer = Long.MAX_VALUE; newer > compacted && cursor.next(); ) {
+        long main = format.readDataKey(cursor.key()).main();
+        var stored = format.readVersion(cursor.value());
+        if (main < newer && (main >= compacted || !stored.tombstone())) {
+          var value = query.values() ? stored.value() : Bytes.EMPTY;
+          more = found.size() == query.limit() || !space.take(value.length());
+          if (more) {
+            break;
+          }
+          found.add(stored.summary(main, value.detached()));
+        }
+        newer = main;
+      }
+    }
+    return new BrowsePage.Versions(meta.revision(), found, more, compacted);
+  }
+
+  /// Call it in place of [#read].
+  @Override
+  public void close() {
+    view.close();
+  }
+}
