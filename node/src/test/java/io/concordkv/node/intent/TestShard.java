@@ -139,7 +139,6 @@ final class TestShard implements ShardListener {
     until(() -> state.durableIndex() == index());
     state.close();
     engine = openEngine();
-    engine = openEngine();
     state = open();
     if (index() != log.size()) {
       throw new AssertionError("the state is not that of the last entry");
