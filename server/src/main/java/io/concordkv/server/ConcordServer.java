@@ -16,6 +16,7 @@ import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.keyspace.KnownMembers;
 import io.concordkv.server.keyspace.SelectedKeyspace;
+import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.LimitTrailer;
 import io.concordkv.server.metrics.CallCounts;
 import io.concordkv.server.metrics.MetricsPage;
@@ -208,6 +209,11 @@ public final class ConcordServer implements AutoCloseable {
       builder.withChildOption(ChannelOption.SO_KEEPALIVE, null);
     }
     return builder;
+  }
+
+  /// The methods of the default keyspace.
+  LocalMethods methods() {
+    return services.methods();
   }
 
   /// The port of the first listen address that has one.

@@ -5,6 +5,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.server.call.LateCalls;
 import io.concordkv.server.call.RequestMessages;
 import io.concordkv.server.http.HttpExchange;
+import io.concordkv.server.http.HttpFront;
 import io.concordkv.server.http.HttpMessage;
 import io.concordkv.server.keyspace.ExclusivePort;
 import io.concordkv.server.keyspace.HostedKeyspaces;
@@ -19,6 +20,7 @@ import io.grpc.HandlerRegistry;
 import io.grpc.ServerMethodDefinition;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
@@ -194,13 +196,25 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
     }
     var name = keyspaces.name(selector.select(header, listen, host), headers.get(ShardName.HEADER));
     if (name.equals(KeyspaceSelector.DEFAULT) || keyspaces.find(name) != null) {
-      handlers(name).http().serve(exchange);
+      front(name, listen).serve(exchange);
     } else {
       keyspaces.search(
           name,
-          () -> handlers(name).http().serve(exchange),
+          () -> front(name, listen).serve(exchange),
           refused -> refusal(refused.code()).http().serve(exchange));
     }
+  }
+
+  /// At an exclusive port, the gateway checks the keyspaces in requests, as gRPC does.
+  private HttpFront front(String name, String listen) {
+    var front = handlers(name).http();
+    var exclusive = portRefusal(listen);
+    return exclusive == null
+        ? front
+        : front.guarded(method -> {
+          var refused = exclusive.methods().find(method.getMethodDescriptor().getFullMethodName());
+          return ExclusivePort.guard(method, Objects.requireNonNull(refused), listen, messages);
+        });
   }
 
   private static @Nullable String header(HttpMessage request) {

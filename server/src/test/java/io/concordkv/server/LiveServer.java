@@ -7,6 +7,8 @@ import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
+import io.concordkv.server.audit.AuditLog;
+import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.metrics.MeasuredEnv;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Receiver;
@@ -29,6 +31,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /// A node and its server, in this process.
 public final class LiveServer implements AutoCloseable {
@@ -54,8 +57,18 @@ public final class LiveServer implements AutoCloseable {
   /// Starts both and waits until the node is ready.
   public static LiveServer open(
       Path directory, NodeConfig config, UnaryOperator<ServerConfig.Builder> change) {
+    return open(directory, config, change, null);
+  }
+
+  /// @param audit the caller closes it
+  static LiveServer open(
+      Path directory,
+      NodeConfig config,
+      UnaryOperator<ServerConfig.Builder> change,
+      @Nullable AuditLog audit) {
     var members = Map.of(NAME, List.of(PEER_URL));
-    return start(directory, config, change, NAME, members, (_, _) -> new SilentTransport()).ready();
+    return start(directory, config, change, audit, NAME, members, (_, _) -> new SilentTransport())
+        .ready();
   }
 
   /// Starts a cluster of two members, and waits until they are ready.
@@ -112,7 +125,8 @@ public final class LiveServer implements AutoCloseable {
     var started =
         members.keySet().stream()
             .map(name ->
-                start(directory.resolve(name), config, same -> same, name, members, transport))
+                start(
+                    directory.resolve(name), config, same -> same, null, name, members, transport))
             .toList();
     return started.stream().map(LiveServer::ready).toList();
   }
@@ -128,13 +142,20 @@ public final class LiveServer implements AutoCloseable {
   static LiveServer withoutQuorum(Path directory, UnaryOperator<ServerConfig.Builder> change) {
     var members = Map.of(NAME, List.of(PEER_URL), "absent", List.of(OTHER_PEER_URL));
     return start(
-        directory, NodeConfig.DEFAULT, change, NAME, members, (_, _) -> new SilentTransport());
+        directory,
+        NodeConfig.DEFAULT,
+        change,
+        null,
+        NAME,
+        members,
+        (_, _) -> new SilentTransport());
   }
 
   private static LiveServer start(
       Path directory,
       NodeConfig config,
       UnaryOperator<ServerConfig.Builder> change,
+      @Nullable AuditLog audit,
       String name,
       Map<String, List<String>> members,
       BiFunction<Long, Scheduler, Transport> transport) {
@@ -155,7 +176,7 @@ public final class LiveServer implements AutoCloseable {
                     measured, config, bootstrap, (id, _, _) -> transport.apply(id, env.loop()))));
     try {
       var node = opened.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
-      return new LiveServer(env, node, ConcordServer.open(node, edge, loop), loop);
+      return new LiveServer(env, node, ConcordServer.open(node, edge, loop, audit), loop);
     } catch (ExecutionException | TimeoutException e) {
       throw new IllegalStateException(e);
     } catch (InterruptedException e) {
@@ -180,6 +201,10 @@ public final class LiveServer implements AutoCloseable {
 
   public Node node() {
     return node;
+  }
+
+  LocalMethods methods() {
+    return server.methods();
   }
 
   public int port() {

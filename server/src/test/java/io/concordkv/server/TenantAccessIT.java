@@ -372,6 +372,18 @@ final class TenantAccessIT {
     assertThat(jsonPut(server.port("ported"), "other").statusCode()).isEqualTo(403);
     assertThat(jsonPut(server.port("ported"), "ported").statusCode()).isEqualTo(200);
     try (var client = HttpClient.newHttpClient()) {
+      for (var named : Map.of("ported", 200, "other", 403).entrySet()) {
+        var read =
+            HttpRequest.newBuilder(
+                    URI.create(
+                        "http://127.0.0.1:" + server.port("ported") + "/v3/concordkv/store/read"))
+                .POST(
+                    HttpRequest.BodyPublishers.ofString(
+                        "{\"ranges\":[{\"keyspace\":\"%s\",\"key\":\"aw==\"}]}"
+                            .formatted(named.getKey())));
+        assertThat(client.send(read.build(), HttpResponse.BodyHandlers.discarding()).statusCode())
+            .isEqualTo(named.getValue());
+      }
       for (var path : Map.of("/health", 200, "/metrics", 403).entrySet()) {
         var request =
             HttpRequest.newBuilder(

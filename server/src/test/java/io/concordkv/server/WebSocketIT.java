@@ -111,6 +111,26 @@ final class WebSocketIT {
   }
 
   @Test
+  void a_stream_with_one_request_starts_while_the_socket_is_open() throws InterruptedException {
+    var _ = call("/v3/concordkv/keyspaces/create", "{\"name\":\"wide\",\"shards\":2}");
+    var messages = new Messages();
+    var watch = connect("/v3/concordkv/store/watch", messages, PAGE);
+    watch.sendText("{\"range\":{\"keyspace\":\"wide\",\"key\":\"YQ==\"}}", true).join();
+    assertThat(messages.next()).contains("\"cursor\"");
+    var _ =
+        call(
+            "/v3/concordkv/store/commit",
+            "{\"idempotency_key\":\"AAAAAAAAAAAAAAAAAAAAAA==\","
+                + "\"writes\":[{\"keyspace\":\"wide\",\"put\":{\"key\":\"YQ==\"}}]}");
+    var next = messages.next();
+    while (!next.contains("\"events\"")) {
+      assertThat(next).contains("\"cursor\"");
+      next = messages.next();
+    }
+    watch.abort();
+  }
+
+  @Test
   void long_requests_and_answers_are_one_message_each() throws InterruptedException {
     var value = "long".repeat(200_000);
     assertThat(put("long", value)).startsWith("{\"header\":{");

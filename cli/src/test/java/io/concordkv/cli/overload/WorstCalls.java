@@ -37,7 +37,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /// The most expensive calls of each method, for a keyspace with the data of [SmallMembers].
 ///
@@ -68,21 +67,6 @@ final class WorstCalls {
       this(requests, unread, false);
     }
   }
-
-  /// The methods whose requests and answers are small, except for texts and lists of the request.
-  private static final String SHAPES_ONLY =
-      """
-      KV/Compact Lease/LeaseGrant Lease/LeaseRevoke Cluster/MemberAdd Cluster/MemberRemove
-      Cluster/MemberUpdate Cluster/MemberList Cluster/MemberPromote Maintenance/Alarm
-      Maintenance/Status Maintenance/MoveLeader Maintenance/Downgrade Auth/AuthEnable
-      Auth/AuthDisable Auth/AuthStatus Auth/Authenticate Auth/UserAdd Auth/UserGet Auth/UserDelete
-      Auth/UserChangePassword Auth/UserGrantRole Auth/UserRevokeRole Auth/RoleAdd Auth/RoleDelete
-      Auth/RoleRevokePermission Election/Proclaim Election/Resign Lock/Unlock Health/Check
-      Health/List Members/Replace Placement/ListNodes Placement/AlterNode Placement/ListShards
-      Placement/MoveReplica Placement/Balance Snapshots/Save Store/Release Store/ListTransactions
-      Store/Identify Keyspaces/Create Keyspaces/List Keyspaces/Alter Keyspaces/Compact
-      Keyspaces/Drop Keyspaces/ResetRoot
-      """;
 
   private WorstCalls() {}
 
@@ -147,8 +131,8 @@ final class WorstCalls {
     return stored ? LARGE.substring(0, STORED_KEY_BYTES) : LARGE;
   }
 
-  /// The valid calls of a method; null if nobody has considered the method.
-  static @Nullable List<Call> of(String method) {
+  /// The valid calls of a method. A method with small answers needs none.
+  static List<Call> of(String method) {
     return switch (method) {
       case "KV/RangeStream" ->
           List.of(
@@ -239,7 +223,7 @@ final class WorstCalls {
           List.of(unread(300, StatusRequest.newBuilder()));
       case "Maintenance/Hash", "Maintenance/HashKV", "Maintenance/Defragment" ->
           List.of(unread(0, StatusRequest.newBuilder()));
-      default -> List.of(SHAPES_ONLY.split("\\s+")).contains(method) ? List.of() : null;
+      default -> List.of();
     };
   }
 

@@ -5,6 +5,7 @@ import io.concordkv.node.api.Caller;
 import io.concordkv.proto.v1.IdentifyResponse;
 import io.concordkv.server.secure.ClientCertificate;
 import io.concordkv.server.secure.PassedClient;
+import io.concordkv.server.spec.MethodSpec;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -12,39 +13,11 @@ import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Writes the log entries of one gRPC call: one for each request and each keyspace that it names,
 /// when its outcome is known.
 public final class AuditedCall {
-  private static final Set<String> READS =
-      Set.of(
-          "Range",
-          "RangeStream",
-          "Txn",
-          "Watch",
-          "LeaseKeepAlive",
-          "LeaseTimeToLive",
-          "LeaseLeases",
-          "MemberList",
-          "Status",
-          "Hash",
-          "HashKV",
-          "Snapshot",
-          "AuthStatus",
-          "UserGet",
-          "UserList",
-          "RoleGet",
-          "RoleList",
-          "Leader",
-          "Observe",
-          "Check",
-          "List",
-          "Read",
-          "Identify",
-          "Authenticate");
-
   private static final Attributes.Key<AuditedCall> KEY =
       Attributes.Key.create("io.concordkv.audited-call");
 
@@ -66,13 +39,16 @@ public final class AuditedCall {
   private final @Nullable AuditedCall outer;
 
   private final String method;
-  private final String shortName;
+  private final MethodSpec<?, ?> spec;
   private final boolean stream;
-  private final ArrayDeque<Map<String, AuditedRequest>> open = new ArrayDeque<>();
+  private final ArrayDeque<Request> open = new ArrayDeque<>();
   private final CallUsers users;
   private volatile boolean byClusterRoot;
   private boolean answered;
   private long revision;
+
+  /// @param parts the request by keyspace
+  private record Request(Map<String, AuditedRequest> parts, boolean writes) {}
 
   /// @param keyspace empty: the default one
   public AuditedCall(AuditLog log, ServerCall<?, ?> call, String keyspace) {
@@ -91,13 +67,8 @@ public final class AuditedCall {
     this.call = call;
     var full = call.getMethodDescriptor().getFullMethodName();
     method = full.substring(full.indexOf('.') + 1);
-    shortName = full.substring(full.indexOf('/') + 1);
+    spec = MethodSpec.of(call.getMethodDescriptor());
     stream = !call.getMethodDescriptor().getType().clientSendsOneMessage();
-  }
-
-  /// Health checks are never logged.
-  public static boolean covers(String fullMethodName) {
-    return !fullMethodName.startsWith("grpc.health");
   }
 
   /// `caller` will know the user once the node has checked the credentials.
@@ -132,7 +103,7 @@ public final class AuditedCall {
 
   public synchronized void received(Object request) {
     if (request instanceof Message message && open.size() < MAX_OPEN && !asksForProgress(message)) {
-      open.add(AuditedRequest.parts(message, keyspace));
+      open.add(new Request(AuditedRequest.parts(spec, message, keyspace), spec.isWrite(message)));
     }
   }
 
@@ -212,11 +183,9 @@ public final class AuditedCall {
     return denied ? "denied" : "failed";
   }
 
-  /// @param parts the request by keyspace; null: none has arrived
-  private void write(@Nullable Map<String, AuditedRequest> parts, String decision, String error) {
-    boolean writes =
-        !READS.contains(shortName)
-            || (parts != null && parts.values().stream().anyMatch(AuditedRequest::writes));
+  /// @param request null: none has arrived
+  private void write(@Nullable Request request, String decision, String error) {
+    boolean writes = request == null ? spec.effect() == MethodSpec.Effect.WRITES : request.writes();
     boolean wanted =
         switch (log.scope()) {
           case ALL -> true;
@@ -227,10 +196,11 @@ public final class AuditedCall {
     if (!wanted || (passedOn && outer != null)) {
       return;
     }
-    if (parts == null) {
+    if (request == null) {
       log.add(outcome(origin(keyspace), decision, error));
       return;
     }
+    var parts = request.parts();
     int number = 0;
     for (var part : parts.entrySet()) {
       var entry = origin(part.getKey());

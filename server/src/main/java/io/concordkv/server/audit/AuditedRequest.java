@@ -4,16 +4,17 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import com.google.protobuf.Message;
-import io.concordkv.proto.v1.KeyRange;
+import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.spec.MethodTrait;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// The parts of a request that the log may contain: key ranges and a fixed list of other fields.
-/// Values, passwords and tokens are never among them.
+/// The parts of a request that the log may contain: key ranges and the fields that its method
+/// names. Values, passwords and tokens are never among them.
 final class AuditedRequest {
   /// Limit of the keyspaces with entries of their own in one request.
   static final int MAX_PARTS = 128;
@@ -23,40 +24,17 @@ final class AuditedRequest {
 
   private static final int MAX_RANGES = 100;
 
-  /// Fields that name the object of a request: leases, members, users, roles.
-  private static final Set<String> DETAILS =
-      Set.of(
-          "ID",
-          "TTL",
-          "name",
-          "user",
-          "role",
-          "revision",
-          "action",
-          "alarm",
-          "memberID",
-          "targetID",
-          "version",
-          "peerURLs",
-          "isLearner",
-          "closed",
-          "permType",
-          "start_revision",
-          "watch_id");
-
-  /// Services whose `name` is a key.
-  private static final Set<String> NAMED_KEYS =
-      Set.of("v3lockpb.LockRequest", "v3electionpb.CampaignRequest", "v3electionpb.LeaderRequest");
-
+  private final List<String> fields;
   private final List<String> ranges = new ArrayList<>();
   private final AuditJson details = new AuditJson();
   private int more;
-  private boolean writes;
 
-  private AuditedRequest() {}
+  private AuditedRequest(MethodSpec<?, ?> method) {
+    fields = method.auditedFields();
+  }
 
-  static AuditedRequest of(Message request) {
-    var audited = new AuditedRequest();
+  static AuditedRequest of(MethodSpec<?, ?> method, Message request) {
+    var audited = new AuditedRequest(method);
     audited.visit(request);
     return audited;
   }
@@ -65,32 +43,29 @@ final class AuditedRequest {
   /// part.
   ///
   /// @param selected the keyspace of the call
-  static Map<String, AuditedRequest> parts(Message request, String selected) {
+  static Map<String, AuditedRequest> parts(
+      MethodSpec<?, ?> method, Message request, String selected) {
     var parts = new LinkedHashMap<String, AuditedRequest>();
-    if (request.getDescriptorForType().getFile().equals(KeyRange.getDescriptor().getFile())) {
-      divide(request, selected, parts);
+    if (method.has(MethodTrait.NAMES_KEYSPACES)) {
+      divide(method, request, selected, parts);
     }
-    return parts.isEmpty() ? Map.of(selected, of(request)) : parts;
+    return parts.isEmpty() ? Map.of(selected, of(method, request)) : parts;
   }
 
-  private static void divide(Object value, String selected, Map<String, AuditedRequest> parts) {
+  private static void divide(
+      MethodSpec<?, ?> method, Object value, String selected, Map<String, AuditedRequest> parts) {
     if (value instanceof List<?> all) {
-      all.forEach(each -> divide(each, selected, parts));
+      all.forEach(each -> divide(method, each, selected, parts));
     } else if (value instanceof Message message) {
       var field = message.getDescriptorForType().findFieldByName("keyspace");
       if (field != null && message.getField(field) instanceof String named) {
         var name = named.isEmpty() ? selected : named;
         var part = parts.size() < MAX_PARTS || parts.containsKey(name) ? name : OTHERS;
-        parts.computeIfAbsent(part, _ -> new AuditedRequest()).visit(message);
+        parts.computeIfAbsent(part, _ -> new AuditedRequest(method)).visit(message);
       } else {
-        message.getAllFields().values().forEach(each -> divide(each, selected, parts));
+        message.getAllFields().values().forEach(each -> divide(method, each, selected, parts));
       }
     }
-  }
-
-  /// Whether a transaction has an operation that writes.
-  boolean writes() {
-    return writes;
   }
 
   void writeTo(AuditJson entry) {
@@ -108,7 +83,6 @@ final class AuditedRequest {
 
   private void visit(Message message) {
     var type = message.getDescriptorForType();
-    writes |= type.getName().equals("PutRequest") || type.getName().equals("DeleteRangeRequest");
     var key = type.findFieldByName("key");
     if (key != null && key.getJavaType() == JavaType.BYTE_STRING) {
       range(message, key, type.findFieldByName("range_end"));
@@ -121,11 +95,9 @@ final class AuditedRequest {
         } else {
           visit((Message) field.getValue());
         }
-      } else if (DETAILS.contains(descriptor.getName())) {
+      } else if (fields.contains(descriptor.getName())) {
         if (field.getValue() instanceof ByteString bytes) {
-          if (NAMED_KEYS.contains(type.getFullName())) {
-            add("{\"key\":" + AuditJson.key(bytes) + "}");
-          }
+          add("{\"key\":" + AuditJson.key(bytes) + "}");
         } else {
           detail(descriptor, field.getValue());
         }
@@ -139,6 +111,13 @@ final class AuditedRequest {
     }
     if (value instanceof Number number && !field.isRepeated()) {
       details.raw(field.getName(), Long.toUnsignedString(number.longValue()));
+    } else if (field.getJavaType() == JavaType.LONG && value instanceof List<?> numbers) {
+      details.raw(
+          field.getName(),
+          numbers.stream()
+              .limit(MAX_RANGES)
+              .map(each -> Long.toUnsignedString((Long) each))
+              .collect(Collectors.joining(",", "[", "]")));
     } else {
       details.text(field.getName(), value.toString());
     }

@@ -1,16 +1,17 @@
 package io.concordkv.server.audit;
 
 import com.google.protobuf.Message;
+import io.concordkv.server.spec.MethodSpec;
 
-/// Describes a request in logs: its keys and ranges, and a fixed list of other fields. Values,
+/// Describes a request in logs: its keys and ranges, and the audited fields of its method. Values,
 /// passwords and tokens are never among them.
 public final class RequestKeys {
   private RequestKeys() {}
 
   /// Returns a JSON object.
-  public static String of(Message request) {
+  public static String of(MethodSpec<?, ?> method, Message request) {
     var json = new AuditJson();
-    AuditedRequest.of(request).writeTo(json);
+    AuditedRequest.of(method, request).writeTo(json);
     return "{" + json + "}";
   }
 }

@@ -3,6 +3,8 @@ package io.concordkv.server.call;
 import io.concordkv.node.api.Caller;
 import io.concordkv.server.audit.AuditLog;
 import io.concordkv.server.audit.AuditedCall;
+import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.spec.MethodTrait;
 import io.grpc.Attributes;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -45,7 +47,7 @@ public final class AuditedCalls implements ServerInterceptor {
       @Nullable AuditLog log,
       String keyspace,
       @Nullable RequestMessages messages) {
-    return log == null || !AuditedCall.covers(service.getServiceDescriptor().getName())
+    return log == null
         ? service
         : ServerInterceptors.intercept(service, new AuditedCalls(log, keyspace, messages));
   }
@@ -69,6 +71,9 @@ public final class AuditedCalls implements ServerInterceptor {
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    if (MethodSpec.of(call.getMethodDescriptor()).has(MethodTrait.NOT_AUDITED)) {
+      return next.startCall(call, headers);
+    }
     var refusal = log.refusal();
     if (refusal != null) {
       call.close(Status.UNAVAILABLE.withDescription(refusal), new Metadata());

@@ -27,7 +27,7 @@ public final class RefusedCalls {
     kept.getMethods().forEach(merged::addMethod);
     for (var method : service.getMethods()) {
       if (kept.getMethod(method.getMethodDescriptor().getFullMethodName()) == null) {
-        merged.addMethod(refused(method, why));
+        merged.addMethod(one(method, why));
       }
     }
     return merged.build();
@@ -37,8 +37,7 @@ public final class RefusedCalls {
     return service.getServiceDescriptor().getName();
   }
 
-  private static <Q, A> ServerMethodDefinition<Q, A> refused(
-      ServerMethodDefinition<Q, A> method, Status why) {
+  static <Q, A> ServerMethodDefinition<Q, A> one(ServerMethodDefinition<Q, A> method, Status why) {
     return ServerMethodDefinition.create(
         method.getMethodDescriptor(),
         (call, _) -> {

@@ -1,20 +1,14 @@
 package io.concordkv.server.call;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.Descriptors.Descriptor;
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.MessageLite;
-import com.google.protobuf.Parser;
-import io.concordkv.server.auth.CallPermission;
-import io.concordkv.server.auth.CallPermissions;
+import com.google.protobuf.Message;
 import io.concordkv.server.memory.KeyspaceMemory;
-import io.grpc.MethodDescriptor;
+import io.concordkv.server.spec.MethodSpec;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import java.util.function.Consumer;
 
-/// Builds a service definition from its methods. Each method keeps its name and the encoding of its
-/// answers; [RequestParser] parses its requests.
+/// Builds a service definition from the description and the handler of each method. A method keeps
+/// its name and the encoding of its answers; [RequestParser] parses its requests.
 public final class ServiceBuilder {
   private final ServerServiceDefinition.Builder service;
   private final LeaderRule leaderRule;
@@ -41,72 +35,35 @@ public final class ServiceBuilder {
     this.limitBytes = limitBytes;
   }
 
-  public <Q extends MessageLite, A> ServiceBuilder unary(
-      MethodDescriptor<Q, A> method, Parser<Q> parser, UnaryMethod.Method<Q, A> run) {
-    return unary(method, parser, _ -> {}, run);
+  public <Q extends Message, A> ServiceBuilder unary(
+      MethodSpec<Q, A> spec, UnaryMethod.Method<Q, A> run) {
+    return unary(spec, _ -> {}, run);
   }
 
-  /// As [#unary(MethodDescriptor, Parser, Unary.Method)]. `check` throws
+  /// As [#unary(MethodSpec, UnaryMethod.Method)]. `check` throws
   /// [io.concordkv.base.ConcordException] to refuse a request before its sender is known.
-  public <Q extends MessageLite, A> ServiceBuilder unary(
-      MethodDescriptor<Q, A> method,
-      Parser<Q> parser,
-      Consumer<Q> check,
-      UnaryMethod.Method<Q, A> run) {
+  public <Q extends Message, A> ServiceBuilder unary(
+      MethodSpec<Q, A> spec, Consumer<Q> check, UnaryMethod.Method<Q, A> run) {
     return add(
-        method,
-        parser,
+        spec,
         new UnaryMethod<>(
-            run,
-            leaderRule,
-            memberTypeRule,
-            permissionRule,
-            permission(method),
-            check,
-            memory,
-            slowCalls));
+            spec, run, leaderRule, memberTypeRule, permissionRule, check, memory, slowCalls));
   }
 
-  private static CallPermission permission(MethodDescriptor<?, ?> method) {
-    return CallPermissions.of(method.getFullMethodName());
+  public <Q extends Message, A> ServiceBuilder stream(
+      MethodSpec<Q, A> spec, ServerCallHandler<ReceivedMessage<Q>, A> handler) {
+    var guarded =
+        new StreamMemory<>(memory.of(spec), permissionRule.guard(spec.permission(), handler));
+    return add(spec, memberTypeRule.guard(spec.members(), guarded));
   }
 
-  public <Q extends MessageLite, A> ServiceBuilder stream(
-      MethodDescriptor<Q, A> method,
-      Parser<Q> parser,
-      ServerCallHandler<ReceivedMessage<Q>, A> handler) {
-    return add(method, parser, memberTypeRule.guard(guarded(method, handler), false));
-  }
-
-  /// As [#stream], for a stream that learners serve, too.
-  public <Q extends MessageLite, A> ServiceBuilder learnerStream(
-      MethodDescriptor<Q, A> method,
-      Parser<Q> parser,
-      ServerCallHandler<ReceivedMessage<Q>, A> handler) {
-    return add(method, parser, memberTypeRule.guard(guarded(method, handler), true));
-  }
-
-  private <Q, A> ServerCallHandler<ReceivedMessage<Q>, A> guarded(
-      MethodDescriptor<Q, A> method, ServerCallHandler<ReceivedMessage<Q>, A> handler) {
-    return new StreamMemory<>(memory.of(method), permissionRule.guard(permission(method), handler));
-  }
-
-  private <Q extends MessageLite, A> ServiceBuilder add(
-      MethodDescriptor<Q, A> method,
-      Parser<Q> parser,
-      ServerCallHandler<ReceivedMessage<Q>, A> handler) {
-    var requests = new RequestParser<>(parser, type(parser), limitBytes, memory.requests());
-    service.addMethod(method.toBuilder(requests, method.getResponseMarshaller()).build(), handler);
+  private <Q extends Message, A> ServiceBuilder add(
+      MethodSpec<Q, A> spec, ServerCallHandler<ReceivedMessage<Q>, A> handler) {
+    var type = spec.getMethodDescriptor().getInputType();
+    var requests = new RequestParser<>(spec.parser(), type, limitBytes, memory.requests());
+    var method = spec.method().toBuilder(requests, spec.method().getResponseMarshaller());
+    service.addMethod(method.setSchemaDescriptor(spec).build(), handler);
     return this;
-  }
-
-  private static Descriptor type(Parser<?> parser) {
-    try {
-      return ((com.google.protobuf.Message) parser.parseFrom(ByteString.EMPTY))
-          .getDescriptorForType();
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("the empty message is valid for every type", e);
-    }
   }
 
   public ServerServiceDefinition build() {

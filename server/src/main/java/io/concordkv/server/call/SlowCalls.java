@@ -3,6 +3,7 @@ package io.concordkv.server.call;
 import com.google.protobuf.Message;
 import io.concordkv.node.api.RequestDelay;
 import io.concordkv.server.audit.RequestKeys;
+import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.wire.SlowCallRules;
 import io.grpc.Status;
 import java.net.SocketAddress;
@@ -36,17 +37,19 @@ public final class SlowCalls {
   /// Returns the measurement of a call that starts now.
   ///
   /// @param request null if the log may not contain any of it
-  Measured start(@Nullable Message request) {
-    return new Measured(request);
+  Measured start(MethodSpec<?, ?> method, @Nullable Message request) {
+    return new Measured(method, request);
   }
 
   /// One call. Its delays are reported on the node's loop, its end on any thread.
   final class Measured {
     private final long startNanos = System.nanoTime();
+    private final MethodSpec<?, ?> method;
     private final @Nullable Message request;
     private @Nullable EnumMap<RequestDelay, Long> delays;
 
-    private Measured(@Nullable Message request) {
+    private Measured(MethodSpec<?, ?> method, @Nullable Message request) {
+      this.method = method;
       this.request = request;
     }
 
@@ -60,7 +63,7 @@ public final class SlowCalls {
       delays = all;
     }
 
-    void end(String method, @Nullable SocketAddress client, boolean cancelled, Status status) {
+    void end(@Nullable SocketAddress client, boolean cancelled, Status status) {
       long took = System.nanoTime() - startNanos;
       var known = delays;
       boolean slow =
@@ -74,7 +77,7 @@ public final class SlowCalls {
   }
 
   private void report(
-      String method,
+      MethodSpec<?, ?> method,
       @Nullable SocketAddress client,
       Status.Code status,
       long took,
@@ -93,14 +96,17 @@ public final class SlowCalls {
     }
     LOG.warn(
         "slow request method={} took={}{} status={} client={}{}",
-        method,
+        method.name(),
         millis(took),
         delays == null ? "" : steps(delays),
         status,
         client,
         request == null
             ? ""
-            : " bytes=" + request.getSerializedSize() + " request=" + RequestKeys.of(request));
+            : " bytes="
+                + request.getSerializedSize()
+                + " request="
+                + RequestKeys.of(method, request));
   }
 
   private static String steps(Map<RequestDelay, Long> delays) {

@@ -8,10 +8,10 @@ import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestDelay;
 import io.concordkv.node.requests.AnswerMemory;
-import io.concordkv.proto.etcdserverpb.KVGrpc;
-import io.concordkv.proto.v1.ReadResponse;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.spec.MethodTrait;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
@@ -80,8 +80,7 @@ public final class UnaryCall<A> extends Caller {
 
   private void measure(Status status) {
     var client = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-    measured.end(
-        call.getMethodDescriptor().getFullMethodName(), client, call.isCancelled(), status);
+    measured.end(client, call.isCancelled(), status);
   }
 
   /// Whether the client has ended the call, or its deadline has passed.
@@ -118,17 +117,17 @@ public final class UnaryCall<A> extends Caller {
   /// Counts a large answer until it has left. Answers with pairs are counted from their read on.
   /// Returns false if it has refused the call.
   private boolean hold(MessageLite message) {
-    var method = call.getMethodDescriptor();
     long bytes = message.getSerializedSize();
-    if (bytes <= AnswerMemory.SMALL_BYTES
-        || KVGrpc.SERVICE_NAME.equals(method.getServiceName())
-        || message instanceof ReadResponse
-        || message instanceof io.concordkv.proto.v1.LockResponse) {
+    if (bytes <= AnswerMemory.SMALL_BYTES) {
+      return true;
+    }
+    var spec = MethodSpec.of(call.getMethodDescriptor());
+    if (spec.has(MethodTrait.RESERVES_ANSWER)) {
       return true;
     }
     var held = memory.answers().open();
     whenSent(held::close);
-    if (!KeyspaceMemory.onlyReads(method)) {
+    if (spec.effect() != MethodSpec.Effect.READS) {
       held.charge(bytes);
     } else if (!held.tryAdd(bytes)) {
       fail(ErrorStatuses.of(memory.answers().refusal(bytes)));

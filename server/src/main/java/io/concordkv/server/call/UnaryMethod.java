@@ -3,12 +3,11 @@ package io.concordkv.server.call;
 import com.google.protobuf.Message;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.base.budget.MemoryReservation;
-import io.concordkv.proto.etcdserverpb.KVGrpc;
-import io.concordkv.proto.etcdserverpb.LeaseGrpc;
-import io.concordkv.server.auth.CallPermission;
-import io.concordkv.server.auth.CallPermissions;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.spec.MethodTrait;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -22,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /// This is the hot path of the server. It replaces the stub of grpc-java: it needs no observer and
 /// no stream wrapper per call, and it can end a call with an unreadable request with a chosen
 /// status.
-public final class UnaryMethod<Q, A> implements ServerCallHandler<ReceivedMessage<Q>, A> {
+public final class UnaryMethod<Q extends Message, A>
+    implements ServerCallHandler<ReceivedMessage<Q>, A> {
   /// Handles a request. Throws [ConcordException] to refuse it immediately; otherwise it must
   /// complete `call`, on any thread.
   public interface Method<Q, A> {
@@ -32,34 +32,39 @@ public final class UnaryMethod<Q, A> implements ServerCallHandler<ReceivedMessag
   /// One more than a valid call sends, to detect a second message.
   private static final int REQUESTED_MESSAGES = 2;
 
+  private final MethodSpec<Q, A> spec;
   private final Method<Q, A> method;
   private final LeaderRule leaderRule;
   private final MemberTypeRule memberTypeRule;
   private final PermissionRule permissionRule;
-  private final CallPermission permission;
   private final Consumer<Q> check;
   private final KeyspaceMemory memory;
   private final SlowCalls slowCalls;
+  private final MemoryAccount account;
+  private final boolean waits;
+  private final boolean reportsKeys;
 
-  /// @param permission the permission that the method needs
   /// @param check throws [ConcordException] to refuse a request before its sender is known
   UnaryMethod(
+      MethodSpec<Q, A> spec,
       Method<Q, A> method,
       LeaderRule leaderRule,
       MemberTypeRule memberTypeRule,
       PermissionRule permissionRule,
-      CallPermission permission,
       Consumer<Q> check,
       KeyspaceMemory memory,
       SlowCalls slowCalls) {
     this.method = method;
     this.slowCalls = slowCalls;
     this.permissionRule = permissionRule;
-    this.permission = permission;
+    this.spec = spec;
     this.check = check;
     this.leaderRule = leaderRule;
     this.memberTypeRule = memberTypeRule;
     this.memory = memory;
+    account = memory.of(spec);
+    waits = spec.has(MethodTrait.WAITS);
+    reportsKeys = spec.has(MethodTrait.REPORTS_KEYS);
   }
 
   @Override
@@ -108,7 +113,13 @@ public final class UnaryMethod<Q, A> implements ServerCallHandler<ReceivedMessag
           // It may contain a password.
           request = null;
           var unary =
-              new UnaryCall<>(call, headers, bytes, end, slowCalls.start(loggable(value)), memory);
+              new UnaryCall<>(
+                  call,
+                  headers,
+                  bytes,
+                  end,
+                  slowCalls.start(spec, reportsKeys ? value : null),
+                  memory);
           if (admit(memoryBytes, unary)) {
             run(value, unary);
           }
@@ -118,12 +129,10 @@ public final class UnaryMethod<Q, A> implements ServerCallHandler<ReceivedMessag
 
     /// A request beyond the limit is refused before any work is done for it.
     private boolean admit(long requestBytes, UnaryCall<A> unary) {
-      var descriptor = call.getMethodDescriptor();
       // A call that waits has copies of its keys.
-      int copies = KeyspaceMemory.waits(descriptor) ? 3 : 1;
+      int copies = waits ? 3 : 1;
       long bytes =
           KeyspaceMemory.CALL_BYTES + KeyspaceMemory.bytes(headers) + copies * requestBytes;
-      var account = memory.of(descriptor);
       open = account.open();
       boolean admitted = open.tryAdd(bytes);
       if (!admitted) {
@@ -151,7 +160,7 @@ public final class UnaryMethod<Q, A> implements ServerCallHandler<ReceivedMessag
     }
 
     private void run(Q value, UnaryCall<A> unary) {
-      var refusal = memberTypeRule.refusal(value);
+      var refusal = memberTypeRule.refusal(spec.members(value));
       if (refusal != null) {
         unary.fail(refusal);
         return;
@@ -161,9 +170,9 @@ public final class UnaryMethod<Q, A> implements ServerCallHandler<ReceivedMessag
         return;
       }
       try {
-        if (permissionRule.appliesTo(permission)) {
+        if (permissionRule.appliesTo(spec.permission())) {
           check.accept(value);
-          var needed = CallPermissions.of(permission, value);
+          var needed = spec.permission(value);
           permissionRule.admit(needed, unary.handle(_ -> {}), () -> execute(value, unary));
         } else {
           method.run(value, unary);
@@ -171,13 +180,6 @@ public final class UnaryMethod<Q, A> implements ServerCallHandler<ReceivedMessag
       } catch (ConcordException e) {
         unary.fail(ErrorStatuses.of(e));
       }
-    }
-
-    /// Only requests for keys and leases: others may contain passwords.
-    private @Nullable Message loggable(Q value) {
-      var service = call.getMethodDescriptor().getServiceName();
-      boolean plain = KVGrpc.SERVICE_NAME.equals(service) || LeaseGrpc.SERVICE_NAME.equals(service);
-      return plain && value instanceof Message message ? message : null;
     }
 
     private void execute(Q value, UnaryCall<A> unary) {

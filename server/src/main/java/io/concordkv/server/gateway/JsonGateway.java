@@ -10,6 +10,7 @@ import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.server.local.LocalAnswers;
 import io.concordkv.server.local.LocalMethods;
+import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.Attributes;
@@ -20,12 +21,12 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.grpc.StatusException;
-import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,6 +93,19 @@ public final class JsonGateway {
     this.timer = timer;
   }
 
+  private JsonGateway(JsonGateway other, LocalMethods methods) {
+    this.methods = methods;
+    memory = other.memory;
+    bodyLimitBytes = other.bodyLimitBytes;
+    timer = other.timer;
+    counts = other.counts;
+  }
+
+  /// Returns a gateway whose methods have a further check.
+  public JsonGateway guarded(UnaryOperator<ServerMethodDefinition<?, ?>> guard) {
+    return new JsonGateway(this, methods.map(guard));
+  }
+
   /// Counts further calls with `counts`.
   public void countWith(ServerStreamTracer.Factory counts) {
     this.counts = counts;
@@ -99,8 +113,7 @@ public final class JsonGateway {
 
   /// Whether `path` leads to a method that etcd does not have.
   public static boolean isOwn(String path) {
-    var method = GatewayPaths.method(path);
-    return method != null && method.startsWith("concordkv.");
+    return path.startsWith(MethodSpec.OWN_PATHS);
   }
 
   /// Limit of the body of one request.
@@ -142,8 +155,7 @@ public final class JsonGateway {
 
   private void serve(
       GatewayRequest request, Requests requests, GatewayResponse response, MemoryReservation held) {
-    var name = GatewayPaths.method(request.path());
-    var method = name == null ? null : methods.find(name);
+    var method = methods.at(request.path());
     if (method == null) {
       held.close();
       GatewayErrors.send(response, Status.NOT_FOUND.withDescription("Not Found"));
@@ -172,19 +184,23 @@ public final class JsonGateway {
         var answers = new LocalAnswers()) {
       response.whenGone(answers::close);
       limitTime(answers, CallMetadata.timeout(request));
-      var type = requestType(method);
-      var first = unary ? requests.next(type, admit) : null;
+      var type = MethodSpec.of(method.getMethodDescriptor()).getMethodDescriptor().getInputType();
+      boolean single = method.getMethodDescriptor().getType().clientSendsOneMessage();
+      var first = single ? requests.next(type, admit) : null;
       answers.start(methods, name, metadata, connection(request));
-      if (unary) {
+      if (single) {
         var message = first == null ? DynamicMessage.getDefaultInstance(type) : first;
         received(count, message);
         answers.send(message);
         answers.halfClose();
+      } else {
+        var _ = Thread.startVirtualThread(() -> send(requests, type, admit, answers, count));
+      }
+      if (unary) {
         var answer = sent(count, answers.next());
         ended(end, count, Status.OK);
         json.only(answer);
       } else {
-        var _ = Thread.startVirtualThread(() -> send(requests, type, admit, answers, count));
         while (true) {
           json.next(sent(count, answers.next()));
         }
@@ -284,13 +300,5 @@ public final class JsonGateway {
     } catch (IOException e) {
       LOG.debug("response ended cause={}", e.getMessage());
     }
-  }
-
-  private static Descriptor requestType(ServerMethodDefinition<?, ?> method) {
-    if (method.getMethodDescriptor().getSchemaDescriptor()
-        instanceof ProtoMethodDescriptorSupplier schema) {
-      return schema.getMethodDescriptor().getInputType();
-    }
-    throw new IllegalStateException("no schema of " + method.getMethodDescriptor());
   }
 }

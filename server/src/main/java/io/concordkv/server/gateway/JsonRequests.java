@@ -14,6 +14,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashSet;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -102,7 +104,9 @@ final class JsonRequests {
         throw error(
             nameAt, "error parsing " + raw + ", oneof " + union.getFullName() + " is already set");
       }
-      if (field.isRepeated()) {
+      if (field.isMapField()) {
+        map(message, field, depth);
+      } else if (field.isRepeated()) {
         list(message, field, depth);
       } else {
         var value = value(message, field, depth);
@@ -134,18 +138,71 @@ final class JsonRequests {
         at++;
         continue;
       }
-      if (++elements > MAX_ELEMENTS) {
-        throw new JsonException(
-            "a request may have at most "
-                + MAX_ELEMENTS
-                + " list elements: divide it into several requests");
-      }
+      countElement();
       var value = value(message, field, depth);
       if (value != null) {
         message.addRepeatedField(field, value);
       }
     }
     at++;
+  }
+
+  private void map(Message.Builder message, FieldDescriptor field, int depth) throws JsonException {
+    if (token() != '{') {
+      throw unexpected();
+    }
+    at++;
+    var keyField = field.getMessageType().findFieldByName("key");
+    var valueField = field.getMessageType().findFieldByName("value");
+    Set<Object> seen = new HashSet<>();
+    while (token() != '}') {
+      if (text[at] == ',') {
+        at++;
+        continue;
+      }
+      countElement();
+      var entry = DynamicMessage.newBuilder(field.getMessageType());
+      int keyAt = at;
+      var raw = raw();
+      var key = mapKey(keyField);
+      if (key == null) {
+        throw error(keyAt, "invalid value for " + kind(keyField) + " key: " + raw);
+      }
+      if (!seen.add(key)) {
+        throw error(keyAt, "duplicate map key " + raw);
+      }
+      if (token() == ':') {
+        at++;
+      }
+      var value = value(entry, valueField, depth);
+      if (value != null) {
+        message.addRepeatedField(
+            field, entry.setField(keyField, key).setField(valueField, value).build());
+      }
+    }
+    at++;
+  }
+
+  /// Keys of all types are strings.
+  private @Nullable Object mapKey(FieldDescriptor field) throws JsonException {
+    return switch (field.getJavaType()) {
+      case STRING -> string();
+      case BOOLEAN -> Map.of("true", true, "false", false).get(string());
+      default -> integer(field, text[at]);
+    };
+  }
+
+  private void countElement() throws JsonException {
+    if (++elements > MAX_ELEMENTS) {
+      throw new JsonException(
+          "a request may have at most "
+              + MAX_ELEMENTS
+              + " list elements: divide it into several requests");
+    }
+  }
+
+  private static String kind(FieldDescriptor field) {
+    return field.getType().name().toLowerCase(Locale.ROOT);
   }
 
   /// Returns null for an unknown name of an enum value.
@@ -159,18 +216,19 @@ final class JsonRequests {
     byte first = token();
     int valueAt = at;
     Object value =
-        switch (field.getType()) {
-          case BOOL -> first == 't' ? Boolean.TRUE : first == 'f' ? Boolean.FALSE : null;
+        switch (field.getJavaType()) {
+          case BOOLEAN -> first == 't' ? Boolean.TRUE : first == 'f' ? Boolean.FALSE : null;
           case STRING -> first == '"' ? string() : null;
-          case BYTES -> first == '"' ? bytes() : null;
+          case BYTE_STRING -> first == '"' ? bytes() : null;
           case ENUM -> enumValue(field, first);
-          case INT32, UINT32, INT64, UINT64 -> integer(field, first);
-          default -> throw new IllegalStateException("no such field in the API: " + field);
+          case INT, LONG -> integer(field, first);
+          case FLOAT, DOUBLE -> fraction(field, first);
+          case MESSAGE -> throw new IllegalStateException("not a scalar: " + field);
         };
     at = valueAt;
     if (value == null && !(field.getJavaType() == JavaType.ENUM && first == '"')) {
-      var kind = field.getType().name().toLowerCase(java.util.Locale.ROOT);
-      throw error(at, "invalid value for " + kind + " field " + field.getJsonName() + ": " + raw());
+      throw error(
+          at, "invalid value for " + kind(field) + " field " + field.getJsonName() + ": " + raw());
     }
     skip();
     return value;
@@ -190,13 +248,29 @@ final class JsonRequests {
     var digits = first == '"' ? string() : raw();
     boolean small = field.getJavaType() == JavaType.INT;
     boolean unsigned =
-        field.getType() == FieldDescriptor.Type.UINT64
-            || field.getType() == FieldDescriptor.Type.UINT32;
+        switch (field.getType()) {
+          case UINT32, UINT64, FIXED32, FIXED64 -> true;
+          default -> false;
+        };
     var number = exact(digits, (small ? Integer.SIZE : Long.SIZE) - (unsigned ? 0 : 1));
     if (number == null || (unsigned && number.signum() < 0)) {
       return null;
     }
     return small ? (Object) number.intValue() : (Object) number.longValue();
+  }
+
+  /// Returns null for a number that is too large for the field.
+  private @Nullable Object fraction(FieldDescriptor field, byte first) throws JsonException {
+    var digits = first == '"' ? string() : raw();
+    boolean named = Set.of("NaN", "Infinity", "-Infinity").contains(digits);
+    if (!named && (digits.length() > MAX_NUMBER_LENGTH || !NUMBER.matcher(digits).matches())) {
+      return null;
+    }
+    Number number =
+        field.getJavaType() == JavaType.FLOAT
+            ? (Number) Float.valueOf(digits)
+            : (Number) Double.valueOf(digits);
+    return named || Double.isFinite(number.doubleValue()) ? number : null;
   }
 
   /// Returns the integer that `digits` stand for, or null if that is none of at most `bits` bits.

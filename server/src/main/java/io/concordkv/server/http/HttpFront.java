@@ -3,12 +3,14 @@ package io.concordkv.server.http;
 import io.concordkv.server.gateway.GatewayRequest;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.wire.NetworkLimits;
+import io.grpc.ServerMethodDefinition;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,11 @@ public final class HttpFront {
     this.rules = rules;
     this.gateway = gateway;
     this.paths = paths;
+  }
+
+  /// Returns a front whose gateway adds a check to each method.
+  public HttpFront guarded(UnaryOperator<ServerMethodDefinition<?, ?>> guard) {
+    return gateway == null ? this : new HttpFront(rules, gateway.guarded(guard), paths);
   }
 
   /// Whether the path and the query of `uri` can be decoded.

@@ -1,9 +1,10 @@
 package io.concordkv.server.keyspace;
 
 import com.google.protobuf.Message;
-import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.RequestMessages;
+import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.spec.MethodTrait;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -12,8 +13,8 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
 import java.util.List;
 
-/// Refuses calls of the service `Store` whose messages name another keyspace than that of the port.
-/// It checks them before a call is passed on, since the next member does not know the port.
+/// Refuses calls whose messages name another keyspace than that of the port. It checks them before
+/// a call is passed on, since the next member does not know the port.
 public final class ExclusivePort {
   private static final Status NO_REQUEST =
       Status.INTERNAL.withDescription("Half-closed without a request");
@@ -30,13 +31,13 @@ public final class ExclusivePort {
       String keyspace,
       RequestMessages messages) {
     var descriptor = method.getMethodDescriptor();
-    if (!StoreGrpc.SERVICE_NAME.equals(descriptor.getServiceName())) {
+    if (!MethodSpec.of(descriptor).has(MethodTrait.NAMES_KEYSPACES)) {
       return method;
     }
     @SuppressWarnings("unchecked") // It neither reads nor sends a message.
     var refuse = (ServerCallHandler<Q, A>) refused.getServerCallHandler();
     return method.withServerCallHandler((call, headers) -> {
-      // Each method of the service takes one request. Its handler starts after the check.
+      // Each such method takes one request. Its handler starts after the check.
       call.request(1);
       return new ForwardingServerCallListener<>() {
         private ServerCall.Listener<Q> listener = new ServerCall.Listener<>() {};

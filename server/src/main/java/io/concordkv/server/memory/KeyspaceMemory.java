@@ -3,11 +3,10 @@ package io.concordkv.server.memory;
 import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.spec.MethodTrait;
 import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
-import java.util.Set;
-import java.util.regex.Pattern;
 
 /// The accounts from which the calls to one keyspace reserve. Any thread may call it.
 public final class KeyspaceMemory {
@@ -19,23 +18,6 @@ public final class KeyspaceMemory {
 
   /// Overhead of the name or the value of a header.
   private static final int HEADER_BYTES = 24;
-
-  /// Methods whose calls stay open until the client or another client acts. They use another limit
-  /// than requests, so they cannot keep out the call that ends them.
-  private static final Set<String> WAITING =
-      Set.of(
-          "etcdserverpb.Watch/Watch",
-          "concordkv.v1.Store/Watch",
-          "grpc.health.v1.Health/Watch",
-          "v3electionpb.Election/Observe",
-          "v3electionpb.Election/Campaign",
-          "v3lockpb.Lock/Lock");
-
-  private static final String KEEP_ALIVE = "etcdserverpb.Lease/LeaseKeepAlive";
-
-  private static final Pattern READS =
-      Pattern.compile(
-          ".*/(Range.*|Read|List.*|.*List|.*Get|Leader|LeaseTimeToLive|LeaseLeases|Status|Snapshot)");
 
   private final MemoryBudget budget;
   private final String keyspace;
@@ -77,21 +59,11 @@ public final class KeyspaceMemory {
   }
 
   /// The account for the open calls of a method.
-  public MemoryAccount of(MethodDescriptor<?, ?> method) {
-    if (method.getFullMethodName().equals(KEEP_ALIVE)) {
+  public MemoryAccount of(MethodSpec<?, ?> method) {
+    if (method.has(MethodTrait.RENEWS_LEASES)) {
       return keepAlives;
     }
-    return waits(method) ? watches : requests;
-  }
-
-  /// Whether the calls of a method have no time limit.
-  public static boolean waits(MethodDescriptor<?, ?> method) {
-    return WAITING.contains(method.getFullMethodName());
-  }
-
-  /// Whether a method changes nothing, so that a call can be refused after its execution.
-  public static boolean onlyReads(MethodDescriptor<?, ?> method) {
-    return READS.matcher(method.getFullMethodName()).matches();
+    return method.has(MethodTrait.WAITS) ? watches : requests;
   }
 
   /// The memory of the headers of a call.

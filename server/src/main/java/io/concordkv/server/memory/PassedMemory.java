@@ -6,10 +6,9 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.node.requests.AnswerMemory;
-import io.concordkv.proto.etcdserverpb.KVGrpc;
-import io.concordkv.proto.etcdserverpb.TxnRequest;
+import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.spec.MethodTrait;
 import io.concordkv.server.wire.ErrorStatuses;
-import io.concordkv.server.wire.KvRequests;
 import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -41,6 +40,7 @@ public final class PassedMemory<A> {
 
   private final ServerCall<byte[], A> from;
   private final MethodDescriptor<byte[], A> method;
+  private final MethodSpec<?, ?> spec;
   private final MemoryAccount callAccount;
   private final MemoryAccount answerAccount;
   private final MemoryReservation call;
@@ -52,7 +52,10 @@ public final class PassedMemory<A> {
 
   // Guarded by `this`.
   private long requestBytes;
-  private byte @Nullable [] txn;
+
+  /// The request, if it decides whether the call writes.
+  private byte @Nullable [] deciding;
+
   private long arrivingBytes;
   private long stalls;
   private boolean stalled;
@@ -68,8 +71,9 @@ public final class PassedMemory<A> {
       boolean raw) {
     this.from = from;
     this.method = method;
-    callAccount = memory.of(method);
-    answerAccount = KeyspaceMemory.waits(method) ? memory.watches() : memory.answers();
+    spec = MethodSpec.of(method);
+    callAccount = memory.of(spec);
+    answerAccount = spec.has(MethodTrait.WAITS) ? memory.watches() : memory.answers();
     call = callAccount.open();
     answer = answerAccount.open();
     part = AssembledAnswer.part(from.getAttributes());
@@ -120,8 +124,8 @@ public final class PassedMemory<A> {
 
   /// Holds the latest request.
   private synchronized void request(byte[] message) {
-    if (method.getFullMethodName().equals(KVGrpc.getTxnMethod().getFullMethodName())) {
-      txn = message;
+    if (spec.effect() == MethodSpec.Effect.BY_REQUEST) {
+      deciding = message;
     }
     long more = message.length <= KeyspaceMemory.STREAM_BYTES ? 0 : message.length;
     call.release(requestBytes);
@@ -151,7 +155,7 @@ public final class PassedMemory<A> {
       return;
     }
     var lack = answerAccount.refusal(more);
-    if (KeyspaceMemory.waits(method) && !method.getType().serverSendsOneMessage()) {
+    if (spec.has(MethodTrait.WAITS) && !method.getType().serverSendsOneMessage()) {
       refuse(Status.UNAVAILABLE.withDescription(lack.getMessage()));
     } else if (!onlyReads()) {
       refuse(ErrorStatuses.of(ErrorCode.ANSWER_LEFT_OUT).withCause(lack));
@@ -164,9 +168,9 @@ public final class PassedMemory<A> {
 
   private boolean onlyReads() {
     try {
-      return txn == null
-          ? KeyspaceMemory.onlyReads(method)
-          : KvRequests.onlyReads(TxnRequest.parseFrom(txn));
+      return deciding == null
+          ? spec.effect() == MethodSpec.Effect.READS
+          : !spec.isWrite(spec.parser().parseFrom(deciding));
     } catch (InvalidProtocolBufferException e) {
       return false;
     }

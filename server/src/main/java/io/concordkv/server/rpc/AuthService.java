@@ -13,7 +13,6 @@ import io.concordkv.proto.etcdserverpb.AuthDisableRequest;
 import io.concordkv.proto.etcdserverpb.AuthDisableResponse;
 import io.concordkv.proto.etcdserverpb.AuthEnableRequest;
 import io.concordkv.proto.etcdserverpb.AuthEnableResponse;
-import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthRoleAddRequest;
 import io.concordkv.proto.etcdserverpb.AuthRoleAddResponse;
 import io.concordkv.proto.etcdserverpb.AuthRoleDeleteRequest;
@@ -41,6 +40,7 @@ import io.concordkv.proto.etcdserverpb.AuthUserRevokeRoleResponse;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.ByteStrings;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -67,30 +67,20 @@ final class AuthService {
   ServerServiceDefinition bind(ServiceBuilder service) {
     return logins
         .bind(service)
-        .unary(AuthGrpc.getAuthStatusMethod(), AuthStatusRequest.parser(), this::status)
-        .unary(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.parser(), this::enable)
-        .unary(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.parser(), this::disable)
-        .unary(AuthGrpc.getUserGetMethod(), AuthUserGetRequest.parser(), this::user)
-        .unary(AuthGrpc.getUserListMethod(), AuthUserListRequest.parser(), this::users)
-        .unary(AuthGrpc.getUserDeleteMethod(), AuthUserDeleteRequest.parser(), this::deleteUser)
-        .unary(
-            AuthGrpc.getUserGrantRoleMethod(), AuthUserGrantRoleRequest.parser(), this::grantRole)
-        .unary(
-            AuthGrpc.getUserRevokeRoleMethod(),
-            AuthUserRevokeRoleRequest.parser(),
-            this::revokeRole)
-        .unary(AuthGrpc.getRoleAddMethod(), AuthRoleAddRequest.parser(), this::addRole)
-        .unary(AuthGrpc.getRoleGetMethod(), AuthRoleGetRequest.parser(), this::role)
-        .unary(AuthGrpc.getRoleListMethod(), AuthRoleListRequest.parser(), this::roles)
-        .unary(AuthGrpc.getRoleDeleteMethod(), AuthRoleDeleteRequest.parser(), this::deleteRole)
-        .unary(
-            AuthGrpc.getRoleGrantPermissionMethod(),
-            AuthRoleGrantPermissionRequest.parser(),
-            this::grantPermission)
-        .unary(
-            AuthGrpc.getRoleRevokePermissionMethod(),
-            AuthRoleRevokePermissionRequest.parser(),
-            this::revokePermission)
+        .unary(EtcdMethods.AUTH_STATUS, this::status)
+        .unary(EtcdMethods.AUTH_ENABLE, this::enable)
+        .unary(EtcdMethods.AUTH_DISABLE, this::disable)
+        .unary(EtcdMethods.USER_GET, this::user)
+        .unary(EtcdMethods.USER_LIST, this::users)
+        .unary(EtcdMethods.USER_DELETE, this::deleteUser)
+        .unary(EtcdMethods.USER_GRANT_ROLE, this::grantRole)
+        .unary(EtcdMethods.USER_REVOKE_ROLE, this::revokeRole)
+        .unary(EtcdMethods.ROLE_ADD, this::addRole)
+        .unary(EtcdMethods.ROLE_GET, this::role)
+        .unary(EtcdMethods.ROLE_LIST, this::roles)
+        .unary(EtcdMethods.ROLE_DELETE, this::deleteRole)
+        .unary(EtcdMethods.ROLE_GRANT_PERMISSION, this::grantPermission)
+        .unary(EtcdMethods.ROLE_REVOKE_PERMISSION, this::revokePermission)
         .build();
   }
 

@@ -1,5 +1,8 @@
 package io.concordkv.server.rpc;
 
+import static io.concordkv.server.auth.CallPermission.ROOT;
+import static io.concordkv.server.spec.MethodScope.CLUSTER;
+
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.api.Answer;
@@ -7,7 +10,6 @@ import io.concordkv.node.command.Command;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.members.ClusterMembership;
 import io.concordkv.node.shard.Member;
-import io.concordkv.proto.etcdserverpb.ClusterGrpc;
 import io.concordkv.proto.etcdserverpb.MemberAddRequest;
 import io.concordkv.proto.etcdserverpb.MemberAddResponse;
 import io.concordkv.proto.etcdserverpb.MemberListRequest;
@@ -24,6 +26,8 @@ import io.concordkv.proto.v1.ReplaceMembersResponse;
 import io.concordkv.proto.v1.Replacement;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.spec.EtcdMethods;
+import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.PeerUrls;
 import io.grpc.ServerServiceDefinition;
@@ -32,6 +36,11 @@ import java.util.stream.Stream;
 
 /// The members of the cluster. The answers have no revision.
 final class ClusterService {
+  private static final MethodSpec<ReplaceMembersRequest, ReplaceMembersResponse> REPLACE =
+      MethodSpec.writes(MembersGrpc.getReplaceMethod(), ROOT)
+          .in(CLUSTER)
+          .audits("member", "peer_urls", "learner");
+
   private final ClusterMembership membership;
 
   ClusterService(ClusterMembership membership) {
@@ -40,23 +49,17 @@ final class ClusterService {
 
   ServerServiceDefinition bind(ServiceBuilder service) {
     return service
-        .unary(ClusterGrpc.getMemberListMethod(), MemberListRequest.parser(), this::list)
-        .unary(
-            ClusterGrpc.getMemberAddMethod(),
-            MemberAddRequest.parser(),
-            ClusterService::check,
-            this::add)
-        .unary(ClusterGrpc.getMemberRemoveMethod(), MemberRemoveRequest.parser(), this::remove)
-        .unary(ClusterGrpc.getMemberUpdateMethod(), MemberUpdateRequest.parser(), this::update)
-        .unary(ClusterGrpc.getMemberPromoteMethod(), MemberPromoteRequest.parser(), this::promote)
+        .unary(EtcdMethods.MEMBER_LIST, this::list)
+        .unary(EtcdMethods.MEMBER_ADD, ClusterService::check, this::add)
+        .unary(EtcdMethods.MEMBER_REMOVE, this::remove)
+        .unary(EtcdMethods.MEMBER_UPDATE, this::update)
+        .unary(EtcdMethods.MEMBER_PROMOTE, this::promote)
         .build();
   }
 
   /// Binds the methods that etcd does not have.
   ServerServiceDefinition bindOwn(ServiceBuilder service) {
-    return service
-        .unary(MembersGrpc.getReplaceMethod(), ReplaceMembersRequest.parser(), this::replace)
-        .build();
+    return service.unary(REPLACE, this::replace).build();
   }
 
   private void list(MemberListRequest request, UnaryCall<MemberListResponse> call) {

@@ -2,7 +2,6 @@ package io.concordkv.server.rpc;
 
 import io.concordkv.proto.v3electionpb.CampaignRequest;
 import io.concordkv.proto.v3electionpb.CampaignResponse;
-import io.concordkv.proto.v3electionpb.ElectionGrpc;
 import io.concordkv.proto.v3electionpb.LeaderRequest;
 import io.concordkv.proto.v3electionpb.LeaderResponse;
 import io.concordkv.proto.v3electionpb.ProclaimRequest;
@@ -13,6 +12,7 @@ import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.call.WaitingCalls;
 import io.concordkv.server.coordination.ClientElection;
+import io.concordkv.server.spec.EtcdMethods;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 
@@ -29,14 +29,12 @@ final class ElectionService {
 
   ServerServiceDefinition bind(ServiceBuilder service) {
     return service
-        .unary(ElectionGrpc.getCampaignMethod(), CampaignRequest.parser(), this::campaign)
-        .unary(ElectionGrpc.getProclaimMethod(), ProclaimRequest.parser(), this::proclaim)
-        .unary(ElectionGrpc.getLeaderMethod(), LeaderRequest.parser(), this::leader)
-        .unary(ElectionGrpc.getResignMethod(), ResignRequest.parser(), this::resign)
+        .unary(EtcdMethods.CAMPAIGN, this::campaign)
+        .unary(EtcdMethods.PROCLAIM, this::proclaim)
+        .unary(EtcdMethods.LEADER, this::leader)
+        .unary(EtcdMethods.RESIGN, this::resign)
         .stream(
-            ElectionGrpc.getObserveMethod(),
-            LeaderRequest.parser(),
-            (call, headers) -> new ObserveCall(call, headers, calls).begin())
+            EtcdMethods.OBSERVE, (call, headers) -> new ObserveCall(call, headers, calls).begin())
         .build();
   }
 

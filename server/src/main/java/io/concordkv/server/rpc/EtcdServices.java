@@ -12,7 +12,6 @@ import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.etcdserverpb.SnapshotRequest;
 import io.concordkv.proto.etcdserverpb.SnapshotResponse;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
-import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.health.HealthGrpc;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.MembersGrpc;
@@ -32,6 +31,7 @@ import io.concordkv.server.call.ProcessLimits;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.RefusedCalls;
 import io.concordkv.server.call.RequestParser;
+import io.concordkv.server.call.ScopedServices;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.TenantAccess;
 import io.concordkv.server.call.UnknownMethods;
@@ -47,6 +47,7 @@ import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.sharded.ShardAccess;
 import io.concordkv.server.sharded.ShardedCalls;
 import io.concordkv.server.sharded.ShardedRules;
+import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.store.StoreGateway;
 import io.concordkv.server.wire.RequestLimits;
 import io.concordkv.server.wire.SlowCallRules;
@@ -58,20 +59,13 @@ import java.net.SocketAddress;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// All gRPC services of one etcd keyspace.
 public final class EtcdServices implements KeyspaceStreams {
-  /// The services that only the default keyspace has.
-  private static final List<String> WHOLE_CLUSTER =
-      List.of(
-          MembersGrpc.SERVICE_NAME,
-          KeyspacesGrpc.SERVICE_NAME,
-          PlacementGrpc.SERVICE_NAME,
-          SnapshotsGrpc.SERVICE_NAME);
-
   private final LeaderRule leaderRule;
   private final MemberTypeRule memberTypeRule;
   private final PermissionRule permissionRule;
@@ -114,11 +108,13 @@ public final class EtcdServices implements KeyspaceStreams {
         audit,
         ProcessLimits.of(node.memory(), auth, slowCalls, disconnect),
         services -> services.wholeCluster(node, keyspaces),
+        UnaryOperator.identity(),
         "",
         (_, service) -> service);
   }
 
   /// @param others adds the services that differ between keyspaces
+  /// @param complete adds the methods that the keyspace refuses
   /// @param keyspace empty: the default one
   private EtcdServices(
       Node node,
@@ -129,6 +125,7 @@ public final class EtcdServices implements KeyspaceStreams {
       @Nullable AuditLog audit,
       ProcessLimits process,
       Function<EtcdServices, List<ServerServiceDefinition>> others,
+      UnaryOperator<List<ServerServiceDefinition>> complete,
       String keyspace,
       Guard guard) {
     this.node = node;
@@ -158,8 +155,7 @@ public final class EtcdServices implements KeyspaceStreams {
         List.of(
             new KvService(store, limits, streams).bind(service(KVGrpc.SERVICE_NAME)),
             service(WatchGrpc.SERVICE_NAME).stream(
-                    WatchGrpc.getWatchMethod(),
-                    WatchRequest.parser(),
+                    EtcdMethods.WATCH,
                     (call, headers) ->
                         WatchCall.start(
                             call, headers, store, streams, memory, process.unsentEvents()))
@@ -177,9 +173,9 @@ public final class EtcdServices implements KeyspaceStreams {
                 .bind(service(StoreGrpc.SERVICE_NAME)),
             new HealthService(streams, new StoreHealth(store))
                 .bind(inspections(HealthGrpc.SERVICE_NAME)));
+    var own = Stream.of(data, etcd, others.apply(this)).flatMap(List::stream).toList();
     definitions =
-        Stream.of(data, etcd, others.apply(this))
-            .flatMap(List::stream)
+        complete.apply(own).stream()
             .map(service -> guard.apply(streams, service))
             .map(service -> AuditedCalls.of(service, audit, keyspace))
             .toList();
@@ -261,26 +257,19 @@ public final class EtcdServices implements KeyspaceStreams {
                 new MemberHeader(node.id())));
   }
 
-  /// Whether only the default keyspace has this service.
-  static boolean isForWholeCluster(String service) {
-    return WHOLE_CLUSTER.contains(service);
+  static ServerServiceDefinition named(String name, List<ServerServiceDefinition> services) {
+    return services.stream()
+        .filter(each -> each.getServiceDescriptor().getName().equals(name))
+        .findFirst()
+        .orElseThrow();
   }
 
   private ShardAccess shardAccess() {
-    var auth =
-        definitions.stream()
-            .filter(each -> each.getServiceDescriptor().getName().equals(AuthGrpc.SERVICE_NAME))
-            .findFirst()
-            .orElseThrow();
-    return new ShardAccess(permissionRule, auth);
+    return new ShardAccess(permissionRule, named(AuthGrpc.SERVICE_NAME, definitions));
   }
 
   private EtcdServices ofKeyspace(
       String name, EtcdStore store, KeyspaceMembers members, Guard guard) {
-    var refused =
-        definitions.stream()
-            .filter(service -> isForWholeCluster(service.getServiceDescriptor().getName()))
-            .map(service -> RefusedCalls.all(service, RefusedCalls.WHOLE_CLUSTER));
     return new EtcdServices(
         node,
         store,
@@ -290,12 +279,10 @@ public final class EtcdServices implements KeyspaceStreams {
         audit,
         process,
         services ->
-            Stream.concat(
-                    refused,
-                    Stream.of(
-                        new KeyspaceClusterService(store.membership(), members)
-                            .bind(services.service(ClusterGrpc.SERVICE_NAME))))
-                .toList(),
+            List.of(
+                new KeyspaceClusterService(store.membership(), members)
+                    .bind(services.service(ClusterGrpc.SERVICE_NAME))),
+        own -> ScopedServices.complete(own, definitions),
         name,
         guard);
   }

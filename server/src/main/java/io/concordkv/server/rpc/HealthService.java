@@ -1,5 +1,10 @@
 package io.concordkv.server.rpc;
 
+import static io.concordkv.server.auth.CallPermission.ANYBODY;
+import static io.concordkv.server.spec.MethodTrait.NOT_AUDITED;
+import static io.concordkv.server.spec.MethodTrait.WAITS;
+import static io.concordkv.server.spec.ServingMembers.ALL;
+
 import io.concordkv.base.ErrorCode;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.health.HealthCheckResponse;
@@ -13,6 +18,7 @@ import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.health.KeyspaceHealth;
+import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -22,6 +28,15 @@ import io.grpc.Status;
 /// The gRPC health service. The empty service name means the whole server, and is always `SERVING`.
 /// With other names, members without a replica run the checks of [KeyspaceHealth].
 final class HealthService {
+  private static final MethodSpec<HealthCheckRequest, HealthCheckResponse> CHECK =
+      MethodSpec.reads(HealthGrpc.getCheckMethod(), ANYBODY).servedBy(ALL).that(NOT_AUDITED);
+
+  private static final MethodSpec<HealthListRequest, HealthListResponse> LIST =
+      MethodSpec.reads(HealthGrpc.getListMethod(), ANYBODY).that(NOT_AUDITED);
+
+  private static final MethodSpec<HealthCheckRequest, HealthCheckResponse> WATCH =
+      MethodSpec.reads(HealthGrpc.getWatchMethod(), ANYBODY).that(WAITS, NOT_AUDITED);
+
   private static final Status UNKNOWN = Status.NOT_FOUND.withDescription("unknown service");
 
   private final OpenStreams streams;
@@ -33,13 +48,8 @@ final class HealthService {
   }
 
   ServerServiceDefinition bind(ServiceBuilder service) {
-    return service
-        .unary(HealthGrpc.getCheckMethod(), HealthCheckRequest.parser(), this::check)
-        .unary(HealthGrpc.getListMethod(), HealthListRequest.parser(), HealthService::list)
-        .stream(
-            HealthGrpc.getWatchMethod(),
-            HealthCheckRequest.parser(),
-            (call, headers) -> new Watch(call, headers, streams).begin())
+    return service.unary(CHECK, this::check).unary(LIST, HealthService::list).stream(
+            WATCH, (call, headers) -> new Watch(call, headers, streams).begin())
         .build();
   }
 

@@ -1,5 +1,9 @@
 package io.concordkv.server.rpc;
 
+import static io.concordkv.server.auth.CallPermission.LATEST_ROOT;
+import static io.concordkv.server.auth.CallPermission.ROOT;
+import static io.concordkv.server.spec.MethodScope.CLUSTER;
+
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.ClusterPlacement;
 import io.concordkv.node.ForcedDrop;
@@ -29,6 +33,7 @@ import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.local.OneAnswer;
 import io.concordkv.server.sharded.ShardCompaction;
 import io.concordkv.server.sharded.ShardedCalls;
+import io.concordkv.server.spec.MethodSpec;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusException;
 import java.util.Collection;
@@ -41,6 +46,30 @@ import org.slf4j.LoggerFactory;
 
 /// Creates, lists, alters and drops keyspaces.
 final class KeyspaceService {
+  private static final MethodSpec<CreateKeyspaceRequest, KeyspaceResponse> CREATE =
+      MethodSpec.writes(KeyspacesGrpc.getCreateMethod(), LATEST_ROOT)
+          .in(CLUSTER)
+          .audits("name", "replicas", "quota_bytes", "transactions", "closed", "shards");
+
+  private static final MethodSpec<ListKeyspacesRequest, ListKeyspacesResponse> LIST =
+      MethodSpec.reads(KeyspacesGrpc.getListMethod(), ROOT).in(CLUSTER).audits("name");
+
+  private static final MethodSpec<AlterKeyspaceRequest, KeyspaceResponse> ALTER =
+      MethodSpec.writes(KeyspacesGrpc.getAlterMethod(), LATEST_ROOT)
+          .in(CLUSTER)
+          .audits("name", "replicas", "quota_bytes", "transactions", "closed", "members");
+
+  private static final MethodSpec<CompactKeyspaceRequest, CompactKeyspaceResponse> COMPACT =
+      MethodSpec.writes(KeyspacesGrpc.getCompactMethod(), ROOT).in(CLUSTER).audits("name");
+
+  private static final MethodSpec<DropKeyspaceRequest, DropKeyspaceResponse> DROP =
+      MethodSpec.writes(KeyspacesGrpc.getDropMethod(), LATEST_ROOT)
+          .in(CLUSTER)
+          .audits("name", "force");
+
+  static final MethodSpec<ResetRootRequest, ResetRootResponse> RESET_ROOT =
+      MethodSpec.writes(KeyspacesGrpc.getResetRootMethod(), LATEST_ROOT).in(CLUSTER).audits("name");
+
   /// Limit of the shards of a keyspace. Each costs memory on its members, even if it is idle.
   private static final int MAX_SHARDS = 1024;
 
@@ -71,12 +100,12 @@ final class KeyspaceService {
 
   ServerServiceDefinition bind(ServiceBuilder service) {
     return service
-        .unary(KeyspacesGrpc.getCreateMethod(), CreateKeyspaceRequest.parser(), this::create)
-        .unary(KeyspacesGrpc.getListMethod(), ListKeyspacesRequest.parser(), this::list)
-        .unary(KeyspacesGrpc.getAlterMethod(), AlterKeyspaceRequest.parser(), this::alter)
-        .unary(KeyspacesGrpc.getCompactMethod(), CompactKeyspaceRequest.parser(), this::compact)
-        .unary(KeyspacesGrpc.getDropMethod(), DropKeyspaceRequest.parser(), this::drop)
-        .unary(KeyspacesGrpc.getResetRootMethod(), ResetRootRequest.parser(), this::resetRoot)
+        .unary(CREATE, this::create)
+        .unary(LIST, this::list)
+        .unary(ALTER, this::alter)
+        .unary(COMPACT, this::compact)
+        .unary(DROP, this::drop)
+        .unary(RESET_ROOT, this::resetRoot)
         .build();
   }
 

@@ -10,7 +10,6 @@ import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.etcdserverpb.CompactionResponse;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.DeleteRangeResponse;
-import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.PutResponse;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -21,6 +20,7 @@ import io.concordkv.proto.etcdserverpb.TxnResponse;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.KvAnswers;
 import io.concordkv.server.wire.KvRequests;
@@ -42,14 +42,13 @@ final class KvService {
   }
 
   ServerServiceDefinition bind(ServiceBuilder service) {
-    return service.unary(KVGrpc.getRangeMethod(), RangeRequest.parser(), this::range).stream(
-            KVGrpc.getRangeStreamMethod(),
-            RangeRequest.parser(),
+    return service.unary(EtcdMethods.RANGE, this::range).stream(
+            EtcdMethods.RANGE_STREAM,
             (call, headers) -> RangeStreamCall.start(call, headers, store, streams))
-        .unary(KVGrpc.getPutMethod(), PutRequest.parser(), this::put)
-        .unary(KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.parser(), this::delete)
-        .unary(KVGrpc.getTxnMethod(), TxnRequest.parser(), this::txn)
-        .unary(KVGrpc.getCompactMethod(), CompactionRequest.parser(), this::compact)
+        .unary(EtcdMethods.PUT, this::put)
+        .unary(EtcdMethods.DELETE_RANGE, this::delete)
+        .unary(EtcdMethods.TXN, this::txn)
+        .unary(EtcdMethods.COMPACT, this::compact)
         .build();
   }
 

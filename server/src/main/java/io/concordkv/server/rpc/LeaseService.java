@@ -7,8 +7,6 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.LeaseState;
 import io.concordkv.proto.etcdserverpb.LeaseGrantRequest;
 import io.concordkv.proto.etcdserverpb.LeaseGrantResponse;
-import io.concordkv.proto.etcdserverpb.LeaseGrpc;
-import io.concordkv.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.concordkv.proto.etcdserverpb.LeaseLeasesRequest;
 import io.concordkv.proto.etcdserverpb.LeaseLeasesResponse;
 import io.concordkv.proto.etcdserverpb.LeaseRevokeRequest;
@@ -19,6 +17,7 @@ import io.concordkv.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.ByteStrings;
 import io.grpc.ServerServiceDefinition;
@@ -36,15 +35,13 @@ final class LeaseService {
 
   ServerServiceDefinition bind(ServiceBuilder service) {
     return service
-        .unary(LeaseGrpc.getLeaseGrantMethod(), LeaseGrantRequest.parser(), this::grant)
-        .unary(LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.parser(), this::revoke)
+        .unary(EtcdMethods.LEASE_GRANT, this::grant)
+        .unary(EtcdMethods.LEASE_REVOKE, this::revoke)
         .stream(
-            LeaseGrpc.getLeaseKeepAliveMethod(),
-            LeaseKeepAliveRequest.parser(),
+            EtcdMethods.LEASE_KEEP_ALIVE,
             (call, headers) -> KeepAliveCall.start(call, headers, store, streams))
-        .unary(
-            LeaseGrpc.getLeaseTimeToLiveMethod(), LeaseTimeToLiveRequest.parser(), this::timeToLive)
-        .unary(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.parser(), this::leases)
+        .unary(EtcdMethods.LEASE_TIME_TO_LIVE, this::timeToLive)
+        .unary(EtcdMethods.LEASE_LEASES, this::leases)
         .build();
   }
 

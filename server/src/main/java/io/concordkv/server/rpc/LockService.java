@@ -1,6 +1,5 @@
 package io.concordkv.server.rpc;
 
-import io.concordkv.proto.v3lockpb.LockGrpc;
 import io.concordkv.proto.v3lockpb.LockRequest;
 import io.concordkv.proto.v3lockpb.LockResponse;
 import io.concordkv.proto.v3lockpb.UnlockRequest;
@@ -9,6 +8,7 @@ import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.call.WaitingCalls;
 import io.concordkv.server.coordination.ClientLock;
+import io.concordkv.server.spec.EtcdMethods;
 import io.grpc.ServerServiceDefinition;
 
 /// Locks among clients. [ClientLock] describes them.
@@ -21,8 +21,8 @@ final class LockService {
 
   ServerServiceDefinition bind(ServiceBuilder service) {
     return service
-        .unary(LockGrpc.getLockMethod(), LockRequest.parser(), this::lock)
-        .unary(LockGrpc.getUnlockMethod(), UnlockRequest.parser(), this::unlock)
+        .unary(EtcdMethods.LOCK, this::lock)
+        .unary(EtcdMethods.UNLOCK, this::unlock)
         .build();
   }
 

@@ -9,7 +9,6 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.PasswordHash;
-import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthUserAddRequest;
 import io.concordkv.proto.etcdserverpb.AuthUserAddResponse;
 import io.concordkv.proto.etcdserverpb.AuthUserChangePasswordRequest;
@@ -20,6 +19,7 @@ import io.concordkv.server.auth.JwtTokens;
 import io.concordkv.server.auth.PasswordHasher;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Status;
@@ -58,12 +58,9 @@ final class LoginCalls {
 
   ServiceBuilder bind(ServiceBuilder service) {
     return service
-        .unary(AuthGrpc.getAuthenticateMethod(), AuthenticateRequest.parser(), this::authenticate)
-        .unary(AuthGrpc.getUserAddMethod(), AuthUserAddRequest.parser(), this::addUser)
-        .unary(
-            AuthGrpc.getUserChangePasswordMethod(),
-            AuthUserChangePasswordRequest.parser(),
-            this::changePassword);
+        .unary(EtcdMethods.AUTHENTICATE, this::authenticate)
+        .unary(EtcdMethods.USER_ADD, this::addUser)
+        .unary(EtcdMethods.USER_CHANGE_PASSWORD, this::changePassword);
   }
 
   private void authenticate(AuthenticateRequest request, UnaryCall<AuthenticateResponse> call) {

@@ -20,16 +20,15 @@ import io.concordkv.proto.etcdserverpb.HashKVRequest;
 import io.concordkv.proto.etcdserverpb.HashKVResponse;
 import io.concordkv.proto.etcdserverpb.HashRequest;
 import io.concordkv.proto.etcdserverpb.HashResponse;
-import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.etcdserverpb.MoveLeaderRequest;
 import io.concordkv.proto.etcdserverpb.MoveLeaderResponse;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
-import io.concordkv.proto.etcdserverpb.SnapshotRequest;
 import io.concordkv.proto.etcdserverpb.StatusRequest;
 import io.concordkv.proto.etcdserverpb.StatusResponse;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.ApiLevel;
 import io.concordkv.server.wire.RequestLimits;
@@ -70,17 +69,16 @@ final class MaintenanceService {
 
   ServerServiceDefinition bind(ServiceBuilder service) {
     return service
-        .unary(MaintenanceGrpc.getStatusMethod(), StatusRequest.parser(), this::status)
-        .unary(MaintenanceGrpc.getHashMethod(), HashRequest.parser(), this::hash)
-        .unary(MaintenanceGrpc.getHashKVMethod(), HashKVRequest.parser(), this::hashKeyspace)
-        .unary(MaintenanceGrpc.getMoveLeaderMethod(), MoveLeaderRequest.parser(), this::moveLeader)
-        .unary(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.parser(), this::alarm)
-        .learnerStream(
-            MaintenanceGrpc.getSnapshotMethod(),
-            SnapshotRequest.parser(),
+        .unary(EtcdMethods.STATUS, this::status)
+        .unary(EtcdMethods.HASH, this::hash)
+        .unary(EtcdMethods.HASH_KV, this::hashKeyspace)
+        .unary(EtcdMethods.MOVE_LEADER, this::moveLeader)
+        .unary(EtcdMethods.ALARM, this::alarm)
+        .stream(
+            EtcdMethods.SNAPSHOT,
             (call, headers) -> SnapshotCall.start(call, headers, store, streams))
-        .unary(MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.parser(), this::defragment)
-        .unary(MaintenanceGrpc.getDowngradeMethod(), DowngradeRequest.parser(), this::downgrade)
+        .unary(EtcdMethods.DEFRAGMENT, this::defragment)
+        .unary(EtcdMethods.DOWNGRADE, this::downgrade)
         .build();
   }
 

@@ -1,5 +1,8 @@
 package io.concordkv.server.rpc;
 
+import static io.concordkv.server.auth.CallPermission.ROOT;
+import static io.concordkv.server.spec.MethodScope.CLUSTER;
+
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.ClusterPlacement;
@@ -23,11 +26,31 @@ import io.concordkv.proto.v1.PlacementGrpc;
 import io.concordkv.proto.v1.ShardState;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.spec.MethodSpec;
 import io.grpc.ServerServiceDefinition;
 import java.util.TreeMap;
 
 /// Lists the nodes and shards of the cluster, and changes their placement.
 final class PlacementService {
+  private static final MethodSpec<ListNodesRequest, ListNodesResponse> LIST_NODES =
+      MethodSpec.reads(PlacementGrpc.getListNodesMethod(), ROOT).in(CLUSTER);
+
+  private static final MethodSpec<AlterNodeRequest, AlterNodeResponse> ALTER_NODE =
+      MethodSpec.writes(PlacementGrpc.getAlterNodeMethod(), ROOT)
+          .in(CLUSTER)
+          .audits("id", "name", "draining", "force");
+
+  private static final MethodSpec<ListShardsRequest, ListShardsResponse> LIST_SHARDS =
+      MethodSpec.reads(PlacementGrpc.getListShardsMethod(), ROOT).in(CLUSTER);
+
+  private static final MethodSpec<MoveReplicaRequest, MoveReplicaResponse> MOVE_REPLICA =
+      MethodSpec.writes(PlacementGrpc.getMoveReplicaMethod(), ROOT)
+          .in(CLUSTER)
+          .audits("shard", "from", "to");
+
+  private static final MethodSpec<BalanceRequest, BalanceResponse> BALANCE =
+      MethodSpec.writes(PlacementGrpc.getBalanceMethod(), ROOT).in(CLUSTER).audits("strategy");
+
   private static final int MAX_LABELS = 16;
   private static final int MAX_LABEL_LENGTH = 100;
 
@@ -39,11 +62,11 @@ final class PlacementService {
 
   ServerServiceDefinition bind(ServiceBuilder service) {
     return service
-        .unary(PlacementGrpc.getListNodesMethod(), ListNodesRequest.parser(), this::listNodes)
-        .unary(PlacementGrpc.getAlterNodeMethod(), AlterNodeRequest.parser(), this::alterNode)
-        .unary(PlacementGrpc.getListShardsMethod(), ListShardsRequest.parser(), this::listShards)
-        .unary(PlacementGrpc.getMoveReplicaMethod(), MoveReplicaRequest.parser(), this::move)
-        .unary(PlacementGrpc.getBalanceMethod(), BalanceRequest.parser(), this::balance)
+        .unary(LIST_NODES, this::listNodes)
+        .unary(ALTER_NODE, this::alterNode)
+        .unary(LIST_SHARDS, this::listShards)
+        .unary(MOVE_REPLICA, this::move)
+        .unary(BALANCE, this::balance)
         .build();
   }
 

@@ -4,7 +4,6 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.node.KeyspaceChanges;
 import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.auth.PasswordHash;
-import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.ResetRootRequest;
 import io.concordkv.proto.v1.ResetRootResponse;
 import io.concordkv.server.auth.PasswordHasher;
@@ -40,9 +39,7 @@ final class RootReset {
 
   /// @param service checks callers with the users of the default keyspace
   ServerServiceDefinition bind(ServiceBuilder service) {
-    return service
-        .unary(KeyspacesGrpc.getResetRootMethod(), ResetRootRequest.parser(), this::reset)
-        .build();
+    return service.unary(KeyspaceService.RESET_ROOT, this::reset).build();
   }
 
   private void reset(ResetRootRequest request, UnaryCall<ResetRootResponse> call) {

@@ -1,5 +1,9 @@
 package io.concordkv.server.rpc;
 
+import static io.concordkv.server.auth.CallPermission.ROOT;
+import static io.concordkv.server.spec.MethodScope.CLUSTER;
+import static io.concordkv.server.spec.ServingMembers.WITH_DATA;
+
 import io.concordkv.node.maintenance.NodeSnapshots;
 import io.concordkv.node.shard.OmittedData;
 import io.concordkv.proto.v1.SaveSnapshotRequest;
@@ -7,6 +11,7 @@ import io.concordkv.proto.v1.SaveSnapshotResponse;
 import io.concordkv.proto.v1.SnapshotsGrpc;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.spec.MethodSpec;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import org.slf4j.Logger;
@@ -14,6 +19,12 @@ import org.slf4j.LoggerFactory;
 
 /// Saves snapshots to the disk of this member.
 final class SnapshotService {
+  private static final MethodSpec<SaveSnapshotRequest, SaveSnapshotResponse> SAVE =
+      MethodSpec.writes(SnapshotsGrpc.getSaveMethod(), ROOT)
+          .in(CLUSTER)
+          .servedBy(WITH_DATA)
+          .audits("name", "base");
+
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotService.class);
 
   private final NodeSnapshots snapshots;
@@ -23,9 +34,7 @@ final class SnapshotService {
   }
 
   ServerServiceDefinition bind(ServiceBuilder service) {
-    return service
-        .unary(SnapshotsGrpc.getSaveMethod(), SaveSnapshotRequest.parser(), this::save)
-        .build();
+    return service.unary(SAVE, this::save).build();
   }
 
   private void save(SaveSnapshotRequest request, UnaryCall<SaveSnapshotResponse> call) {

@@ -1,5 +1,12 @@
 package io.concordkv.server.rpc;
 
+import static io.concordkv.server.auth.CallPermission.CONTENT;
+import static io.concordkv.server.auth.CallPermission.ROOT;
+import static io.concordkv.server.spec.MethodScope.CLUSTER;
+import static io.concordkv.server.spec.MethodTrait.NAMES_KEYSPACES;
+import static io.concordkv.server.spec.MethodTrait.RESERVES_ANSWER;
+import static io.concordkv.server.spec.MethodTrait.WAITS;
+
 import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.node.access.AccessControl;
 import io.concordkv.proto.v1.CommitRequest;
@@ -16,13 +23,14 @@ import io.concordkv.proto.v1.ReleaseRequest;
 import io.concordkv.proto.v1.ReleaseResponse;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchRangeRequest;
+import io.concordkv.proto.v1.WatchRangeResponse;
 import io.concordkv.server.call.OpenStreams;
-import io.concordkv.server.call.RefusedCalls;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.store.KeyspaceCalls;
 import io.concordkv.server.store.LockedRead;
 import io.concordkv.server.store.PointRead;
@@ -37,6 +45,32 @@ import java.util.function.Consumer;
 
 /// Reads and commits over several keyspaces.
 final class StoreService {
+  /// Each keyspace checks the user of its part, also in the following methods.
+  private static final MethodSpec<ReadRequest, ReadResponse> READ =
+      MethodSpec.reads(StoreGrpc.getReadMethod(), CONTENT).that(NAMES_KEYSPACES, RESERVES_ANSWER);
+
+  private static final MethodSpec<CommitRequest, CommitResponse> COMMIT =
+      MethodSpec.writes(StoreGrpc.getCommitMethod(), CONTENT)
+          .that(NAMES_KEYSPACES)
+          .audits("version");
+
+  private static final MethodSpec<WatchRangeRequest, WatchRangeResponse> WATCH =
+      MethodSpec.reads(StoreGrpc.getWatchMethod(), CONTENT).that(NAMES_KEYSPACES, WAITS);
+
+  private static final MethodSpec<LockRequest, LockResponse> LOCK =
+      MethodSpec.writes(StoreGrpc.getLockMethod(), CONTENT).that(NAMES_KEYSPACES, RESERVES_ANSWER);
+
+  private static final MethodSpec<ReleaseRequest, ReleaseResponse> RELEASE =
+      MethodSpec.writes(StoreGrpc.getReleaseMethod(), CONTENT);
+
+  /// It shows keys of all keyspaces.
+  private static final MethodSpec<ListTransactionsRequest, ListTransactionsResponse>
+      LIST_TRANSACTIONS = MethodSpec.reads(StoreGrpc.getListTransactionsMethod(), ROOT).in(CLUSTER);
+
+  /// Members call it for each other.
+  private static final MethodSpec<IdentifyRequest, IdentifyResponse> IDENTIFY =
+      MethodSpec.reads(StoreGrpc.getIdentifyMethod(), CONTENT).at();
+
   /// The time limit of a commit without a deadline.
   private static final long COMMIT_MILLIS = 10_000;
 
@@ -67,18 +101,14 @@ final class StoreService {
   }
 
   ServerServiceDefinition bind(ServiceBuilder service) {
-    return service
-        .unary(StoreGrpc.getReadMethod(), ReadRequest.parser(), this::read)
-        .unary(StoreGrpc.getCommitMethod(), CommitRequest.parser(), this::commit)
-        .stream(
-            StoreGrpc.getWatchMethod(),
-            WatchRangeRequest.parser(),
+    return service.unary(READ, this::read).unary(COMMIT, this::commit).stream(
+            WATCH,
             (call, headers) ->
                 new RangeWatchCall(call, headers, streams, gateway, watches, keyspace).begin())
-        .unary(StoreGrpc.getLockMethod(), LockRequest.parser(), this::lock)
-        .unary(StoreGrpc.getReleaseMethod(), ReleaseRequest.parser(), this::release)
-        .unary(StoreGrpc.getListTransactionsMethod(), ListTransactionsRequest.parser(), this::list)
-        .unary(StoreGrpc.getIdentifyMethod(), IdentifyRequest.parser(), this::identify)
+        .unary(LOCK, this::lock)
+        .unary(RELEASE, this::release)
+        .unary(LIST_TRANSACTIONS, this::list)
+        .unary(IDENTIFY, this::identify)
         .build();
   }
 
@@ -171,13 +201,8 @@ final class StoreService {
     call.answer(ReleaseResponse.getDefaultInstance());
   }
 
-  /// Shows keys of all keyspaces, so only the default one serves it.
   private void list(ListTransactionsRequest request, UnaryCall<ListTransactionsResponse> call) {
-    if (keyspace.equals(KeyspaceSelector.DEFAULT)) {
-      gateway.list(call::reply);
-    } else {
-      call.fail(RefusedCalls.WHOLE_CLUSTER);
-    }
+    gateway.list(call::reply);
   }
 
   private void identify(IdentifyRequest request, UnaryCall<IdentifyResponse> call) {

@@ -9,6 +9,9 @@ import io.concordkv.server.call.CallCredentials;
 import io.concordkv.server.call.PermissionRule;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.RefusedCalls;
+import io.concordkv.server.call.ScopedServices;
+import io.concordkv.server.spec.MethodScope;
+import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -17,7 +20,6 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.Status;
 
 /// The rules for calls to a sharded keyspace and to its shards.
 ///
@@ -26,12 +28,6 @@ import io.grpc.Status;
 /// - A shard refuses the keys of other shards. Otherwise a client with an outdated shard map would
 ///   write a key that no other client finds.
 public final class ShardAccess {
-  private static final Status NO_USERS =
-      Status.FAILED_PRECONDITION.withDescription(
-          ErrorCode.KEYSPACE_IS_SHARDED.message()
-              + ": it has no users of its own. With authentication in the default keyspace, a user"
-              + " of that keyspace with the role root has access");
-
   private final PermissionRule permissions;
   private final ServerServiceDefinition logins;
 
@@ -55,12 +51,11 @@ public final class ShardAccess {
   }
 
   private ServerServiceDefinition onlyLogins() {
-    var login = AuthGrpc.getAuthenticateMethod().getFullMethodName();
     var kept = ServerServiceDefinition.builder(AuthGrpc.SERVICE_NAME);
     logins.getMethods().stream()
-        .filter(method -> method.getMethodDescriptor().getFullMethodName().equals(login))
+        .filter(method -> MethodSpec.of(method.getMethodDescriptor()).scope() != MethodScope.USERS)
         .forEach(kept::addMethod);
-    return RefusedCalls.allBut(kept.build(), logins, NO_USERS);
+    return RefusedCalls.allBut(kept.build(), logins, ScopedServices.refusal(MethodScope.USERS));
   }
 
   /// As [#guard], for the services of one shard with the keys of `range`.

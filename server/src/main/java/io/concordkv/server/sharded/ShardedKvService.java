@@ -4,7 +4,6 @@ import com.google.protobuf.MessageLite;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
-import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.DeleteRangeResponse;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
@@ -23,6 +22,7 @@ import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.local.OneAnswer;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.KvRequests;
 import io.concordkv.server.wire.RequestChecks;
@@ -68,16 +68,13 @@ public final class ShardedKvService {
   }
 
   public ServerServiceDefinition bind(ServiceBuilder service) {
-    return service.unary(KVGrpc.getRangeMethod(), RangeRequest.parser(), this::range).stream(
-            KVGrpc.getRangeStreamMethod(),
-            RangeRequest.parser(),
-            (call, headers) -> new RangeStream(call, headers).begin())
-        .unary(KVGrpc.getPutMethod(), PutRequest.parser(), this::put)
-        .unary(KVGrpc.getDeleteRangeMethod(), DeleteRangeRequest.parser(), this::delete)
-        .unary(KVGrpc.getTxnMethod(), TxnRequest.parser(), this::txn)
+    return service.unary(EtcdMethods.RANGE, this::range).stream(
+            EtcdMethods.RANGE_STREAM, (call, headers) -> new RangeStream(call, headers).begin())
+        .unary(EtcdMethods.PUT, this::put)
+        .unary(EtcdMethods.DELETE_RANGE, this::delete)
+        .unary(EtcdMethods.TXN, this::txn)
         .unary(
-            KVGrpc.getCompactMethod(),
-            CompactionRequest.parser(),
+            EtcdMethods.COMPACT,
             (_, _) -> {
               throw ShardedRules.refusal(NO_COMPACTION);
             })

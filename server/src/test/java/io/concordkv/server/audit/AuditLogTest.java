@@ -9,6 +9,7 @@ import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.server.audit.AuditRules.Scope;
+import io.concordkv.server.spec.EtcdMethods;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -156,14 +157,14 @@ class AuditLogTest {
                         DeleteRangeRequest.newBuilder().setKey(text("b")).setRangeEnd(text("c"))))
             .build();
     var entry = new AuditJson();
-    AuditedRequest.of(txn).writeTo(entry);
+    AuditedRequest.of(EtcdMethods.TXN, txn).writeTo(entry);
     assertThat(entry.toString())
         .isEqualTo("\"keys\":[{\"key\":\"a\\\"\\u000a\"},{\"from\":\"b\",\"to\":\"c\"}]");
-    assertThat(AuditedRequest.of(txn).writes()).isTrue();
+    assertThat(EtcdMethods.TXN.isWrite(txn)).isTrue();
 
     var user = AuthUserAddRequest.newBuilder().setName("eve").setPassword("hidden").build();
     entry = new AuditJson();
-    AuditedRequest.of(user).writeTo(entry);
+    AuditedRequest.of(EtcdMethods.USER_ADD, user).writeTo(entry);
     assertThat(entry.toString()).isEqualTo("\"details\":{\"name\":\"eve\"}");
   }
 

@@ -16,6 +16,7 @@ import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.PutResponse;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.wire.SlowCallRules;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -199,7 +200,7 @@ final class UnaryMethodIT {
                 memory(),
                 new SlowCalls(SlowCallRules.DEFAULT),
                 LIMIT)
-            .unary(KVGrpc.getPutMethod(), PutRequest.parser(), this::put)
+            .unary(EtcdMethods.PUT, this::put)
             .build();
     try {
       return NettyServerBuilder.forPort(0)

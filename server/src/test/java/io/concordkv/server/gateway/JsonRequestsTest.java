@@ -3,10 +3,16 @@ package io.concordkv.server.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.FloatValue;
+import com.google.protobuf.Message;
+import com.google.protobuf.Struct;
+import com.google.protobuf.Value;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 final class JsonRequestsTest {
@@ -22,6 +28,28 @@ final class JsonRequestsTest {
           new JsonRequests(("{\"key\":\"" + text + "\"}").getBytes(StandardCharsets.UTF_8));
       assertThat(request.next(RangeRequest.getDescriptor())).asString().contains("\"foob\"");
     }
+  }
+
+  private static Message parse(Descriptor type, String json) throws JsonException {
+    var text = json.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+    return Objects.requireNonNull(new JsonRequests(text).next(type));
+  }
+
+  @Test
+  void maps_and_fractions_are_read() throws Exception {
+    var struct =
+        parse(
+            Struct.getDescriptor(),
+            "{'fields':{'a':{'number_value':-1.5e2}, 'b':{'numberValue':'NaN'}}}");
+    var fields = Struct.parseFrom(struct.toByteString()).getFieldsMap();
+    assertThat(fields).containsOnlyKeys("a", "b");
+    assertThat(fields.values())
+        .extracting(Value::getNumberValue)
+        .containsExactly(-150.0, Double.NaN);
+    assertThatThrownBy(() -> parse(Struct.getDescriptor(), "{'fields':{'a':{},'a':{}}}"))
+        .hasMessageContaining("duplicate map key");
+    assertThatThrownBy(() -> parse(FloatValue.getDescriptor(), "{'value':1e39}"))
+        .hasMessageContaining("invalid value for float field");
   }
 
   /// Three characters of text may become an object of 100 bytes and more.

@@ -10,11 +10,14 @@ import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
+import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Channel;
 import io.grpc.HandlerRegistry;
 import io.grpc.Server;
+import io.grpc.ServerCall;
 import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
@@ -59,7 +62,12 @@ final class RequestProxyIT {
   }
 
   private void startPassingTo(long next) throws IOException {
-    var methods = proxy.methods(List.of(new Replica().bindService()), "team", List.of(next), true);
+    var range = KVGrpc.getRangeMethod().toBuilder().setSchemaDescriptor(EtcdMethods.RANGE).build();
+    var service =
+        ServerServiceDefinition.builder(KVGrpc.SERVICE_NAME)
+            .addMethod(range, (_, _) -> new ServerCall.Listener<>() {})
+            .build();
+    var methods = proxy.methods(List.of(service), "team", List.of(next), true);
     var registry =
         new HandlerRegistry() {
           @Override

@@ -1,0 +1,20 @@
+package io.concordkv.server.spec;
+
+/// A property that only some methods have.
+public enum MethodTrait {
+  /// A call stays open until its client or another one acts. It uses the memory of watches, so that
+  /// it cannot keep out the request that ends it.
+  WAITS,
+  /// A call renews leases. It has memory of its own: too many watches must not end the leases.
+  RENEWS_LEASES,
+  /// The handler reserves the memory of the answer while it reads.
+  RESERVES_ANSWER,
+  /// Parts of the request name their keyspace in a field `keyspace`. Each part has its own entry in
+  /// the audit log, and the exclusive port of a keyspace refuses other names.
+  NAMES_KEYSPACES,
+  /// The report of a slow call shows the keys of the request. Not for requests with passwords,
+  /// because the request stays in memory until the call ends.
+  REPORTS_KEYS,
+  /// The audit log leaves the calls out.
+  NOT_AUDITED
+}
