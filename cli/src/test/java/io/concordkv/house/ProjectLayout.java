@@ -110,11 +110,13 @@ record ProjectLayout(String root) {
   /// The packages of `node` from the bottom to the top: each uses only those before it.
   static final List<String> NODE_ORDER =
       List.of(
+          "node.protocol",
           "node.cluster",
           "node.placement",
           "node.auth",
           "node.command",
           "node.intent",
+          "node.table",
           "node.shard",
           "node.api",
           "node.requests",

@@ -17,7 +17,7 @@ import io.concordkv.node.placement.ShardBalancer;
 import io.concordkv.node.placement.ShardCopies;
 import io.concordkv.node.placement.ShardLoad;
 import io.concordkv.node.placement.ShardQuota;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

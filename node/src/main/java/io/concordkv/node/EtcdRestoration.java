@@ -7,7 +7,7 @@ import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
 import io.concordkv.node.limits.NodeSizes;
-import io.concordkv.node.shard.MembershipReset;
+import io.concordkv.node.table.MembershipReset;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import java.time.Duration;

@@ -7,7 +7,7 @@ import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
-import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.node.table.ShardKeys;
 import io.concordkv.raft.Configuration;
 import io.concordkv.raft.ConfigurationEntry;
 import io.concordkv.raft.Entry;
@@ -51,7 +51,7 @@ record ForcedReplicas(Env env, NodeConfig config, ReplicaHost host, long self, S
     var caches = defaultState.caches().share();
     try (var state =
         LsmDirectory.prepare(env, ShardSite.state(shard), config.lsm(), caches).get()) {
-      stored = ShardStateMachine.stored(state);
+      stored = ShardKeys.applied(state);
     }
     return host.prepareForce(
         replica(shard, ShardSite.JOINS),

@@ -15,6 +15,7 @@ import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.members.JoiningReplicas;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.placement.LoadReport;
+import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.node.transaction.LocalShard;
 import io.concordkv.replica.ReplicaHost;
@@ -126,7 +127,7 @@ final class HostedShards {
             transport,
             new FollowingDialer(dialer, this::followSoon));
     levels =
-        new FeatureLevels(env.clock(), identity.member(), defaultShard.stateMachine(), transport);
+        new FeatureLevels(env.clock(), identity.member(), defaultShard::stateMachine, transport);
     limits = new ShardLimits(new NodeLimits(env, config, host), config.background().quotaBytes());
     limits.add(defaultShard, map);
     shards.put(defaultShard.id(), defaultShard);
@@ -207,9 +208,9 @@ final class HostedShards {
 
   void receive(long from, Frame frame) {
     var shard = shards.get(frame.group());
-    if (frame.kind() == NodeFrames.REMOVE_REPLICA) {
+    if (FrameKind.REMOVE_REPLICA.matches(frame)) {
       removalAsked(from, frame.group(), NodeFrames.readRemoveReplica(frame.payload()));
-    } else if (frame.kind() == NodeFrames.LEVEL) {
+    } else if (FrameKind.LEVEL.matches(frame)) {
       levels.receive(from, NodeFrames.readFeatureLevel(frame.payload()));
     } else if (shard != null) {
       shard.receive(from, frame);

@@ -13,6 +13,7 @@ import io.concordkv.node.cluster.ShardMapUpdate;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.placement.PlacementNode;
 import io.concordkv.node.placement.PlacementRules;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.transaction.TransactionDriver;
 import java.util.List;
 import java.util.function.Function;
@@ -87,7 +88,8 @@ public final class KeyspaceChanges {
           if (settings.replicas() >= survey.voters().size()) {
             change(creation, reply);
           } else {
-            levels.askRanking(
+            levels.check(
+                ClusterFeature.CLOSED_KEYSPACES,
                 known -> change(known ? creation.andThen(ShardMap::ranked) : creation, reply));
           }
         });
@@ -212,13 +214,15 @@ public final class KeyspaceChanges {
         .post(() -> {
           var next = next(edit);
           Runnable last =
-              next.hasShardedKeyspaces() ? () -> levels.awaitSharding(task, reply::failed) : task;
+              next.hasShardedKeyspaces()
+                  ? () -> levels.await(ClusterFeature.SHARDING, task, reply::failed)
+                  : task;
           if (next.hasClosedOrRankedKeyspaces()) {
-            levels.awaitClosedKeyspaces(task, reply::failed);
+            levels.await(ClusterFeature.CLOSED_KEYSPACES, task, reply::failed);
           } else if (next.hasTransactions()) {
-            levels.awaitTransactions(last, reply::failed);
+            levels.await(ClusterFeature.TRANSACTIONS, last, reply::failed);
           } else {
-            levels.await(last, reply::failed);
+            levels.await(ClusterFeature.KEYSPACES, last, reply::failed);
           }
         });
   }

@@ -6,7 +6,8 @@ import io.concordkv.node.limits.ReplicaCapacity;
 import io.concordkv.node.placement.LeaderRequest;
 import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.placement.LoadReports;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.protocol.FrameKind;
+import io.concordkv.node.table.Member;
 import io.concordkv.node.transaction.LocalShard;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
@@ -139,11 +140,11 @@ final class LoadSurvey {
 
   /// Handles a frame about the load or the leader of shards. Returns false for all others.
   boolean receive(long from, Frame frame) {
-    if (frame.kind() == LeaderRequest.FRAME) {
+    if (FrameKind.LEAD.matches(frame)) {
       var request = LeaderRequest.read(frame);
       transfer(request.shard(), request.to());
       return true;
-    } else if (frame.kind() != LoadReport.FRAME) {
+    } else if (!FrameKind.LOAD.matches(frame)) {
       return capacity.receive(from, frame);
     }
     if (frame.payload().isEmpty()) {

@@ -1,6 +1,6 @@
 package io.concordkv.node;
 
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.concordkv.transport.Transport;
 import java.util.List;
 

@@ -12,7 +12,7 @@ import io.concordkv.node.placement.MemberDepartures;
 import io.concordkv.node.placement.PlacementNode;
 import io.concordkv.node.placement.PlacementRules;
 import io.concordkv.node.placement.SilentNodes;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.concordkv.raft.Role;
 import java.time.Duration;
 import java.util.Collection;

@@ -1,7 +1,7 @@
 package io.concordkv.node;
 
 import io.concordkv.node.command.MemberType;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

@@ -90,6 +90,11 @@ final class ShardEvents implements ShardListener {
   }
 
   @Override
+  public void shardMapChanged() {
+    membersChanged.run();
+  }
+
+  @Override
   public void restored() {
     if (writes != null) {
       writes.restored();

@@ -9,8 +9,8 @@ import io.concordkv.base.env.FileSystem;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.members.MemberIdentity;
-import io.concordkv.node.shard.MembershipReset;
 import io.concordkv.node.shard.OmittedData;
+import io.concordkv.node.table.MembershipReset;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.storage.engine.lsm.LsmEngine;
@@ -65,7 +65,7 @@ public final class SnapshotRestoration {
     var identity = MemberIdentity.of(bootstrap, directoryId);
     var engine = LsmEngine.openDeterministic(env, "state", config.lsm());
     var omitted = known.plus(OmittedData.read(engine));
-    var mark = MembershipReset.refound(engine, identity.first(), leaseTimes);
+    var mark = MembershipReset.refound(env.clock(), engine, identity.first(), leaseTimes);
     var done = new Done(identity.cluster(), identity.member(), mark.last().index(), omitted);
     // A regular flush point, so that the files of the founders are equal from the start.
     engine.rotateMemtable();

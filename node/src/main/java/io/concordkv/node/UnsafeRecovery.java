@@ -8,8 +8,8 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.members.MemberIdentity;
-import io.concordkv.node.shard.LoggedShardMap;
-import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.node.table.LoggedShardMap;
+import io.concordkv.node.table.ShardKeys;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.storage.engine.lsm.LsmEngine;
@@ -130,7 +130,7 @@ public final class UnsafeRecovery {
     var replicas = new ForcedReplicas(env, config, host, identity.member(), order.by);
     boolean begun = false;
     try (var engine = LsmEngine.openDeterministic(env, "state", config.lsm())) {
-      var stored = ShardStateMachine.stored(engine);
+      var stored = ShardKeys.applied(engine);
       if (isWitness(identity, stored)) {
         throw new ConcordException(
             ErrorCode.NOT_SUPPORTED_FOR_WITNESS,

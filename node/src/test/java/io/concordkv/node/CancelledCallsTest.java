@@ -13,7 +13,7 @@ import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.MemberType;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

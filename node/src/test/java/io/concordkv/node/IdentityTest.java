@@ -10,7 +10,7 @@ import io.concordkv.base.env.FileSystem;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.members.MemberIdentity;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.concordkv.raft.Configuration;
 import io.concordkv.testkit.PowerCut;
 import io.concordkv.testkit.SimDisk;

@@ -12,7 +12,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.members.ClusterMembership;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.concordkv.raft.Configuration;
 import java.time.Duration;
 import java.util.List;

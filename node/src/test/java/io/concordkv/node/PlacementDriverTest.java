@@ -18,7 +18,7 @@ import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.placement.BalancingStrategy;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -14,7 +14,7 @@ import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.members.ClusterMembership;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
 import io.concordkv.transport.Frame;

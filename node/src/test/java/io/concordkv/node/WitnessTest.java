@@ -13,7 +13,7 @@ import io.concordkv.node.api.NodeStatus;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.command.MemberType;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import java.util.ArrayList;

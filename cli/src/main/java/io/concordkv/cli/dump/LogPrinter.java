@@ -7,6 +7,7 @@ import io.concordkv.cli.dump.LogSurvey.Fate;
 import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
+import io.concordkv.node.command.CommandFields;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.raft.Configuration;
 import io.concordkv.raft.ConfigurationEntry;
@@ -153,9 +154,8 @@ final class LogPrinter implements LogSurvey.Visitor {
       case Command.Change _,
           Command.Auth _,
           Command.Maintenance _,
-          Command.Notice _,
-          Command.TransactionStep _,
-          Command.UpdateShardMap _ -> {
+          Command.TableChange _,
+          Command.TransactionStep _ -> {
         // It is no part of a change of the members.
       }
     }
@@ -185,15 +185,7 @@ final class LogPrinter implements LogSurvey.Visitor {
       case Command.SetFlushPoint _ -> row.kind("chore").text("chore", "end bar");
       case Command.Purge(var step) ->
           row.kind("chore").text("chore", "purge").number("compactRevision", step.target());
-      case Command.SetAlarm(var active, var alarm) ->
-          row.kind("notice").text(active ? "alarm" : "alarmEnd", alarm.toString());
-      case Command.CheckpointLeases(var leases) ->
-          row.kind("notice").number("leaseTimes", leases.size());
-      case Command.SetDowngrade(var target) -> row.kind("notice").text("downgrade", target);
-      case Command.UpdateShardMap(var update) ->
-          row.kind("shardMap")
-              .number("ifVersion", update.ifVersion())
-              .number("rows", update.rows().size());
+      case Command.TableChange change -> change.describe(new Fields(row));
       case Command.TransactionStep step -> {
         TransactionRows.print(row.kind("transaction"), step);
         if (fate == Fate.COMMITTED) {
@@ -207,6 +199,23 @@ final class LogPrinter implements LogSurvey.Visitor {
           outcome(row, revisions.of(group, era, entry));
         }
       }
+    }
+  }
+
+  private record Fields(OutputRow row) implements CommandFields {
+    @Override
+    public CommandFields kind(String kind) {
+      return new Fields(row.kind(kind));
+    }
+
+    @Override
+    public CommandFields number(String name, long value) {
+      return new Fields(row.number(name, value));
+    }
+
+    @Override
+    public CommandFields text(String name, String value) {
+      return new Fields(row.text(name, value));
     }
   }
 

@@ -12,12 +12,11 @@ import io.concordkv.mvcc.store.ChangeOnly;
 import io.concordkv.mvcc.store.LoadedValues;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.mvcc.store.MvccStore.Prepared;
-import io.concordkv.node.auth.AuthStore;
 import io.concordkv.node.auth.OperationRules;
-import io.concordkv.node.auth.UserSessions;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.intent.StoredTransactions;
+import io.concordkv.node.table.ShardTables;
 import io.concordkv.raft.LogPosition;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.KeyRange;
@@ -40,7 +39,7 @@ final class StoredState implements AutoCloseable {
 
   private final OfflineEnv env;
   private final Engine engine;
-  private final AuthStore auth;
+  private final ShardTables tables;
   private final OperationRules rules;
   private @Nullable MvccStore store;
   private @Nullable StoredTransactions transactions;
@@ -51,9 +50,9 @@ final class StoredState implements AutoCloseable {
   private StoredState(OfflineEnv env, Engine engine) {
     this.env = env;
     this.engine = engine;
-    auth = new AuthStore(new UserSessions(env.clock()));
-    auth.load(engine);
-    rules = new OperationRules(auth, lease -> keyspace().leaseKeys(lease));
+    tables = new ShardTables(env.clock(), lease -> keyspace().lease(lease) != null);
+    tables.load(engine);
+    rules = new OperationRules(tables.auth(), lease -> keyspace().leaseKeys(lease));
   }
 
   /// Opens the directory `state` of a data directory.
@@ -92,24 +91,21 @@ final class StoredState implements AutoCloseable {
     var keyspace = keyspace();
     return switch (envelope.command()) {
       case Command.Change(var change) -> {
-        var refused = auth.enabled() ? rules.refusal(envelope.by(), change) : null;
+        var refused = rules.enabled() ? rules.refusal(envelope.by(), change) : null;
         if (refused == null) {
           refused = transactions(keyspace).refusal(change);
         }
         yield refused == null ? apply(change, keyspace) : new Applied(0, refused);
       }
-      case Command.Auth(var change) -> {
+      case Command.Auth _ -> {
         var batch = new WriteBatch();
-        var refused = auth.apply(change, envelope.by(), 0, batch);
+        var refused = tables.apply(envelope, 0, batch);
         engine.write(batch);
         env.settle();
         yield new Applied(0, refused);
       }
       case Command.TransactionStep _ -> applyStep(envelope, keyspace);
-      case Command.Maintenance _,
-          Command.Membership _,
-          Command.Notice _,
-          Command.UpdateShardMap _ ->
+      case Command.Maintenance _, Command.Membership _, Command.TableChange _ ->
           new Applied(0, null);
     };
   }

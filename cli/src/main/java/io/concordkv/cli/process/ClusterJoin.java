@@ -5,7 +5,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.NetworkUrl;
 import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.node.api.Bootstrap.Existing;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.concordkv.tls.TlsException;
 import io.concordkv.tls.TlsFailure;
 import io.concordkv.transport.grpc.GrpcMembers;

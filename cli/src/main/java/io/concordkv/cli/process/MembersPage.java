@@ -2,7 +2,7 @@ package io.concordkv.cli.process;
 
 import io.concordkv.cli.print.JsonText;
 import io.concordkv.node.command.MemberType;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import java.util.ArrayList;
 import java.util.List;
 import tools.jackson.core.JacksonException;

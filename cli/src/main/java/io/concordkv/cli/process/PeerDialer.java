@@ -5,7 +5,7 @@ import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.node.MemberDialer;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.concordkv.transport.Transport;
 import io.concordkv.transport.grpc.GrpcWire;
 import io.concordkv.transport.peer.PeerConfig;

@@ -2,7 +2,7 @@ package io.concordkv.node.api;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;

@@ -1,5 +1,6 @@
 package io.concordkv.node.command;
 
+import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
@@ -28,24 +29,99 @@ public sealed interface Command {
   /// Deletes a part of the compacted revisions.
   record Purge(PurgeStep step) implements Maintenance {}
 
+  /// A command that one replicated table applies, in a batch of its own. It has no result but a
+  /// refusal. Its [CommandKind] decodes it.
+  non-sealed interface TableChange extends Command {
+    CommandKind kind();
+
+    /// Encodes the command, without its envelope.
+    void write(ByteWriter out);
+
+    /// Describes the command for `concord dump`, without secrets.
+    void describe(CommandFields out);
+  }
+
   /// Decisions about the cluster that operators see and end.
-  sealed interface Notice extends Command {}
+  sealed interface Notice extends TableChange {
+    @Override
+    default CommandKind kind() {
+      return CommandKind.NOTICE;
+    }
+  }
 
   /// Raises or ends an alarm.
-  record SetAlarm(boolean active, Alarm alarm) implements Notice {}
+  record SetAlarm(boolean active, Alarm alarm) implements Notice {
+    @Override
+    public void write(ByteWriter out) {
+      out.flag(active).u64(alarm.member()).u32(alarm.type());
+    }
+
+    @Override
+    public void describe(CommandFields out) {
+      out.kind("notice").text(active ? "alarm" : "alarmEnd", alarm.toString());
+    }
+  }
 
   /// Starts or ends the announcement of a downgrade.
   ///
   /// @param target the version; empty: none
-  record SetDowngrade(String target) implements Notice {}
+  record SetDowngrade(String target) implements Notice {
+    /// That of an alarm is 0 or 1.
+    static final int FIRST_BYTE = 2;
+
+    @Override
+    public void write(ByteWriter out) {
+      out.u8(FIRST_BYTE).text(target);
+    }
+
+    @Override
+    public void describe(CommandFields out) {
+      out.kind("notice").text("downgrade", target);
+    }
+  }
 
   /// Changes the keyspaces and the placement of their shards. Only in shard 1.
-  record UpdateShardMap(ShardMapUpdate update) implements Command {}
+  record UpdateShardMap(ShardMapUpdate update) implements TableChange {
+    @Override
+    public CommandKind kind() {
+      return update.hasClosedOrRankedKeyspace()
+          ? CommandKind.CLOSED_SHARD_MAP
+          : CommandKind.UPDATE_SHARD_MAP;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+      out.varint(update.ifVersion())
+          .list(update.rows(), (w, row) -> w.bytes(row.key()).bytes(row.value()));
+    }
+
+    @Override
+    public void describe(CommandFields out) {
+      out.kind("shardMap")
+          .number("ifVersion", update.ifVersion())
+          .number("rows", update.rows().size());
+    }
+  }
 
   /// Records the remaining time of leases, for the next leader.
-  record CheckpointLeases(List<LeaseTime> leases) implements Notice {
+  record CheckpointLeases(List<LeaseTime> leases) implements TableChange {
     public CheckpointLeases {
       leases = List.copyOf(leases);
+    }
+
+    @Override
+    public CommandKind kind() {
+      return CommandKind.CHECKPOINT_LEASES;
+    }
+
+    @Override
+    public void write(ByteWriter out) {
+      out.list(leases, (w, each) -> w.u64(each.lease()).varint(each.seconds()));
+    }
+
+    @Override
+    public void describe(CommandFields out) {
+      out.kind("notice").number("leaseTimes", leases.size());
     }
   }
 

@@ -109,7 +109,7 @@ final class LeaseCheckpoints {
   }
 
   private SortedMap<Long, Long> times() {
-    return shard.notices().leaseTimes().all();
+    return shard.tables().leaseTimes().all();
   }
 
   /// Whether `lease` can be renewed now. If not, ask again soon.

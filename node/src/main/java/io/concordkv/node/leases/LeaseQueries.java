@@ -12,6 +12,7 @@ import io.concordkv.node.api.KnownLeader;
 import io.concordkv.node.api.LeaseState;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.node.requests.NodeFrames.Ask;
 import io.concordkv.node.requests.NodeFrames.Question;
@@ -221,9 +222,9 @@ public final class LeaseQueries {
   /// Handles a frame from another node if it is about a lease.
   public void receive(long from, Frame frame) {
     readers.receive(from, frame);
-    if (frame.kind() == NodeFrames.ASK) {
+    if (FrameKind.ASK.matches(frame)) {
       asked(from, NodeFrames.readAsk(frame.payload()));
-    } else if (frame.kind() == NodeFrames.ANSWER) {
+    } else if (FrameKind.ANSWER.matches(frame)) {
       answered(NodeFrames.readAnswer(frame.payload()));
     }
   }

@@ -1,5 +1,6 @@
 package io.concordkv.node.leases;
 
+import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.transport.Frame;
@@ -42,9 +43,9 @@ final class LeaseTimeReaders {
 
   /// Handles a frame from another node if it is about features.
   void receive(long from, Frame frame) {
-    if (frame.kind() == NodeFrames.ASK_FEATURE) {
+    if (FrameKind.ASK_FEATURE.matches(frame)) {
       transport.send(from, NodeFrames.feature(group, LEASE_TIMES));
-    } else if (frame.kind() == NodeFrames.FEATURE
+    } else if (FrameKind.FEATURE.matches(frame)
         && NodeFrames.readFeature(frame.payload()) >= LEASE_TIMES
         && shard.member(from) != null) {
       confirmed.add(from);

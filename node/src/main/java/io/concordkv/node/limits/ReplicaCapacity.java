@@ -8,10 +8,10 @@ import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.env.Clock;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.node.table.Member;
 import io.concordkv.transport.Frame;
-import io.concordkv.transport.Lane;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
 import java.util.TreeMap;
@@ -22,8 +22,6 @@ import java.util.function.LongSupplier;
 /// Heaps and data differ, so each member tells its number to the others. A member that has told
 /// nothing, such as one of an older release, counts as equal to this one.
 public final class ReplicaCapacity {
-  /// The kind of the frame. The format is docs/formats/node-frames.md.
-  public static final int FRAME = 77;
 
   private static final Duration PERIOD = Duration.ofSeconds(30);
 
@@ -76,12 +74,12 @@ public final class ReplicaCapacity {
     long replicas = own.getAsLong();
     told.put(member, new Told(replicas, clock.nanos()));
     var payload = new ByteWriter(11).varint(replicas).flag(asks).finish();
-    transport.send(member, new Frame(Lane.DATA, ShardMap.DEFAULT_SHARD, FRAME, payload));
+    transport.send(member, FrameKind.CAPACITY.frame(ShardMap.DEFAULT_SHARD, payload));
   }
 
   /// Handles a frame about the capacity. Returns false for all others.
   public boolean receive(long from, Frame frame) {
-    if (frame.kind() != FRAME) {
+    if (!FrameKind.CAPACITY.matches(frame)) {
       return false;
     }
     var in = new ByteReader(frame.payload());

@@ -156,7 +156,7 @@ public final class EtcdSnapshots {
                   shard.notices().alarms(),
                   shard.auth().copy(),
                   shard.applied().last(),
-                  shard.notices().leaseTimes().all(),
+                  shard.tables().leaseTimes().all(),
                   OmittedData.of(shard));
           scans.run(
               export::open,

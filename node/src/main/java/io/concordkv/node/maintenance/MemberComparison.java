@@ -7,11 +7,12 @@ import io.concordkv.node.api.ComparisonRules;
 import io.concordkv.node.api.KnownLeader;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.Command;
+import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.node.requests.NodeFrames.Hash;
 import io.concordkv.node.requests.PendingWrites;
-import io.concordkv.node.shard.Member;
 import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.node.table.Member;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
@@ -94,11 +95,11 @@ public final class MemberComparison {
 
   /// Handles a frame from another node if it is about a hash.
   public void receive(long from, Frame frame) {
-    if (frame.kind() == NodeFrames.ASK_HASH) {
+    if (FrameKind.ASK_HASH.matches(frame)) {
       if (shard.member(from) != null) {
         asked.put(from, NodeFrames.readAskHash(frame.payload()));
       }
-    } else if (frame.kind() == NodeFrames.HASH) {
+    } else if (FrameKind.HASH.matches(frame)) {
       received(from, NodeFrames.readHash(frame.payload()));
     }
   }

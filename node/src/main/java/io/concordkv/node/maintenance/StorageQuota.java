@@ -10,7 +10,7 @@ import io.concordkv.node.command.Command;
 import io.concordkv.node.requests.ChangeGuard;
 import io.concordkv.node.requests.PendingWrites;
 import io.concordkv.node.shard.ShardStateMachine;
-import io.concordkv.node.shard.SpaceCost;
+import io.concordkv.node.table.SpaceCost;
 import org.jspecify.annotations.Nullable;
 
 /// Decides which changes this member accepts: those that the active alarms allow and that fit into

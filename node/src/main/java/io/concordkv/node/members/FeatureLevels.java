@@ -3,9 +3,10 @@ package io.concordkv.node.members;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.requests.NodeFrames;
-import io.concordkv.node.shard.Member;
 import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.node.table.Member;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -13,9 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
-/// Holds back commands that an older release does not know, until every member has confirmed that
-/// it runs a newer one. An older member would stop at such a command.
+/// Holds back the commands of a [ClusterFeature] until every member has confirmed that it knows the
+/// feature. An older member would stop at such a command.
 ///
 /// The node that sends the command asks all members, since the leader may itself run an older
 /// release. After the first such command, the stored state keeps older releases away.
@@ -32,7 +34,7 @@ public final class FeatureLevels {
 
   private final Clock clock;
   private final long self;
-  private final ShardStateMachine shard;
+  private final Supplier<ShardStateMachine> shard;
   private final Transport transport;
   private final TreeMap<Long, Confirmed> confirmed = new TreeMap<>();
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
@@ -40,77 +42,51 @@ public final class FeatureLevels {
   private record Confirmed(int level, long nanos) {}
 
   private record Waiting(
-      int level, long endNanos, Runnable task, Consumer<ConcordException> failed) {}
+      ClusterFeature feature, long endNanos, Runnable task, Consumer<ConcordException> failed) {}
 
-  public FeatureLevels(Clock clock, long self, ShardStateMachine shard, Transport transport) {
+  /// @param shard the default shard, whose members are all nodes
+  public FeatureLevels(
+      Clock clock, long self, Supplier<ShardStateMachine> shard, Transport transport) {
     this.clock = clock;
     this.self = self;
     this.shard = shard;
     this.transport = transport;
   }
 
-  /// Runs `task` when all members know the commands about keyspaces, or `failed` if one does not
-  /// confirm it in time.
-  public void await(Runnable task, Consumer<ConcordException> failed) {
-    await(NodeFrames.KEYSPACES_LEVEL, task, failed);
+  /// Runs `task` when all members know `feature`, or `failed` if one does not confirm it in time.
+  /// On the loop.
+  public void await(ClusterFeature feature, Runnable task, Consumer<ConcordException> failed) {
+    await(feature, PATIENCE, task, failed);
   }
 
-  /// As [#await(Runnable, Consumer)], for the commands of transactions.
-  public void awaitTransactions(Runnable task, Consumer<ConcordException> failed) {
-    await(NodeFrames.TRANSACTIONS_LEVEL, task, failed);
-  }
-
-  /// As [#await(Runnable, Consumer)], for sharded keyspaces. An older member would refuse all calls
-  /// to them.
-  public void awaitSharding(Runnable task, Consumer<ConcordException> failed) {
-    await(NodeFrames.SHARDING_LEVEL, task, failed);
-  }
-
-  /// As [#await(Runnable, Consumer)], for closed keyspaces. This level includes all others.
-  public void awaitClosedKeyspaces(Runnable task, Consumer<ConcordException> failed) {
-    await(NodeFrames.CLOSED_LEVEL, task, failed);
-  }
-
-  /// Tells `then` whether all members know ranked keyspaces; false if one does not confirm it soon.
-  public void askRanking(Consumer<Boolean> then) {
-    await(
-        NodeFrames.CLOSED_LEVEL, SHORT_PATIENCE, () -> then.accept(true), _ -> then.accept(false));
-  }
-
-  private void await(int level, Runnable task, Consumer<ConcordException> failed) {
-    await(level, PATIENCE, task, failed);
+  /// Tells `then` whether all members know `feature`; false if one does not confirm it soon. For
+  /// changes that can do without it. On the loop.
+  public void check(ClusterFeature feature, Consumer<Boolean> then) {
+    await(feature, SHORT_PATIENCE, () -> then.accept(true), _ -> then.accept(false));
   }
 
   private void await(
-      int level, Duration patience, Runnable task, Consumer<ConcordException> failed) {
-    if (unconfirmed(level).isEmpty()) {
+      ClusterFeature feature, Duration patience, Runnable task, Consumer<ConcordException> failed) {
+    if (unconfirmed(feature).isEmpty()) {
       task.run();
     } else if (waiting.size() == MAX_WAITING) {
       failed.accept(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));
     } else {
-      waiting.add(new Waiting(level, clock.nanos() + patience.toNanos(), task, failed));
+      waiting.add(new Waiting(feature, clock.nanos() + patience.toNanos(), task, failed));
       ask();
     }
   }
 
-  /// The members that have not confirmed `level`. None if the cluster uses it already.
-  private List<Long> unconfirmed(int level) {
-    var map = shard.shardMap();
-    boolean known =
-        switch (level) {
-          case NodeFrames.CLOSED_LEVEL -> map.hasClosedOrRankedKeyspaces();
-          case NodeFrames.SHARDING_LEVEL -> map.hasShardedKeyspaces();
-          case NodeFrames.TRANSACTIONS_LEVEL -> map.hasTransactions();
-          default -> map.version() > 0;
-        };
-    if (known) {
+  /// The members that have not confirmed `feature`. None if the cluster uses it already.
+  private List<Long> unconfirmed(ClusterFeature feature) {
+    if (!feature.needsConfirmation() || shard.get().tables().uses(feature)) {
       return List.of();
     }
     long now = clock.nanos();
     confirmed.values().removeIf(each -> now - each.nanos > VALID.toNanos());
-    return shard.members().stream()
+    return shard.get().members().stream()
         .map(Member::id)
-        .filter(member -> member != self && !knows(member, level))
+        .filter(member -> member != self && !knows(member, feature.level()))
         .toList();
   }
 
@@ -121,10 +97,10 @@ public final class FeatureLevels {
 
   private void ask() {
     waiting.stream()
-        .mapToInt(Waiting::level)
-        .max()
-        .ifPresent(level ->
-            unconfirmed(level)
+        .map(Waiting::feature)
+        .reduce(ClusterFeature::max)
+        .ifPresent(feature ->
+            unconfirmed(feature)
                 .forEach(member -> transport.send(member, NodeFrames.featureLevel(false))));
   }
 
@@ -157,7 +133,7 @@ public final class FeatureLevels {
   }
 
   private void release() {
-    var ready = waiting.stream().filter(each -> unconfirmed(each.level).isEmpty()).toList();
+    var ready = waiting.stream().filter(each -> unconfirmed(each.feature).isEmpty()).toList();
     waiting.removeAll(ready);
     ready.forEach(each -> each.task.run());
   }

@@ -16,7 +16,7 @@ import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.command.RequestId;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.concordkv.raft.Configuration;
 import io.concordkv.raft.ConfigurationEntry;
 import java.nio.ByteBuffer;

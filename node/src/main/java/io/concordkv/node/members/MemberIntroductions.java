@@ -5,9 +5,9 @@ import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.cluster.ShardMap;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.protocol.FrameKind;
+import io.concordkv.node.table.Member;
 import io.concordkv.transport.Frame;
-import io.concordkv.transport.Lane;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +24,6 @@ import java.util.function.Supplier;
 /// A member sends its card until the receiver has answered with its own one. So a member that
 /// restarts gets all cards again. Older releases never answer.
 public final class MemberIntroductions {
-  static final int FRAME = 83;
 
   private static final Duration RETRY = Duration.ofMillis(200);
 
@@ -93,12 +92,12 @@ public final class MemberIntroductions {
 
   private void send(long to, boolean reply, long askedVersion) {
     var payload = new ByteWriter().flag(reply).varint(askedVersion).bytes(own).finish();
-    transport.send(to, new Frame(Lane.DATA, ShardMap.DEFAULT_SHARD, FRAME, payload));
+    transport.send(to, FrameKind.CARD.frame(ShardMap.DEFAULT_SHARD, payload));
   }
 
   /// Handles a frame with a card. Returns false for all others. On the loop.
   public boolean receive(long from, Frame frame) {
-    if (frame.kind() != FRAME) {
+    if (!FrameKind.CARD.matches(frame)) {
       return false;
     }
     if (version > 0 && others().contains(from)) {

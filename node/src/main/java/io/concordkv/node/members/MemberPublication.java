@@ -4,8 +4,8 @@ import io.concordkv.base.env.Clock;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.requests.PendingWrites;
-import io.concordkv.node.shard.Member;
 import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.node.table.Member;
 import java.time.Duration;
 
 /// Publishes the name and the client URLs of this node through the log, until the member list

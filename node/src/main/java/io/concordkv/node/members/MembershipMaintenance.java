@@ -4,6 +4,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.KnownLeader;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.node.requests.PendingWrites;
 import io.concordkv.node.shard.ShardStateMachine;
@@ -60,7 +61,7 @@ public final class MembershipMaintenance {
 
   /// Handles a frame from another node if it is about a removed replica.
   public void receive(long from, Frame frame) {
-    if (frame.kind() == NodeFrames.REPLICA_REMOVED) {
+    if (FrameKind.REPLICA_REMOVED.matches(frame)) {
       reconciler.removed(from, NodeFrames.readReplicaRemoved(frame.payload()));
     }
   }

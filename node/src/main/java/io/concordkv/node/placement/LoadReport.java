@@ -3,9 +3,9 @@ package io.concordkv.node.placement;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.raft.RaftConfig;
 import io.concordkv.transport.Frame;
-import io.concordkv.transport.Lane;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -15,8 +15,6 @@ import java.util.stream.IntStream;
 /// @param version the version of the shard map that the node follows
 /// @param priority the priority of the node in elections
 public record LoadReport(long version, List<Replica> replicas, int priority) {
-  /// The kind of the question, which has no payload, and of the answer.
-  public static final int FRAME = 80;
 
   /// A replica on the node that reports.
   ///
@@ -68,7 +66,7 @@ public record LoadReport(long version, List<Replica> replicas, int priority) {
   }
 
   public static Frame question() {
-    return new Frame(Lane.DATA, 1, FRAME, Bytes.EMPTY);
+    return FrameKind.LOAD.frame(1, Bytes.EMPTY);
   }
 
   public Frame frame() {
@@ -90,7 +88,7 @@ public record LoadReport(long version, List<Replica> replicas, int priority) {
                 replicas,
                 (out, each) ->
                     out.varint(each.quota.bytes()).list(each.quota.alarms(), ByteWriter::u32));
-    return new Frame(Lane.DATA, 1, FRAME, payload.finish());
+    return FrameKind.LOAD.frame(1, payload.finish());
   }
 
   public static LoadReport read(Bytes payload) {

@@ -4,6 +4,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.api.KnownLeader;
 import io.concordkv.node.command.EnvelopeCodec;
+import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.requests.NodeFrames.ForwardedInTerm;
 import io.concordkv.node.requests.NodeFrames.Refused;
 import io.concordkv.transport.Frame;
@@ -61,17 +62,17 @@ final class LeaderForwarding {
   /// Handles a frame with a command of another node. The sender of a refused command gets the
   /// reason.
   void receive(long from, Frame frame) {
-    switch (frame.kind()) {
-      case NodeFrames.FORWARD -> {
+    switch (FrameKind.of(frame)) {
+      case FORWARD -> {
         transport.send(from, NodeFrames.checksTerms(group));
         propose(from, frame.payload(), ANY_TERM);
       }
-      case NodeFrames.FORWARD_IN_TERM -> {
+      case FORWARD_IN_TERM -> {
         var forwarded = NodeFrames.readForwardedInTerm(frame.payload());
         propose(from, forwarded.command(), forwarded.term());
       }
-      case NodeFrames.CHECKS_TERMS -> checking.add(from);
-      default -> {}
+      case CHECKS_TERMS -> checking.add(from);
+      case null, default -> {}
     }
   }
 

@@ -6,66 +6,15 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.api.LeaseState;
-import io.concordkv.replica.ReplicaHost;
+import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Lane;
 import java.util.List;
 
 /// The frames between nodes beside replication: commands forwarded to the leader, and questions
-/// about leases, hashes and features. The format is docs/formats/node-frames.md. Receivers ignore
-/// unknown kinds, which a newer release may send.
+/// about leases, hashes and features. The format is docs/formats/node-frames.md.
 public final class NodeFrames {
-  /// A command for the leader to propose.
-  public static final int FORWARD = ReplicaHost.FIRST_NODE_KIND;
-
-  /// The command was not proposed, with the reason.
-  static final int REFUSED = FORWARD + 1;
-
-  public static final int ASK = FORWARD + 2;
-  public static final int ANSWER = FORWARD + 3;
-
-  /// Asks for the hash of the keyspace at a revision.
-  public static final int ASK_HASH = FORWARD + 4;
-
-  public static final int HASH = FORWARD + 5;
-
-  /// Asks for the newest feature of the log that a member knows.
-  public static final int ASK_FEATURE = FORWARD + 6;
-
-  public static final int FEATURE = FORWARD + 7;
-
-  /// As [#FORWARD], for a leader of one term only.
-  static final int FORWARD_IN_TERM = FORWARD + 8;
-
-  /// Tells the sender of a [#FORWARD] that this node also knows [#FORWARD_IN_TERM].
-  static final int CHECKS_TERMS = FORWARD + 9;
-
-  /// The leader of a shard asks a removed member whether its replica is gone, or tells it to delete
-  /// the replica.
-  public static final int REMOVE_REPLICA = 78;
-
-  /// The term of the tombstone of a removed replica.
-  public static final int REPLICA_REMOVED = 79;
-
-  /// The newest commands that the sender knows, as the feature level that they give to the state.
-  public static final int LEVEL = 81;
-
-  /// The level of the commands about keyspaces.
-  public static final int KEYSPACES_LEVEL = 3;
-
-  /// The level of transactions over several keyspaces.
-  public static final int TRANSACTIONS_LEVEL = 5;
-
-  /// The level of sharded keyspaces. Their commands and rows are older, so stored states have no
-  /// such level.
-  public static final int SHARDING_LEVEL = 6;
-
-  /// The level of closed keyspaces, of the reset of their root, and of ranked keyspaces.
-  public static final int CLOSED_LEVEL = 7;
-
-  /// The newest level that this release knows.
-  public static final int FEATURE_LEVEL = CLOSED_LEVEL;
-
   /// @param reply whether this answers a question
   public record FeatureLevel(int level, boolean reply) {}
 
@@ -96,13 +45,13 @@ public final class NodeFrames {
   private NodeFrames() {}
 
   static Frame forward(long group, Bytes command) {
-    return new Frame(Lane.DATA, group, FORWARD, command);
+    return FrameKind.FORWARD.frame(group, command);
   }
 
   static Frame forward(long group, ForwardedInTerm forwarded) {
     var command = forwarded.command;
     var out = new ByteWriter(command.length() + 10).varint(forwarded.term).raw(command);
-    return frame(group, FORWARD_IN_TERM, out);
+    return frame(group, FrameKind.FORWARD_IN_TERM, out);
   }
 
   static ForwardedInTerm readForwardedInTerm(Bytes payload) {
@@ -112,7 +61,7 @@ public final class NodeFrames {
 
   /// Not on the lane of the log: there it could take the place of a large entry.
   static Frame checksTerms(long group) {
-    return new Frame(Lane.CONTROL, group, CHECKS_TERMS, Bytes.EMPTY);
+    return new Frame(Lane.CONTROL, group, FrameKind.CHECKS_TERMS.number(), Bytes.EMPTY);
   }
 
   /// The answer to a command without a term.
@@ -122,7 +71,7 @@ public final class NodeFrames {
 
   static Frame refused(long group, Refused refused) {
     var out = new ByteWriter().u64(refused.sequence).text(refused.why.name());
-    return frame(group, REFUSED, refused.term == 0 ? out : out.varint(refused.term));
+    return frame(group, FrameKind.REFUSED, refused.term == 0 ? out : out.varint(refused.term));
   }
 
   static Refused readRefused(Bytes payload) {
@@ -134,7 +83,9 @@ public final class NodeFrames {
 
   public static Frame ask(long group, Ask ask) {
     return frame(
-        group, ASK, new ByteWriter().u64(ask.sequence).text(ask.question.name()).u64(ask.lease));
+        group,
+        FrameKind.ASK,
+        new ByteWriter().u64(ask.sequence).text(ask.question.name()).u64(ask.lease));
   }
 
   public static Ask readAsk(Bytes payload) {
@@ -146,7 +97,7 @@ public final class NodeFrames {
     var state = answer.state;
     return frame(
         group,
-        ANSWER,
+        FrameKind.ANSWER,
         new ByteWriter()
             .u64(answer.sequence)
             .text(answer.error)
@@ -167,7 +118,7 @@ public final class NodeFrames {
   }
 
   public static Frame askHash(long group, long revision) {
-    return frame(group, ASK_HASH, new ByteWriter().u64(revision));
+    return frame(group, FrameKind.ASK_HASH, new ByteWriter().u64(revision));
   }
 
   public static long readAskHash(Bytes payload) {
@@ -176,7 +127,9 @@ public final class NodeFrames {
 
   public static Frame hash(long group, Hash hash) {
     return frame(
-        group, HASH, new ByteWriter().u64(hash.revision).u32(hash.hash).u64(hash.compactRevision));
+        group,
+        FrameKind.HASH,
+        new ByteWriter().u64(hash.revision).u32(hash.hash).u64(hash.compactRevision));
   }
 
   public static Hash readHash(Bytes payload) {
@@ -185,7 +138,8 @@ public final class NodeFrames {
   }
 
   public static Frame featureLevel(boolean reply) {
-    return frame(1, LEVEL, new ByteWriter().u32(FEATURE_LEVEL).flag(reply));
+    return frame(
+        1, FrameKind.LEVEL, new ByteWriter().u32(ClusterFeature.NEWEST.level()).flag(reply));
   }
 
   public static FeatureLevel readFeatureLevel(Bytes payload) {
@@ -194,7 +148,7 @@ public final class NodeFrames {
   }
 
   public static Frame removeReplica(long group, long term, boolean remove) {
-    return frame(group, REMOVE_REPLICA, new ByteWriter().varint(term).flag(remove));
+    return frame(group, FrameKind.REMOVE_REPLICA, new ByteWriter().varint(term).flag(remove));
   }
 
   public static RemoveReplica readRemoveReplica(Bytes payload) {
@@ -204,7 +158,7 @@ public final class NodeFrames {
 
   /// @param term 0: the node has a replica, or never had one
   public static Frame replicaRemoved(long group, long term) {
-    return frame(group, REPLICA_REMOVED, new ByteWriter().varint(term));
+    return frame(group, FrameKind.REPLICA_REMOVED, new ByteWriter().varint(term));
   }
 
   public static long readReplicaRemoved(Bytes payload) {
@@ -212,11 +166,11 @@ public final class NodeFrames {
   }
 
   public static Frame askFeature(long group) {
-    return frame(group, ASK_FEATURE, new ByteWriter());
+    return frame(group, FrameKind.ASK_FEATURE, new ByteWriter());
   }
 
   public static Frame feature(long group, int newest) {
-    return frame(group, FEATURE, new ByteWriter().u32(newest));
+    return frame(group, FrameKind.FEATURE, new ByteWriter().u32(newest));
   }
 
   public static int readFeature(Bytes payload) {
@@ -238,7 +192,7 @@ public final class NodeFrames {
     return new AnswerTo(ask.sequence, ErrorCode.NOT_LEADER.name(), 0, nothing);
   }
 
-  private static Frame frame(long group, int kind, ByteWriter payload) {
-    return new Frame(Lane.DATA, group, kind, payload.finish());
+  private static Frame frame(long group, FrameKind kind, ByteWriter payload) {
+    return kind.frame(group, payload.finish());
   }
 }

@@ -15,6 +15,7 @@ import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.node.intent.StoredTransactions;
+import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
@@ -261,7 +262,7 @@ public final class PendingWrites {
 
   /// Handles a frame from another node if it is about a write.
   public void receive(long from, Frame frame) {
-    if (frame.kind() == NodeFrames.REFUSED) {
+    if (FrameKind.REFUSED.matches(frame)) {
       refused(NodeFrames.readRefused(frame.payload()));
     } else {
       forwarding.receive(from, frame);

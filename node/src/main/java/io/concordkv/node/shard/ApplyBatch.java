@@ -12,6 +12,8 @@ import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.node.intent.StepPlan;
+import io.concordkv.node.table.MembershipEntry;
+import io.concordkv.node.table.SpaceCost;
 import io.concordkv.raft.ConfigurationEntry;
 import io.concordkv.raft.Entry;
 import io.concordkv.raft.SnapshotMark;
@@ -27,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 /// batch.
 ///
 /// An entry that may change many keys has a batch of its own: its effect on the engine's size is
-/// known only after its application. So has a purge step, which depends on earlier writes, and an
-/// alarm, which decides about later ones.
+/// known only after its application. So has a purge step, which depends on earlier writes, and a
+/// change of a table such as an alarm, which decides about later ones.
 final class ApplyBatch {
   final List<Mutation> changes = new ArrayList<>();
 
@@ -47,8 +49,9 @@ final class ApplyBatch {
   /// make.
   final Map<RequestId, ErrorCode> refused = new LinkedHashMap<>();
 
-  /// A change of users, which is the last entry of its batch: later entries need its result.
-  @Nullable CommandEnvelope auth;
+  /// A command for another table than that of the members. It is the last entry of its batch: later
+  /// entries need its result.
+  @Nullable CommandEnvelope tableCommand;
 
   /// A step of a transaction, which is alone in its batch: it depends on earlier writes and locks,
   /// and decides about later ones.
@@ -86,7 +89,9 @@ final class ApplyBatch {
       FlushSchedule flushSchedule,
       OperationRules rules) {
     var run = new ApplyBatch(before, rules);
-    for (int place = from; place < entries.size() && !run.rotates && run.auth == null; place++) {
+    for (int place = from;
+        place < entries.size() && !run.rotates && run.tableCommand == null;
+        place++) {
       var entry = entries.get(place);
       var command = entry.kind() == Entry.Kind.COMMAND ? decode(entry.payload()) : null;
       boolean alone = command != null && command.isAlone();
@@ -122,8 +127,8 @@ final class ApplyBatch {
       }
     }
     return step != null
-        || (auth != null
-            && auth.command() instanceof Command.Auth(var change)
+        || (tableCommand != null
+            && tableCommand.command() instanceof Command.Auth(var change)
             && AuthSizes.cost(change) > 0);
   }
 
@@ -144,11 +149,7 @@ final class ApplyBatch {
     boolean isAlone() {
       return switch (command()) {
         case Command.Change(var mutation) -> mayChangeMany(mutation);
-        case Command.Purge _,
-            Command.Notice _,
-            Command.UpdateShardMap _,
-            Command.TransactionStep _ ->
-            true;
+        case Command.Purge _, Command.TableChange _, Command.TransactionStep _ -> true;
         case Command.SetFlushPoint _, Command.Auth _, Command.Membership _ -> false;
       };
     }
@@ -159,8 +160,7 @@ final class ApplyBatch {
         case Command.Auth _ -> true;
         case Command.Change(var mutation) -> guarded && OperationRules.dependsOnLeases(mutation);
         case Command.Purge _,
-            Command.Notice _,
-            Command.UpdateShardMap _,
+            Command.TableChange _,
             Command.TransactionStep _,
             Command.SetFlushPoint _,
             Command.Membership _ ->
@@ -202,7 +202,8 @@ final class ApplyBatch {
   private void add(Entry entry, @Nullable Decoded command) {
     var configuration = after.configuration();
     if (entry.kind() == Entry.Kind.CONFIGURATION) {
-      membershipEntries.add(MembershipEntry.of(ConfigurationEntry.decode(entry.payload())));
+      membershipEntries.add(
+          MembershipEntry.of(entry.index(), ConfigurationEntry.decode(entry.payload())));
       configuration = entry.after(configuration);
     }
     after = new SnapshotMark(entry.position(), configuration);
@@ -219,9 +220,9 @@ final class ApplyBatch {
           refused.put(command.request(), why);
         }
       }
-      case Command.Auth _ -> auth = command.envelope();
-      case Command.Membership _, Command.Notice _, Command.UpdateShardMap _ ->
-          membershipEntries.add(new MembershipEntry(command.envelope(), null));
+      case Command.Auth _, Command.TableChange _ -> tableCommand = command.envelope();
+      case Command.Membership _ ->
+          membershipEntries.add(new MembershipEntry(entry.index(), command.envelope(), null));
       case Command.SetFlushPoint _ -> {
         maintenanceRequests.add(command.request());
         rotates = true;

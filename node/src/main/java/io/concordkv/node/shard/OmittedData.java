@@ -6,6 +6,7 @@ import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.intent.Intent;
 import io.concordkv.node.intent.TransactionKeys;
+import io.concordkv.node.table.ShardMapTable;
 import io.concordkv.storage.engine.Engine;
 import java.util.ArrayList;
 import java.util.List;

@@ -23,7 +23,7 @@ public interface ShardListener {
   /// A step of a transaction was applied.
   void applied(RequestId request, StepResult result);
 
-  /// A command about members, users or maintenance was applied.
+  /// A command for a table or for maintenance was applied.
   ///
   /// @param refused the reason of a refusal; null: it took effect
   void settled(RequestId request, @Nullable ErrorCode refused);
@@ -33,8 +33,11 @@ public interface ShardListener {
     throw damage;
   }
 
-  /// Members, alarms or the shard map changed, or a snapshot replaced the state.
+  /// The members or their alarms may have changed, also by a snapshot.
   void membersChanged();
+
+  /// The shard map may have changed, also by a snapshot.
+  void shardMapChanged();
 
   /// A snapshot replaced the state. The results of the changes in it are not reported.
   void restored();

@@ -3,6 +3,7 @@ package io.concordkv.node.shard;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.auth.StoredAuth;
+import io.concordkv.node.table.ShardKeys;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.SnapshotPart;
 import io.concordkv.replica.SnapshotSource;

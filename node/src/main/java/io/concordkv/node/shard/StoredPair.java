@@ -6,6 +6,8 @@ import io.concordkv.node.auth.StoredAuth;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
 import io.concordkv.node.intent.TransactionKeys;
+import io.concordkv.node.table.Member;
+import io.concordkv.node.table.ShardKeys;
 import io.concordkv.raft.SnapshotMark;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;

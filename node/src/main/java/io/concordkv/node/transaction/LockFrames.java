@@ -4,32 +4,24 @@ import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.node.command.TransactionCodec;
+import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.txn.InteractiveLock;
 import io.concordkv.txn.LockAnswer;
 import io.concordkv.txn.LockProbe;
 
 /// The part of [TransactionFrames] about interactive locks.
 final class LockFrames {
-  static final int FIRST = 93;
-  static final int LAST = 98;
-
-  private static final int REQUEST = FIRST;
-  private static final int ANSWER = 94;
-  private static final int KEEP = 95;
-  private static final int RELEASE = 96;
-  private static final int SEARCH = 97;
-  private static final int ABORT = LAST;
 
   private LockFrames() {}
 
   /// @return the kind of the frame
-  static int write(ByteWriter out, LockMessage message) {
+  static FrameKind write(ByteWriter out, LockMessage message) {
     return switch (message) {
       case LockMessage.Request(var lock) -> {
         TransactionCodec.writeRank(out.u64(lock.number()), lock.rank());
         TransactionFrames.write(
             out.flag(lock.holdsOthers()).varint(lock.waitMillis()), lock.part());
-        yield REQUEST;
+        yield FrameKind.LOCK;
       }
       case LockMessage.Answer(var number, var answer) -> {
         out.u64(number);
@@ -38,46 +30,46 @@ final class LockFrames {
           case LockAnswer.Refused(var code, var detail) -> out.u8(1).text(code.name()).text(detail);
           case LockAnswer.Moved _ -> out.u8(2);
         }
-        yield ANSWER;
+        yield FrameKind.LOCK_ANSWER;
       }
       case LockMessage.Keep(var rank) -> {
         TransactionCodec.writeRank(out, rank);
-        yield KEEP;
+        yield FrameKind.KEEP_LOCKS;
       }
       case LockMessage.Release(var rank) -> {
         TransactionCodec.writeRank(out, rank);
-        yield RELEASE;
+        yield FrameKind.RELEASE_LOCKS;
       }
       case LockMessage.Search(var probe, var located) -> {
         write(out.flag(located), probe);
-        yield SEARCH;
+        yield FrameKind.SEARCH_CYCLE;
       }
       case LockMessage.Abort(var rank, var reason) -> {
         TransactionCodec.writeRank(out, rank);
         out.text(reason);
-        yield ABORT;
+        yield FrameKind.ABORT_LOCK;
       }
     };
   }
 
   /// @param sender the node that sent the message first
-  static LockMessage read(int kind, ByteReader in, long sender) {
+  static LockMessage read(FrameKind kind, ByteReader in, long sender) {
     return switch (kind) {
-      case REQUEST -> {
+      case LOCK -> {
         long number = in.u64();
         var rank = TransactionCodec.readRank(in);
         yield new LockMessage.Request(
             new InteractiveLock(
                 sender, number, rank, in.flag(), in.varint(), TransactionFrames.readPart(in)));
       }
-      case ANSWER -> new LockMessage.Answer(in.u64(), readAnswer(in));
-      case KEEP -> new LockMessage.Keep(TransactionCodec.readRank(in));
-      case RELEASE -> new LockMessage.Release(TransactionCodec.readRank(in));
-      case SEARCH -> {
+      case LOCK_ANSWER -> new LockMessage.Answer(in.u64(), readAnswer(in));
+      case KEEP_LOCKS -> new LockMessage.Keep(TransactionCodec.readRank(in));
+      case RELEASE_LOCKS -> new LockMessage.Release(TransactionCodec.readRank(in));
+      case SEARCH_CYCLE -> {
         boolean located = in.flag();
         yield new LockMessage.Search(readProbe(in), located);
       }
-      case ABORT -> new LockMessage.Abort(TransactionCodec.readRank(in), in.text());
+      case ABORT_LOCK -> new LockMessage.Abort(TransactionCodec.readRank(in), in.text());
       default -> throw new CorruptionError("damaged frame about locks: the kind " + kind);
     };
   }

@@ -212,7 +212,7 @@ public final class TransactionDriver implements Transactions {
   ///
   /// @return whether it is
   public boolean receive(Frame frame) {
-    if (!TransactionFrames.has(frame.kind())) {
+    if (!TransactionFrames.has(frame)) {
       return false;
     }
     if (!closed) {

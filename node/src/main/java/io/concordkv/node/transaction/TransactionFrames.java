@@ -6,10 +6,10 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.command.TransactionCodec;
+import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.transaction.ShardPolls.Findings;
 import io.concordkv.node.transaction.ShardPolls.Inquiry;
 import io.concordkv.transport.Frame;
-import io.concordkv.transport.Lane;
 import io.concordkv.txn.AttemptResult;
 import io.concordkv.txn.AttemptResult.ShardRevision;
 import io.concordkv.txn.CommitAttempt;
@@ -21,19 +21,6 @@ import java.util.List;
 
 /// The frames of transactions between nodes. The format is docs/formats/node-frames.md.
 final class TransactionFrames {
-  private static final int PREPARE = 84;
-  private static final int VOTE = 85;
-  private static final int RESOLVE = 86;
-  private static final int RESOLVED = 87;
-  private static final int STATUS_QUERY = 88;
-  private static final int STATUS_REPLY = 89;
-  private static final int ATTEMPT = 90;
-  private static final int RESULT = 91;
-  private static final int BARRIER = 92;
-  private static final int ATTEMPT_LIMIT = 99;
-  private static final int REVISIONS = 100;
-  private static final int INQUIRY = 101;
-  private static final int FINDINGS = 102;
 
   private TransactionFrames() {}
 
@@ -72,68 +59,71 @@ final class TransactionFrames {
 
   record OfLocks(LockMessage message) implements Content {}
 
-  static boolean has(int kind) {
-    return kind >= PREPARE && kind <= FINDINGS;
+  static boolean has(Frame frame) {
+    return frame.kind() >= FrameKind.PREPARE.number()
+        && frame.kind() <= FrameKind.FINDINGS.number();
   }
 
   static Frame encode(long shard, Envelope envelope) {
     var out = new ByteWriter().u64(envelope.sender()).flag(envelope.forwarded());
-    int kind =
+    var kind =
         switch (envelope.content()) {
           case ForShard(var message) -> write(out, message);
           case Attempt(var number, var attempt) -> {
             write(out.u64(number), attempt);
-            yield ATTEMPT;
+            yield FrameKind.ATTEMPT;
           }
           case AttemptLimit(var number, var millis) -> {
             out.u64(number).varint(millis);
-            yield ATTEMPT_LIMIT;
+            yield FrameKind.ATTEMPT_LIMIT;
           }
           case Revisions(var number, var revisions) -> {
             out.u64(number)
                 .list(revisions, (to, each) -> to.u64(each.shard()).varint(each.revision()));
-            yield REVISIONS;
+            yield FrameKind.REVISIONS;
           }
           case Result(var number, var result) -> {
             write(out.u64(number), result);
-            yield RESULT;
+            yield FrameKind.ATTEMPT_RESULT;
           }
           case Barrier(var barrier) -> {
             write(out, barrier);
-            yield BARRIER;
+            yield FrameKind.READ_BARRIER;
           }
           case Inquiry(var number, var mapVersion, var coordinators, var committed) -> {
             out.u64(number)
                 .varint(mapVersion)
                 .list(coordinators, ByteWriter::u64)
                 .list(committed, TransactionCodec::writeId);
-            yield INQUIRY;
+            yield FrameKind.INQUIRY;
           }
           case Findings(var number, var pending, var committed, var owed) -> {
             out.u64(number)
                 .list(pending, TransactionCodec::writeId)
                 .list(committed, TransactionCodec::writeId)
                 .varint(owed);
-            yield FINDINGS;
+            yield FrameKind.FINDINGS;
           }
           case OfLocks(var message) -> LockFrames.write(out, message);
         };
-    return new Frame(Lane.DATA, shard, kind, out.finish());
+    return kind.frame(shard, out.finish());
   }
 
   static Envelope decode(Frame frame) {
     var in = new ByteReader(frame.payload());
     long sender = in.u64();
     boolean forwarded = in.flag();
+    var kind = FrameKind.of(frame);
     var content =
-        switch (frame.kind()) {
+        switch (kind) {
+          case null -> throw damaged("kind", frame.kind());
           case ATTEMPT -> new Attempt(in.u64(), readAttempt(in));
           case ATTEMPT_LIMIT -> new AttemptLimit(in.u64(), in.varint());
           case REVISIONS ->
               new Revisions(
                   in.u64(), in.list(each -> new ShardRevision(each.u64(), each.varint())));
-          case RESULT -> new Result(in.u64(), readAttemptResult(in));
-          case BARRIER -> new Barrier(readBarrier(in));
+          case ATTEMPT_RESULT -> new Result(in.u64(), readAttemptResult(in));
+          case READ_BARRIER -> new Barrier(readBarrier(in));
           case INQUIRY ->
               new Inquiry(
                   in.u64(),
@@ -146,47 +136,46 @@ final class TransactionFrames {
                   in.list(TransactionCodec::readId),
                   in.list(TransactionCodec::readId),
                   in.varint());
-          default ->
-              frame.kind() < LockFrames.FIRST
-                  ? new ForShard(readMessage(frame.kind(), in))
-                  : new OfLocks(LockFrames.read(frame.kind(), in, sender));
+          case LOCK, LOCK_ANSWER, KEEP_LOCKS, RELEASE_LOCKS, SEARCH_CYCLE, ABORT_LOCK ->
+              new OfLocks(LockFrames.read(kind, in, sender));
+          default -> new ForShard(readMessage(kind, in));
         };
     in.end();
     return new Envelope(sender, forwarded, content);
   }
 
-  private static int write(ByteWriter out, TransactionMessage message) {
+  private static FrameKind write(ByteWriter out, TransactionMessage message) {
     TransactionCodec.writeId(out, message.transaction());
     return switch (message) {
       case TransactionMessage.Prepare(_, var rank, var waitMillis, var part) -> {
         TransactionCodec.writeRank(out, rank);
         write(out.varint(waitMillis), part);
-        yield PREPARE;
+        yield FrameKind.PREPARE;
       }
       case TransactionMessage.Vote(_, var shard, var result) -> {
         write(out.u64(shard), result);
-        yield VOTE;
+        yield FrameKind.VOTE;
       }
       case TransactionMessage.Resolve(_, var committed) -> {
         out.flag(committed);
-        yield RESOLVE;
+        yield FrameKind.RESOLVE;
       }
       case TransactionMessage.Resolved(_, var shard) -> {
         out.u64(shard);
-        yield RESOLVED;
+        yield FrameKind.RESOLVED;
       }
       case TransactionMessage.StatusQuery(_, var shard) -> {
         out.u64(shard);
-        yield STATUS_QUERY;
+        yield FrameKind.STATUS_QUERY;
       }
       case TransactionMessage.StatusReply(_, var committed) -> {
         out.flag(committed);
-        yield STATUS_REPLY;
+        yield FrameKind.STATUS_REPLY;
       }
     };
   }
 
-  private static TransactionMessage readMessage(int kind, ByteReader in) {
+  private static TransactionMessage readMessage(FrameKind kind, ByteReader in) {
     var id = TransactionCodec.readId(in);
     return switch (kind) {
       case PREPARE ->
@@ -197,7 +186,7 @@ final class TransactionFrames {
       case RESOLVED -> new TransactionMessage.Resolved(id, in.u64());
       case STATUS_QUERY -> new TransactionMessage.StatusQuery(id, in.u64());
       case STATUS_REPLY -> new TransactionMessage.StatusReply(id, in.flag());
-      default -> throw damaged("kind", kind);
+      default -> throw damaged("kind", kind.number());
     };
   }
 

@@ -12,7 +12,6 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.Command;
-import io.concordkv.node.shard.MembershipReset;
 import io.concordkv.node.shard.OmittedData;
 import io.concordkv.testkit.Simulation;
 import io.concordkv.txn.Priority;
@@ -316,7 +315,7 @@ final class StoredTransactionsTest {
         .asString()
         .contains("acknowledged", "9.4.1 (keys a)");
 
-    MembershipReset.refound(shard.state().engine(), List.of());
+    shard.refound();
 
     assertThat(shard.rows().keySet()).noneMatch(TransactionKeys.ALL::contains);
   }

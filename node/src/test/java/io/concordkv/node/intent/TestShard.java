@@ -16,6 +16,7 @@ import io.concordkv.node.command.RequestId;
 import io.concordkv.node.shard.FlushSchedule;
 import io.concordkv.node.shard.ShardListener;
 import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.node.table.MembershipReset;
 import io.concordkv.raft.Configuration;
 import io.concordkv.raft.Entry;
 import io.concordkv.raft.LogPosition;
@@ -145,6 +146,11 @@ final class TestShard implements ShardListener {
     }
   }
 
+  /// Prepares the stored state for a new cluster without members.
+  void refound() {
+    MembershipReset.refound(env.clock(), state.engine(), List.of(), new TreeMap<>());
+  }
+
   /// Replaces the state by that of `other`.
   void restore(TestShard other) {
     var source = other.state.snapshot(other.index(), false);
@@ -219,6 +225,9 @@ final class TestShard implements ShardListener {
 
   @Override
   public void membersChanged() {}
+
+  @Override
+  public void shardMapChanged() {}
 
   @Override
   public void restored() {}

@@ -14,7 +14,7 @@ import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.requests.NodeFrames.AnswerTo;
 import io.concordkv.node.requests.NodeFrames.Ask;
 import io.concordkv.node.requests.NodeFrames.Question;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.concordkv.testkit.DecoderFuzzer;
 import io.concordkv.testkit.Simulation;
 import java.nio.ByteBuffer;

@@ -13,6 +13,7 @@ import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.EnvelopeCodec;
+import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.raft.Message;
 import io.concordkv.replica.wire.MessageCodec;
 import io.concordkv.testkit.SimEnv;
@@ -114,7 +115,7 @@ class NodeLivesTest {
 
   private List<Frame> forwarded() {
     return wire().sent.stream()
-        .filter(frame -> frame.kind() == NodeFrames.FORWARD)
+        .filter(frame -> FrameKind.FORWARD.matches(frame))
         .filter(frame -> isPut(frame.payload()))
         .toList();
   }

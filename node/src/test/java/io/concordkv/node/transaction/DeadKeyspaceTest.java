@@ -22,7 +22,7 @@ import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.intent.StoredTransactions;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.concordkv.node.transaction.TestKeyspaces.Store;
 import io.concordkv.txn.Priority;
 import io.concordkv.txn.StepResult;

@@ -6,7 +6,7 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.members.ClusterMembership;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;

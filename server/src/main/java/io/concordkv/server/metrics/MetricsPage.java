@@ -7,7 +7,7 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.NodeStatus;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.command.MemberType;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.concordkv.server.wire.ApiLevel;
 import io.concordkv.server.wire.SlowCallRules;
 import java.util.List;

@@ -9,7 +9,7 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.members.ClusterMembership;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.concordkv.proto.etcdserverpb.MemberAddRequest;
 import io.concordkv.proto.etcdserverpb.MemberAddResponse;
 import io.concordkv.proto.etcdserverpb.MemberListRequest;

@@ -2,7 +2,7 @@ package io.concordkv.server.rpc;
 
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.members.ClusterMembership;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.concordkv.proto.etcdserverpb.MemberListRequest;
 import io.concordkv.proto.etcdserverpb.MemberListResponse;
 import io.concordkv.server.call.ServiceBuilder;

@@ -1,6 +1,6 @@
 package io.concordkv.server.rpc;
 
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.grpc.Metadata;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -7,7 +7,7 @@ import io.concordkv.base.env.FileException;
 import io.concordkv.node.MemberDialer;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Bootstrap;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.concordkv.raft.Role;
 import io.concordkv.sim.model.ModelReplay;
 import io.concordkv.sim.net.SimNetwork;

@@ -19,7 +19,7 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
-import io.concordkv.node.shard.Member;
+import io.concordkv.node.table.Member;
 import io.concordkv.sim.check.WatchCheck;
 import io.concordkv.sim.cluster.SwarmConfig;
 import io.concordkv.sim.cluster.SwarmToggle;

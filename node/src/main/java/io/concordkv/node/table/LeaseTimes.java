@@ -1,13 +1,16 @@
-package io.concordkv.node.shard;
+package io.concordkv.node.table;
 
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.lease.Lessor;
 import io.concordkv.mvcc.lease.StoredLease;
+import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.WriteBatch;
@@ -16,16 +19,37 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /// The remaining times of leases according to the log. A new leader shortens its timers to them. A
 /// lease without one has its full time.
-public final class LeaseTimes {
+public final class LeaseTimes implements ReplicatedTable<Command.CheckpointLeases>, ApplyObserver {
   private final TreeMap<Long, Long> secondsByLease = new TreeMap<>();
+  private final LongPredicate exists;
 
-  LeaseTimes() {}
+  /// @param exists whether a lease exists; others have ended before their checkpoint
+  LeaseTimes(LongPredicate exists) {
+    this.exists = exists;
+  }
 
-  /// Replaces the content with that of `engine`.
-  void load(Engine engine) {
+  @Override
+  public Class<Command.CheckpointLeases> commands() {
+    return Command.CheckpointLeases.class;
+  }
+
+  @Override
+  public ClusterFeature feature() {
+    return secondsByLease.isEmpty() ? ClusterFeature.BASE : ClusterFeature.LEASE_TIMES;
+  }
+
+  @Override
+  public void reset(WriteBatch batch) {
+    batch.deleteRange(ShardKeys.ALL_LEASE_TIMES);
+    secondsByLease.clear();
+  }
+
+  @Override
+  public void load(Engine engine) {
     secondsByLease.clear();
     try (var cursor = engine.scan(ShardKeys.ALL_LEASE_TIMES, Order.ASCENDING)) {
       while (cursor.next()) {
@@ -35,24 +59,27 @@ public final class LeaseTimes {
     }
   }
 
-  /// @param exists whether a lease exists; others have ended before the checkpoint
-  void apply(Command.CheckpointLeases command, LongPredicate exists, WriteBatch batch) {
+  @Override
+  public @Nullable ErrorCode apply(
+      Command.CheckpointLeases command, Principal by, long index, WriteBatch batch) {
     for (var each : command.leases()) {
       if (each.seconds() == 0 || !exists.test(each.lease())) {
         remove(each.lease(), batch);
       } else {
-        secondsByLease.put(each.lease(), each.seconds());
         put(each.lease(), each.seconds(), batch);
       }
     }
+    return null;
   }
 
-  static void put(long lease, long seconds, WriteBatch batch) {
+  void put(long lease, long seconds, WriteBatch batch) {
+    secondsByLease.put(lease, seconds);
     batch.put(ShardKeys.leaseTime(lease), new ByteWriter().varint(seconds).finish());
   }
 
   /// Removes the times of leases that `changes` ended. Their ids may be granted again.
-  void follow(List<Mutation> changes, List<Outcome> outcomes, WriteBatch batch) {
+  @Override
+  public void addRows(List<Mutation> changes, List<Outcome> outcomes, WriteBatch batch) {
     if (secondsByLease.isEmpty()) {
       return;
     }
@@ -76,7 +103,7 @@ public final class LeaseTimes {
   }
 
   /// Updates the timers of the leader after an applied change.
-  static void track(Lessor lessor, Mutation mutation, Outcome outcome) {
+  public static void track(Lessor lessor, Mutation mutation, Outcome outcome) {
     if (!(outcome instanceof Outcome.Done(var result)) || !lessor.primary()) {
       return;
     }

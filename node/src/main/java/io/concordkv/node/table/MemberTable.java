@@ -1,9 +1,11 @@
-package io.concordkv.node.shard;
+package io.concordkv.node.table;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.NetworkUrl;
+import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.MemberType;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.raft.Configuration;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.Order;
@@ -19,16 +21,34 @@ import org.jspecify.annotations.Nullable;
 /// member without that knowledge may need its vote.
 ///
 /// Invariant: the members and their types are those of the configuration.
-final class MemberTable {
+public final class MemberTable implements ReplicatedTable<Command.Membership> {
   private final TreeMap<Long, Member> byId = new TreeMap<>(Long::compareUnsigned);
   private final TreeSet<Long> needed = new TreeSet<>(Long::compareUnsigned);
   private final TreeSet<Long> released = new TreeSet<>(Long::compareUnsigned);
 
-  /// Replaces the content with that of `engine`.
-  void load(Engine engine) {
-    byId.clear();
-    needed.clear();
-    released.clear();
+  MemberTable() {}
+
+  @Override
+  public Class<Command.Membership> commands() {
+    return Command.Membership.class;
+  }
+
+  @Override
+  public ClusterFeature feature() {
+    return ClusterFeature.BASE;
+  }
+
+  @Override
+  public void reset(WriteBatch batch) {
+    byId.keySet().forEach(id -> batch.delete(ShardKeys.member(id)));
+    needed.forEach(id -> batch.delete(ShardKeys.removed(id)));
+    released.forEach(id -> batch.delete(ShardKeys.removed(id)));
+    clear();
+  }
+
+  @Override
+  public void load(Engine engine) {
+    clear();
     try (var cursor = engine.scan(ShardKeys.ALL_MEMBERS, Order.ASCENDING)) {
       while (cursor.next()) {
         var member = ShardKeys.decodeMember(cursor.value());
@@ -43,8 +63,15 @@ final class MemberTable {
     }
   }
 
-  /// Applies a command about members. Returns the reason of a refusal; null: applied.
-  @Nullable ErrorCode apply(Command.Membership command, WriteBatch batch) {
+  private void clear() {
+    byId.clear();
+    needed.clear();
+    released.clear();
+  }
+
+  @Override
+  public @Nullable ErrorCode apply(
+      Command.Membership command, Principal by, long index, WriteBatch batch) {
     switch (command) {
       case Command.Found(var founders) ->
           founders.forEach(each ->
@@ -112,34 +139,34 @@ final class MemberTable {
     }
   }
 
-  @Nullable Member get(long id) {
+  public @Nullable Member get(long id) {
     return byId.get(id);
   }
 
-  List<Member> all() {
+  public List<Member> all() {
     return List.copyOf(byId.values());
   }
 
   /// The removed members that are still needed.
-  List<Long> needed() {
+  public List<Long> needed() {
     return List.copyOf(needed);
   }
 
   /// The removed members that are no longer needed.
-  List<Long> released() {
+  public List<Long> released() {
     return List.copyOf(released);
   }
 
-  boolean wasRemoved(long id) {
+  public boolean wasRemoved(long id) {
     return needed.contains(id) || released.contains(id);
   }
 
-  boolean wasReleased(long id) {
+  public boolean wasReleased(long id) {
     return released.contains(id);
   }
 
   /// Whether another member than `id` is at one of `urls`, in any spelling.
-  boolean taken(List<String> urls, long id) {
+  public boolean taken(List<String> urls, long id) {
     var places = urls.stream().map(NetworkUrl::placeOf).toList();
     return byId.values().stream()
         .filter(member -> member.id() != id)
@@ -169,7 +196,7 @@ final class MemberTable {
     return null;
   }
 
-  private void put(Member member, WriteBatch batch) {
+  void put(Member member, WriteBatch batch) {
     byId.put(member.id(), member);
     batch.put(ShardKeys.member(member.id()), ShardKeys.encode(member));
   }

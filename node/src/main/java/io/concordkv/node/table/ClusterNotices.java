@@ -1,65 +1,65 @@
-package io.concordkv.node.shard;
+package io.concordkv.node.table;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Mutation;
+import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.Command;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/// The active alarms, the announced downgrade and the times of leases, according to the log.
-/// Members refuse changes by these alarms when they apply them, so all members refuse the same
-/// changes.
-public final class ClusterNotices {
+/// The active alarms and the announced downgrade, according to the log. Members refuse changes by
+/// these alarms when they apply them, so all members refuse the same changes.
+public final class ClusterNotices implements ReplicatedTable<Command.Notice> {
   private final TreeSet<Alarm> alarms =
       new TreeSet<>(
           Comparator.comparingInt(Alarm::type).thenComparing(Alarm::member, Long::compareUnsigned));
 
   private String downgradeTarget = "";
 
-  private final LeaseTimes leaseTimes = new LeaseTimes();
-  private final LongPredicate leaseExists;
+  ClusterNotices() {}
 
-  /// @param leaseExists whether a lease exists in the state to which commands are applied
-  ClusterNotices(LongPredicate leaseExists) {
-    this.leaseExists = leaseExists;
+  @Override
+  public Class<Command.Notice> commands() {
+    return Command.Notice.class;
   }
 
-  public LeaseTimes leaseTimes() {
-    return leaseTimes;
+  @Override
+  public ClusterFeature feature() {
+    return ClusterFeature.BASE;
   }
 
-  boolean hasLeaseTimes() {
-    return !leaseTimes.all().isEmpty();
+  @Override
+  public void reset(WriteBatch batch) {
+    // Alarms are about the old members.
+    batch.deleteRange(ShardKeys.ALL_ALARMS).delete(ShardKeys.DOWNGRADE);
+    alarms.clear();
+    downgradeTarget = "";
   }
 
-  /// Replaces the content with that of `engine`.
-  void load(Engine engine) {
+  @Override
+  public void load(Engine engine) {
     alarms.clear();
     try (var cursor = engine.scan(ShardKeys.ALL_ALARMS, Order.ASCENDING)) {
       while (cursor.next()) {
         alarms.add(ShardKeys.alarm(cursor.key()));
       }
     }
-    leaseTimes.load(engine);
     var target = engine.get(ShardKeys.DOWNGRADE);
     downgradeTarget = target == null ? "" : target.toUtf8();
   }
 
-  /// Returns the reason of a refusal; null: applied.
-  @Nullable ErrorCode apply(Command.Notice command, WriteBatch batch) {
+  @Override
+  public @Nullable ErrorCode apply(
+      Command.Notice command, Principal by, long index, WriteBatch batch) {
     return switch (command) {
-      case Command.CheckpointLeases checkpoint -> {
-        leaseTimes.apply(checkpoint, leaseExists, batch);
-        yield null;
-      }
       case Command.SetAlarm(var active, var alarm) -> {
         if (active) {
           alarms.add(alarm);

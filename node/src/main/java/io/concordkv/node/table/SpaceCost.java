@@ -1,4 +1,4 @@
-package io.concordkv.node.shard;
+package io.concordkv.node.table;
 
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;

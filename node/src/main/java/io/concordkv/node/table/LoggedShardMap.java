@@ -1,5 +1,6 @@
-package io.concordkv.node.shard;
+package io.concordkv.node.table;
 
+import io.concordkv.node.auth.Principal;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.EnvelopeCodec;
@@ -20,8 +21,8 @@ public final class LoggedShardMap {
       if (entry.index() > engine.mark()
           && entry.kind() == Entry.Kind.COMMAND
           && EnvelopeCodec.decode(entry.payload()).command()
-              instanceof Command.UpdateShardMap(var update)) {
-        var _ = table.apply(update, new WriteBatch());
+              instanceof Command.UpdateShardMap update) {
+        var _ = table.apply(update, Principal.NOBODY, entry.index(), new WriteBatch());
       }
     }
     return table.current();

@@ -1,4 +1,4 @@
-package io.concordkv.node.shard;
+package io.concordkv.node.table;
 
 import io.concordkv.node.command.MemberType;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.concordkv.node.shard;
+package io.concordkv.node.table;
 
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
@@ -8,56 +8,39 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.MemberType;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.raft.Configuration;
 import io.concordkv.raft.LogPosition;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.KeyRange;
+import org.jspecify.annotations.Nullable;
 
 /// The keys of the shard's own data: keyspace 0 of the tables for members (4) and shard data (6).
 /// The format is docs/formats/shard.md.
-final class ShardKeys {
-  /// The newest format of everything a shard stores. A node refuses a shard with a higher one.
-  static final int FEATURE_LEVEL = 7;
-
-  /// The level of a shard whose map has no closed or ranked keyspace. An older release cannot read
-  /// its row.
-  private static final int WITHOUT_CLOSED_KEYSPACES = 5;
-
-  /// The level of a shard without rows of transactions. An older release would ignore their locks.
-  private static final int WITHOUT_TRANSACTIONS = 4;
-
-  /// The level of a shard without times of leases. An older release would renew such a lease and
-  /// keep its time.
-  private static final int WITHOUT_LEASE_TIMES = 3;
-
-  /// The level of a shard that never had a shard map either. Releases without keyspaces can read
-  /// it.
-  private static final int WITHOUT_KEYSPACES = 2;
-
-  /// The level of a shard that never had users either. Releases without users can read it.
-  private static final int WITHOUT_USERS = 1;
-
+public final class ShardKeys {
   private static final int MEMBERS = 4;
   private static final int SHARD = 6;
 
-  static final Bytes APPLIED = new ByteWriter().u8(SHARD).u32(0).raw(Bytes.of("applied")).finish();
-  static final KeyRange ALL_MEMBERS = KeyRange.prefix(new ByteWriter().u8(MEMBERS).u32(0).finish());
+  public static final Bytes APPLIED =
+      new ByteWriter().u8(SHARD).u32(0).raw(Bytes.of("applied")).finish();
+  public static final KeyRange ALL_MEMBERS =
+      KeyRange.prefix(new ByteWriter().u8(MEMBERS).u32(0).finish());
 
-  static final int MEMBER_KEY_BYTES = 1 + 4 + 8;
+  public static final int MEMBER_KEY_BYTES = 1 + 4 + 8;
 
   /// The members and the applied position, without any data of clients.
-  static final KeyRange GROUP =
+  public static final KeyRange GROUP =
       new KeyRange(new ByteWriter().u8(MEMBERS).finish(), new ByteWriter().u8(SHARD + 1).finish());
 
   /// The ids of removed members, which are never reused.
-  static final KeyRange ALL_REMOVED =
+  public static final KeyRange ALL_REMOVED =
       KeyRange.prefix(new ByteWriter().u8(SHARD).u32(0).raw(Bytes.of("removed/")).finish());
 
   /// The value of a removed id that is still needed.
   static final Bytes NEEDED = new ByteWriter().u8(0).finish();
 
-  static final Bytes RELEASED = new ByteWriter().u8(1).finish();
+  public static final Bytes RELEASED = new ByteWriter().u8(1).finish();
 
   static final KeyRange ALL_ALARMS =
       KeyRange.prefix(new ByteWriter().u8(SHARD).u32(0).raw(Bytes.of("alarm/")).finish());
@@ -67,7 +50,7 @@ final class ShardKeys {
 
   static final Bytes ALARM_ACTIVE = new ByteWriter().u8(1).finish();
 
-  static final KeyRange SHARD_MAP = KeyRange.prefix(ShardMap.keyPrefix());
+  public static final KeyRange SHARD_MAP = KeyRange.prefix(ShardMap.keyPrefix());
 
   static final KeyRange ALL_LEASE_TIMES =
       KeyRange.prefix(new ByteWriter().u8(SHARD).u32(0).raw(Bytes.of("lease/")).finish());
@@ -102,11 +85,11 @@ final class ShardKeys {
     return new ByteWriter().u8(SHARD).u32(0).raw(Bytes.of("removed/")).u64(id).finish();
   }
 
-  static long removedId(Bytes key) {
+  public static long removedId(Bytes key) {
     return new ByteReader(key.slice(key.length() - 8)).u64();
   }
 
-  static long memberId(Bytes key) {
+  public static long memberId(Bytes key) {
     return new ByteReader(key.slice(5)).u64();
   }
 
@@ -121,7 +104,7 @@ final class ShardKeys {
     return out.u64(member.directoryId()).finish();
   }
 
-  static Member decodeMember(Bytes encoded) {
+  public static Member decodeMember(Bytes encoded) {
     var in = new ByteReader(encoded);
     var member =
         new Member(
@@ -135,34 +118,10 @@ final class ShardKeys {
     return member;
   }
 
-  /// The feature level of a shard.
-  ///
-  /// @param users whether the shard has or had users
-  /// @param keyspaces whether the shard has or had a shard map
-  /// @param leaseTimes whether the shard has times of leases
-  /// @param transactions whether the shard has rows of transactions
-  static int featureLevel(
-      boolean users, boolean keyspaces, boolean leaseTimes, boolean transactions) {
-    if (transactions) {
-      return WITHOUT_CLOSED_KEYSPACES;
-    } else if (leaseTimes) {
-      return WITHOUT_TRANSACTIONS;
-    } else if (keyspaces) {
-      return WITHOUT_LEASE_TIMES;
-    }
-    return users ? WITHOUT_KEYSPACES : WITHOUT_USERS;
-  }
-
-  /// As [#featureLevel(boolean, boolean, boolean, boolean)], for a shard that has `map`.
-  static int featureLevel(boolean users, ShardMap map, boolean leaseTimes, boolean transactions) {
-    return map.hasClosedOrRankedKeyspaces()
-        ? FEATURE_LEVEL
-        : featureLevel(users, map.version() > 0, leaseTimes, transactions || map.hasTransactions());
-  }
-
-  static Bytes encode(SnapshotMark applied, int featureLevel) {
+  /// @param feature the newest one that a release must know to open the state
+  public static Bytes encode(SnapshotMark applied, ClusterFeature feature) {
     return new ByteWriter()
-        .u32(featureLevel)
+        .u32(feature.level())
         .u64(applied.last().index())
         .u64(applied.last().term())
         .raw(applied.configuration().encode())
@@ -172,19 +131,25 @@ final class ShardKeys {
   /// Whether the shard may have or have had users.
   static boolean hasUsers(Engine engine) {
     var stored = engine.get(APPLIED);
-    return stored != null && new ByteReader(stored).u32() > WITHOUT_USERS;
+    return stored != null && new ByteReader(stored).u32() > ClusterFeature.BASE.level();
   }
 
-  static SnapshotMark decodeApplied(Bytes encoded) {
+  /// The applied position of the state in `engine`; null: there is no state.
+  public static @Nullable SnapshotMark applied(Engine engine) {
+    var stored = engine.get(APPLIED);
+    return stored == null ? null : decodeApplied(stored);
+  }
+
+  public static SnapshotMark decodeApplied(Bytes encoded) {
     var in = new ByteReader(encoded);
     int level = in.u32();
-    if (level > FEATURE_LEVEL) {
+    if (level > ClusterFeature.NEWEST.level()) {
       throw new ConcordException(
           ErrorCode.UNKNOWN_COMMAND,
           "the stored state has feature level "
               + level
               + ", this release knows "
-              + FEATURE_LEVEL
+              + ClusterFeature.NEWEST.level()
               + ". Nothing is lost; start this node with the newer release");
     }
     var last = new LogPosition(in.u64(), in.u64());

@@ -1,0 +1,159 @@
+package io.concordkv.node.command;
+
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.Check;
+import io.concordkv.base.CorruptionError;
+import io.concordkv.mvcc.PurgeStep;
+import io.concordkv.node.auth.AuthChangeCodec;
+import io.concordkv.node.cluster.ShardMapUpdate;
+import io.concordkv.node.protocol.ClusterFeature;
+import org.jspecify.annotations.Nullable;
+
+/// The kinds of commands in the log: the number of each, the feature that it needs, and its
+/// decoder. A number is never reused. The format is docs/formats/command.md.
+public enum CommandKind {
+  CHANGE(1, ClusterFeature.BASE),
+  PUBLISH(2, ClusterFeature.BASE),
+  FOUND(3, ClusterFeature.BASE),
+  ADD_MEMBER(4, ClusterFeature.BASE),
+  REMOVE_MEMBER(5, ClusterFeature.BASE),
+  PROMOTE_MEMBER(6, ClusterFeature.BASE),
+  UPDATE_MEMBER(7, ClusterFeature.BASE),
+  CHECKPOINT_LEASES(8, ClusterFeature.LEASE_TIMES),
+  RECOVER(9, ClusterFeature.BASE),
+  REPLACE_MEMBERS(10, ClusterFeature.BASE),
+  RELEASE_MEMBERS(11, ClusterFeature.BASE),
+  SET_FLUSH_POINT(12, ClusterFeature.BASE),
+  PURGE(13, ClusterFeature.BASE),
+  AUTH(14, ClusterFeature.USERS),
+  NOTICE(15, ClusterFeature.BASE),
+  UPDATE_SHARD_MAP(16, ClusterFeature.KEYSPACES),
+  PREPARE(17, ClusterFeature.TRANSACTIONS),
+  DECIDE(18, ClusterFeature.TRANSACTIONS),
+  RESOLVE(19, ClusterFeature.TRANSACTIONS),
+  FORGET(20, ClusterFeature.TRANSACTIONS),
+
+  /// As [#UPDATE_SHARD_MAP], with a closed or a ranked keyspace. An older release must stop at this
+  /// command: it would refuse the row, and go on with another map than that of the other members.
+  CLOSED_SHARD_MAP(21, ClusterFeature.CLOSED_KEYSPACES);
+
+  private static final @Nullable CommandKind[] BY_NUMBER = new CommandKind[256];
+
+  static {
+    for (var kind : values()) {
+      Check.that(BY_NUMBER[kind.number] == null, "each kind of command has a number of its own");
+      BY_NUMBER[kind.number] = kind;
+    }
+  }
+
+  private final int number;
+  private final ClusterFeature feature;
+
+  CommandKind(int number, ClusterFeature feature) {
+    this.number = number;
+    this.feature = feature;
+  }
+
+  /// The kind with this byte; null if it is unknown.
+  static @Nullable CommandKind of(int number) {
+    return BY_NUMBER[number];
+  }
+
+  static CommandKind of(Command command) {
+    return switch (command) {
+      case Command.Change _ -> CHANGE;
+      case Command.TableChange change -> change.kind();
+      case Command.Auth _ -> AUTH;
+      case Command.SetFlushPoint _ -> SET_FLUSH_POINT;
+      case Command.Purge _ -> PURGE;
+      case Command.Prepare _ -> PREPARE;
+      case Command.Decide _ -> DECIDE;
+      case Command.Resolve _ -> RESOLVE;
+      case Command.Forget _ -> FORGET;
+      case Command.Publish _ -> PUBLISH;
+      case Command.Found _ -> FOUND;
+      case Command.AddMember _ -> ADD_MEMBER;
+      case Command.RemoveMember _ -> REMOVE_MEMBER;
+      case Command.ReleaseMembers _ -> RELEASE_MEMBERS;
+      case Command.Recover _ -> RECOVER;
+      case Command.PromoteMember _ -> PROMOTE_MEMBER;
+      case Command.UpdateMember _ -> UPDATE_MEMBER;
+      case Command.ReplaceMembers _ -> REPLACE_MEMBERS;
+    };
+  }
+
+  int number() {
+    return number;
+  }
+
+  /// The feature that all members must know before such a command enters the log.
+  public ClusterFeature feature() {
+    return feature;
+  }
+
+  boolean isAboutMembers() {
+    return (number >= PUBLISH.number && number <= UPDATE_MEMBER.number)
+        || (number >= RECOVER.number && number <= RELEASE_MEMBERS.number);
+  }
+
+  /// Decodes a command of this kind, behind its envelope.
+  Command read(ByteReader in) {
+    return switch (this) {
+      case CHANGE -> new Command.Change(MutationCodec.read(in));
+      case AUTH -> new Command.Auth(AuthChangeCodec.read(in));
+      case SET_FLUSH_POINT -> new Command.SetFlushPoint();
+      case PURGE -> new Command.Purge(purgeStep(in));
+      case NOTICE -> notice(in);
+      case UPDATE_SHARD_MAP, CLOSED_SHARD_MAP ->
+          new Command.UpdateShardMap(
+              new ShardMapUpdate(
+                  in.varint(),
+                  in.list(each -> new ShardMapUpdate.Row(each.bytes(), each.bytes()))));
+      case PREPARE -> TransactionCodec.readPrepare(in);
+      case DECIDE -> TransactionCodec.readDecide(in);
+      case RESOLVE -> TransactionCodec.readResolve(in);
+      case FORGET -> TransactionCodec.readForget(in);
+      case CHECKPOINT_LEASES ->
+          new Command.CheckpointLeases(
+              in.list(each -> new Command.LeaseTime(each.u64(), each.varint())));
+      case PUBLISH -> new Command.Publish(in.u64(), in.text(), in.list(ByteReader::text), in.u64());
+      case FOUND -> new Command.Found(in.list(CommandKind::founder));
+      case ADD_MEMBER ->
+          new Command.AddMember(in.u64(), in.list(ByteReader::text), MemberType.read(in));
+      case RECOVER -> new Command.Recover(in.list(ByteReader::u64), in.text());
+      case REMOVE_MEMBER -> new Command.RemoveMember(in.u64());
+      case PROMOTE_MEMBER -> new Command.PromoteMember(in.u64());
+      case UPDATE_MEMBER -> new Command.UpdateMember(in.u64(), in.list(ByteReader::text));
+      case RELEASE_MEMBERS -> new Command.ReleaseMembers(in.list(ByteReader::u64));
+      case REPLACE_MEMBERS -> new Command.ReplaceMembers(in.list(CommandKind::succession));
+    };
+  }
+
+  private static Command.Notice notice(ByteReader in) {
+    int first = in.u8();
+    return switch (first) {
+      case 0, 1 -> new Command.SetAlarm(first == 1, new Alarm(in.u64(), in.u32()));
+      case Command.SetDowngrade.FIRST_BYTE -> new Command.SetDowngrade(in.text());
+      default -> throw EnvelopeCodec.unknown("a log entry has a notice of kind " + first);
+    };
+  }
+
+  private static PurgeStep purgeStep(ByteReader in) {
+    long target = in.varint();
+    long main = in.varint();
+    long sub = in.varint();
+    long rows = in.varint();
+    if (sub > Integer.MAX_VALUE || rows < 1 || rows > PurgeStep.MAX_ROWS) {
+      throw new CorruptionError("a step of purging looks at %d rows".formatted(rows));
+    }
+    return new PurgeStep(target, main, (int) sub, (int) rows);
+  }
+
+  private static Command.Founder founder(ByteReader in) {
+    return new Command.Founder(in.u64(), in.list(ByteReader::text));
+  }
+
+  private static Command.Succession succession(ByteReader in) {
+    return new Command.Succession(in.u64(), in.u64(), in.list(ByteReader::text));
+  }
+}

@@ -1,0 +1,57 @@
+package io.concordkv.node.protocol;
+
+/// The features that an older release does not know, in the order of their release. A release that
+/// knows one knows all before it.
+///
+/// A level is never reused. It keeps older releases away in two ways:
+/// - `FeatureLevels` holds back the commands of a feature until all members have confirmed it.
+/// - A shard stores the highest level of its tables. An older release refuses to open it.
+public enum ClusterFeature {
+  /// Keys, leases, members and alarms.
+  BASE(1),
+
+  /// An older release would serve the keys of users to everybody.
+  USERS(2),
+
+  /// The shard map. An older release would open only a part of the data.
+  KEYSPACES(3),
+
+  /// An older release would renew a lease and keep its recorded time. Members confirm this feature
+  /// with frames of its own, which are older than the levels (`LeaseTimeReaders`).
+  LEASE_TIMES(4),
+
+  /// Transactions over several keyspaces. An older release would ignore their locks.
+  TRANSACTIONS(5),
+
+  /// An older release would refuse all calls to a sharded keyspace. The commands and rows are
+  /// older, so no shard stores this level.
+  SHARDING(6),
+
+  /// Closed keyspaces, the reset of their root, and ranked keyspaces. An older release cannot read
+  /// their rows.
+  CLOSED_KEYSPACES(7);
+
+  /// The newest feature that this release knows.
+  public static final ClusterFeature NEWEST = values()[values().length - 1];
+
+  private final int level;
+
+  ClusterFeature(int level) {
+    this.level = level;
+  }
+
+  /// The number in frames and in stored states.
+  public int level() {
+    return level;
+  }
+
+  /// The newer one of both features.
+  public ClusterFeature max(ClusterFeature other) {
+    return other.level > level ? other : this;
+  }
+
+  /// Whether members can be asked for it. Releases before keyspaces answer no such question.
+  public boolean needsConfirmation() {
+    return level >= KEYSPACES.level;
+  }
+}

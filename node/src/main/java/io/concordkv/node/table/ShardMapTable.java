@@ -1,0 +1,87 @@
+package io.concordkv.node.table;
+
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.auth.Principal;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.ShardMapUpdate;
+import io.concordkv.node.command.Command;
+import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.storage.engine.Engine;
+import io.concordkv.storage.engine.Order;
+import io.concordkv.storage.engine.WriteBatch;
+import java.util.ArrayList;
+import org.jspecify.annotations.Nullable;
+
+/// The stored shard map, according to the log. Only shard 1 has rows.
+public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardMap> {
+  private ShardMap current = ShardMap.EMPTY;
+
+  @Override
+  public Class<Command.UpdateShardMap> commands() {
+    return Command.UpdateShardMap.class;
+  }
+
+  @Override
+  public ClusterFeature feature() {
+    if (current.hasClosedOrRankedKeyspaces()) {
+      return ClusterFeature.CLOSED_KEYSPACES;
+    } else if (current.hasTransactions()) {
+      return ClusterFeature.TRANSACTIONS;
+    }
+    return current.version() > 0 ? ClusterFeature.KEYSPACES : ClusterFeature.BASE;
+  }
+
+  @Override
+  public boolean uses(ClusterFeature feature) {
+    return switch (feature) {
+      case KEYSPACES -> current.version() > 0;
+      case TRANSACTIONS -> current.hasTransactions();
+      case SHARDING -> current.hasShardedKeyspaces();
+      case CLOSED_KEYSPACES -> current.hasClosedOrRankedKeyspaces();
+      default -> false;
+    };
+  }
+
+  @Override
+  public void reset(WriteBatch batch) {
+    // The new cluster has no other shard than this one.
+    batch.deleteRange(ShardKeys.SHARD_MAP);
+    current = ShardMap.EMPTY;
+  }
+
+  @Override
+  public void load(Engine engine) {
+    var rows = new ArrayList<ShardMapUpdate.Row>();
+    try (var cursor = engine.scan(ShardKeys.SHARD_MAP, Order.ASCENDING)) {
+      while (cursor.next()) {
+        rows.add(new ShardMapUpdate.Row(cursor.key().detached(), cursor.value().detached()));
+      }
+    }
+    current = rows.isEmpty() ? ShardMap.EMPTY : ShardMap.of(rows);
+  }
+
+  public ShardMap current() {
+    return current;
+  }
+
+  @Override
+  public @Nullable ErrorCode apply(
+      Command.UpdateShardMap command, Principal by, long index, WriteBatch batch) {
+    var update = command.update();
+    var refused = current.refusal(update);
+    if (refused != null) {
+      return refused;
+    }
+    current = current.with(update);
+    for (var row : update.rows()) {
+      if (row.value().isEmpty()) {
+        batch.delete(row.key());
+      } else {
+        batch.put(row.key(), row.value());
+      }
+    }
+    var head = current.head();
+    batch.put(head.key(), head.value());
+    return null;
+  }
+}

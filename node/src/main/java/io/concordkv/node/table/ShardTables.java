@@ -1,0 +1,110 @@
+package io.concordkv.node.table;
+
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.InvariantError;
+import io.concordkv.base.env.Clock;
+import io.concordkv.node.auth.AuthStore;
+import io.concordkv.node.auth.UserSessions;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.command.Command;
+import io.concordkv.node.command.CommandEnvelope;
+import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.storage.engine.Engine;
+import io.concordkv.storage.engine.WriteBatch;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/// All replicated tables of a shard. The running shard, the restoration of a snapshot and the dump
+/// of a state use this one list. On the loop.
+public final class ShardTables {
+  private final List<ReplicatedTable<?>> all = new ArrayList<>();
+  private final MemberTable members = add(new MemberTable());
+  private final ClusterNotices notices = add(new ClusterNotices());
+  private final ShardMapTable shardMap = add(new ShardMapTable());
+  private final LeaseTimes leaseTimes;
+  private final AuthTable auth;
+
+  /// Empty tables.
+  ///
+  /// @param clock ends the sessions of users, which are not stored
+  /// @param leaseExists whether a lease exists in the state to which commands are applied
+  public ShardTables(Clock clock, LongPredicate leaseExists) {
+    leaseTimes = add(new LeaseTimes(leaseExists));
+    auth = add(new AuthTable(new AuthStore(new UserSessions(clock))));
+  }
+
+  private <T extends ReplicatedTable<?>> T add(T table) {
+    all.add(table);
+    return table;
+  }
+
+  public MemberTable members() {
+    return members;
+  }
+
+  public ClusterNotices notices() {
+    return notices;
+  }
+
+  public ShardMap shardMap() {
+    return shardMap.current();
+  }
+
+  public LeaseTimes leaseTimes() {
+    return leaseTimes;
+  }
+
+  public AuthStore auth() {
+    return auth.store();
+  }
+
+  /// The tables that also follow the changes of the keyspace.
+  public List<ApplyObserver> observers() {
+    return all.stream()
+        .filter(ApplyObserver.class::isInstance)
+        .map(ApplyObserver.class::cast)
+        .toList();
+  }
+
+  /// Replaces the content of all tables with that of `engine`.
+  public void load(Engine engine) {
+    all.forEach(table -> table.load(engine));
+  }
+
+  /// Gives the command of the log entry `index` to its table, which adds its rows to `batch`.
+  /// Returns the reason of a refusal; null: applied.
+  public @Nullable ErrorCode apply(CommandEnvelope envelope, long index, WriteBatch batch) {
+    for (var table : all) {
+      if (table.commands().isInstance(envelope.command())) {
+        return apply(table, envelope, index, batch);
+      }
+    }
+    throw new InvariantError("no table applies " + envelope.command().getClass().getSimpleName());
+  }
+
+  private static <C extends Command> @Nullable ErrorCode apply(
+      ReplicatedTable<C> table, CommandEnvelope envelope, long index, WriteBatch batch) {
+    return table.apply(table.commands().cast(envelope.command()), envelope.by(), index, batch);
+  }
+
+  /// The newest feature that a release must know to open the tables.
+  public ClusterFeature feature() {
+    var newest = ClusterFeature.BASE;
+    for (var table : all) {
+      newest = newest.max(table.feature());
+    }
+    return newest;
+  }
+
+  /// Whether a table proves that all members have confirmed `feature`.
+  public boolean uses(ClusterFeature feature) {
+    return all.stream().anyMatch(table -> table.uses(feature));
+  }
+
+  /// Deletes the content that must not reach a restored cluster.
+  void reset(WriteBatch batch) {
+    all.forEach(table -> table.reset(batch));
+  }
+}
