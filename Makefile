@@ -93,6 +93,9 @@ client: build ## open an interactive prompt to a running node
 cluster: cache ## start nodes in the background, three or as config.env says
 	@bin/concord cluster start
 
+demo: cache ## run a cluster with sample data and load, to show the web console
+	@bin/concord demo
+
 stop-cluster: ## stop the nodes of make cluster
 	@if [ -r $(jar) ]; then bin/concord cluster stop; else echo "nothing was built, so nothing runs"; fi
 

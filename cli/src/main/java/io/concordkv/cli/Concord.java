@@ -62,6 +62,7 @@ public final class Concord {
           case "server" -> ServerCommand.server().run(rest);
           case "etcd" -> ServerCommand.etcd().run(rest);
           case "cluster" -> quiet(() -> ClusterCommand.run(rest));
+          case "demo" -> quiet(() -> ClusterCommand.demo(rest));
           case "audit" -> quiet(() -> AuditCommand.run(rest));
           case "encryption" -> quiet(() -> EncryptionCommand.run(rest));
           case "recover" -> quiet(() -> RecoverCommand.run(rest));

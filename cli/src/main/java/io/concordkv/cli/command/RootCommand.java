@@ -15,6 +15,7 @@ import picocli.CommandLine.Mixin;
       "concord server   run a node (concord server --help lists its settings)",
       "concord etcd     run a node with the flags and the environment of etcd",
       "concord cluster  start or stop three nodes on this machine",
+      "concord demo     run a cluster with sample data, to show the web console",
       "concord recover  restart with one member after a permanent loss of the quorum",
       "concord audit    verify an audit log",
       "concord encryption  make keys for encrypted data, and show which ones are in use",

@@ -40,6 +40,7 @@ final class UsageErrors {
           "server",
           "etcd",
           "cluster",
+          "demo",
           "recover",
           "encryption",
           "audit",

@@ -11,11 +11,12 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/// The commands `concord cluster start`, `stop` and `delete`, which run some nodes on this machine
-/// for trials.
+/// The commands `concord cluster start`, `stop` and `delete`, and `concord demo`, which run some
+/// nodes on this machine for trials.
 public final class ClusterCommand {
   private ClusterCommand() {}
 
@@ -40,22 +41,33 @@ public final class ClusterCommand {
   }
 
   public static int run(List<String> arguments) {
+    return run(arguments, usage(), ClusterCommand::change);
+  }
+
+  public static int demo(List<String> arguments) {
+    return run(arguments, DemoCluster.USAGE, DemoCluster::run);
+  }
+
+  private static void change(CommandWords words) {
+    if (words.operands().size() != 1) {
+      throw bad();
+    }
+    var cluster = new LocalCluster(new ClusterPlan(settings(words)), _ -> List.of());
+    switch (words.operands().getFirst()) {
+      case "start" -> cluster.start();
+      case "stop" -> cluster.stop();
+      case "delete" -> cluster.delete();
+      default -> throw bad();
+    }
+  }
+
+  private static int run(List<String> arguments, String usage, Consumer<CommandWords> command) {
     if (arguments.contains("--help") || arguments.contains("-h")) {
-      System.out.print(usage());
+      System.out.print(usage);
       return ExitCode.OK.number();
     }
     try {
-      var words = CommandWords.of(arguments, _ -> false);
-      if (words.operands().size() != 1) {
-        throw bad();
-      }
-      var cluster = new LocalCluster(new ClusterPlan(settings(words)));
-      switch (words.operands().getFirst()) {
-        case "start" -> cluster.start();
-        case "stop" -> cluster.stop();
-        case "delete" -> cluster.delete();
-        default -> throw bad();
-      }
+      command.accept(CommandWords.of(arguments, _ -> false));
       return ExitCode.OK.number();
     } catch (CommandFailure e) {
       System.err.println("Error: " + e.getMessage());

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /// Nodes in separate processes on this machine, with data, logs and the list of processes in one
@@ -26,10 +27,13 @@ final class LocalCluster {
   private static final Duration STOP = Duration.ofSeconds(15);
 
   private final ClusterPlan plan;
+  private final Function<LocalNode, List<String>> moreFlags;
   private final Path directory;
   private final Path list;
 
-  LocalCluster(ClusterPlan plan) {
+  /// @param moreFlags flags of a node beside those of the plan
+  LocalCluster(ClusterPlan plan, Function<LocalNode, List<String>> moreFlags) {
+    this.moreFlags = moreFlags;
     this.plan = plan;
     this.directory = plan.directory();
     this.list = directory.resolve("nodes");
@@ -64,7 +68,8 @@ final class LocalCluster {
     }
   }
 
-  private List<LocalNode> launch(List<LocalNode> nodes) {
+  /// Starts the nodes that do not run, and returns all with their processes.
+  List<LocalNode> launch(List<LocalNode> nodes) {
     var launched = new ArrayList<LocalNode>();
     for (var node : nodes) {
       if (node.process().isPresent()) {
@@ -114,6 +119,7 @@ final class LocalCluster {
         command.add("--cors=none");
       }
       command.addAll(plan.serverFlags(node));
+      command.addAll(moreFlags.apply(node));
       var process =
           new ProcessBuilder(command)
               .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
@@ -132,7 +138,7 @@ final class LocalCluster {
     return directory.resolve(node.name() + ".log");
   }
 
-  private void awaitServing(List<LocalNode> nodes, long begun) {
+  void awaitServing(List<LocalNode> nodes, long begun) {
     try (var client = client(nodes)) {
       for (var node : nodes) {
         while (!serves(client, node)) {
@@ -293,7 +299,7 @@ final class LocalCluster {
     }
   }
 
-  private static void deleteTree(Path root) throws IOException {
+  static void deleteTree(Path root) throws IOException {
     if (!Files.exists(root, LinkOption.NOFOLLOW_LINKS)) {
       return;
     }

@@ -1,0 +1,5 @@
+/// Generated data and load of a web shop, which `concord demo` shows in the console.
+@NullMarked
+package io.concordkv.cli.demo;
+
+import org.jspecify.annotations.NullMarked;
