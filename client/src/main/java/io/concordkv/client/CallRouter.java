@@ -258,6 +258,12 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     return call(method, request, CallKind.LOCAL_READ, this);
   }
 
+  /// Sends a call that needs no leader, and waits for its answer.
+  <Q, A> A leaderless(MethodDescriptor<Q, A> method, Q request, boolean repeatable) {
+    return await(
+        call(method, request, repeatable ? CallKind.LOCAL_READ : CallKind.LOCAL_WRITE, this));
+  }
+
   /// Sends a write, which is executed at most once.
   <Q, A> CompletableFuture<A> write(MethodDescriptor<Q, A> method, Q request) {
     return call(method, request, CallKind.WRITE, this);

@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.inspection.InspectionClient;
 import io.concordkv.client.kv.IsolationLevel;
 import io.concordkv.client.kv.OptimisticTransaction;
 import io.concordkv.client.kv.TransactionLoop;
@@ -24,6 +25,7 @@ public final class ConcordClient implements AutoCloseable {
   private final StoreClient store;
   private final StoreTransactions transactions;
   private final PlacementClient placement;
+  private final InspectionClient inspection;
 
   private ConcordClient(ClientOptions options) {
     this.calls = new CallRouter(options);
@@ -37,6 +39,7 @@ public final class ConcordClient implements AutoCloseable {
     this.store = new StoreClient(calls);
     this.transactions = new StoreTransactions(store);
     this.placement = new PlacementClient(calls);
+    this.inspection = new InspectionClient(calls::leaderless);
   }
 
   /// Creates a client. It connects on the first call.
@@ -87,6 +90,11 @@ public final class ConcordClient implements AutoCloseable {
   /// Lists and moves the replicas of keyspaces. Use it with a client of the default keyspace.
   public PlacementClient placement() {
     return placement;
+  }
+
+  /// Shows the state of the running cluster, also without a quorum.
+  public InspectionClient inspection() {
+    return inspection;
   }
 
   /// Runs `block` in a transaction and commits its writes in one request. If another client has

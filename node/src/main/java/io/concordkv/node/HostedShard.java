@@ -318,12 +318,12 @@ public final class HostedShard implements EtcdStore {
 
   @Override
   public void status(Reply<Answer<NodeStatus>> reply) {
-    env.loop()
-        .post(() ->
-            headers.answer(
-                reply,
-                diagnostics.status(
-                    leadership, readiness.memberType(), corruptionRepair.problems())));
+    env.loop().post(() -> headers.answer(reply, status()));
+  }
+
+  /// The present status. On the loop.
+  public NodeStatus status() {
+    return diagnostics.status(leadership, readiness.memberType(), corruptionRepair.problems());
   }
 
   @Override

@@ -1,11 +1,15 @@
 package io.concordkv.node;
 
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.node.api.Bootstrap;
+import io.concordkv.node.api.HistoryRetention;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.limits.NodeSizes;
 import io.concordkv.node.maintenance.LogLossHorizon;
@@ -22,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// One running node: what exists once for a process. That is the directory lock, the identity, the
@@ -47,6 +52,7 @@ public final class Node {
   private final Env env;
   private final DataDirectoryLock lock;
   private final MemberIdentity identity;
+  private final HistoryRetention retention;
   private final Transport transport;
   private final ReplicaHost host;
   private final HostedShards shards;
@@ -75,6 +81,7 @@ public final class Node {
     env.files().createDirectories("");
     lock = DataDirectoryLock.of(env.files());
     var config = NodeSizes.fit(given, env);
+    retention = config.background().retention();
     identity = MemberIdentity.settle(env, bootstrap);
     transport = dialer.dial(identity.member(), identity.cluster(), identity.directoryId());
     host =
@@ -120,6 +127,35 @@ public final class Node {
   /// The open files that this node shares with its server.
   public FileBudget fileBudget() {
     return env.fileBudget();
+  }
+
+  /// Replies with the result of `read`, which runs on the loop and must be short. Fails if this
+  /// node has stopped, or if `read` throws a [ConcordException]. Any thread may call it.
+  public <T> void inspect(Supplier<T> read, Reply<T> reply) {
+    env.loop()
+        .post(() -> {
+          T result;
+          try {
+            if (closed) {
+              throw new ConcordException(ErrorCode.STOPPED);
+            }
+            result = read.get();
+          } catch (ConcordException refused) {
+            reply.failed(refused);
+            return;
+          }
+          reply.done(result);
+        });
+  }
+
+  /// Whether this node has a peer connection to another member. On the loop.
+  public boolean isConnected(long member) {
+    return member != id() && transport.connected(member);
+  }
+
+  /// The history that stays when this node compacts as a leader.
+  public HistoryRetention retention() {
+    return retention;
   }
 
   /// The shard of the default keyspace.

@@ -5,20 +5,32 @@ import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.placement.ShardQuota;
 import io.concordkv.raft.Role;
 import java.util.ArrayList;
+import java.util.SortedSet;
 import java.util.TreeSet;
 
-/// Reads the load of a replica.
-final class ReplicaLoad {
+/// Reads the load of a replica. On the loop.
+public final class ReplicaLoad {
   /// A client can raise alarms of any type.
   private static final int MAX_ALARMS = 16;
 
   private ReplicaLoad() {}
 
-  static LoadReport.Replica of(HostedShard shard, long commits) {
-    var status = shard.replica().status();
-    var configuration = status.configuration();
+  /// The members that vote at present, in order of id.
+  public static SortedSet<Long> voters(HostedShard shard) {
+    var configuration = shard.replica().status().configuration();
     var voters = new TreeSet<>(configuration.voters());
     voters.addAll(configuration.outgoing());
+    return voters;
+  }
+
+  /// The size of the files of the state.
+  public static long diskBytes(HostedShard shard) {
+    return shard.stateMachine().engine().sizes().disk();
+  }
+
+  static LoadReport.Replica of(HostedShard shard, long commits) {
+    var status = shard.replica().status();
+    var voters = voters(shard);
     // The group may need the votes of removed members, too.
     voters.addAll(shard.stateMachine().neededMembers());
     return new LoadReport.Replica(

@@ -14,7 +14,6 @@ import io.concordkv.server.http.HttpService;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
-import io.concordkv.server.keyspace.KnownMembers;
 import io.concordkv.server.keyspace.SelectedKeyspace;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.LimitTrailer;
@@ -47,7 +46,7 @@ public final class ConcordServer implements AutoCloseable {
   private final ServerConfig config;
   private final EtcdServices services;
   private final KeyspaceRoutes routes;
-  private final HandlerAssembly assembly;
+  private final MemberConnections others;
   private final GrpcPorts ports;
   private final HttpPorts httpPorts;
   private final Future<?> ticks;
@@ -56,14 +55,14 @@ public final class ConcordServer implements AutoCloseable {
       ServerConfig config,
       EtcdServices services,
       KeyspaceRoutes routes,
-      HandlerAssembly assembly,
+      MemberConnections others,
       GrpcPorts ports,
       HttpPorts httpPorts,
       Future<?> ticks) {
     this.config = config;
     this.services = services;
     this.routes = routes;
-    this.assembly = assembly;
+    this.others = others;
     this.ports = ports;
     this.httpPorts = httpPorts;
     this.ticks = ticks;
@@ -83,6 +82,7 @@ public final class ConcordServer implements AutoCloseable {
     var keyspaces = new HostedKeyspaces(node);
     var methods = new KeyspaceMethods();
     var connections = new ClientConnections(arrivals);
+    var others = new MemberConnections(node, config, loop);
     var services =
         new EtcdServices(
             node,
@@ -92,6 +92,7 @@ public final class ConcordServer implements AutoCloseable {
             config.auth(),
             config.slowCalls(),
             audit,
+            InspectionAssembly.of(node, config, keyspaces, others, audit),
             connections::close);
     services.closeNewKeyspaces(config.keyspaces().closeNew());
     var gateway =
@@ -110,16 +111,14 @@ public final class ConcordServer implements AutoCloseable {
     }
     var checks =
         new HealthChecks(new StoreHealth(node.defaultShard()), page.health(), keyspaces::remark);
-    var members = new KnownMembers(node.defaultShard().membership());
-    var browsers = rules.browsers(config.keyspaces().domain(), members::hosts);
+    var browsers = rules.browsers(config.keyspaces().domain(), others.members()::hosts);
     var switches = new HttpPaths.Switches(rules.profiling(), rules.console());
     var paths =
         new HttpPaths("HTTP pages", node, checks, page, browsers, switches, gateway, arrivals);
     var probes =
         new HttpPaths("HTTP probes", node, checks, page, browsers, switches, null, arrivals);
     var assembly =
-        new HandlerAssembly(
-            node, keyspaces, services, config, calls, methods, paths, members, loop);
+        new HandlerAssembly(node, keyspaces, services, config, calls, methods, paths, others, loop);
     page.register(calls, keyspaces, assembly.proxy());
     var routes = assembly.routes();
     methods.searchWith(routes);
@@ -136,7 +135,7 @@ public final class ConcordServer implements AutoCloseable {
               first ->
                   builder(first, paths, routes, config, services, connections, loop)
                       .channelFactory(gate.listeners(loop.channel(first), first.secure(), false))
-                      .intercept(assembly.passedClients())
+                      .intercept(others.clients())
                       .addStreamTracerFactory(new SelectedKeyspace(calls)));
       long tickNanos = config.electionTimeout().toNanos();
       var ticks =
@@ -146,14 +145,14 @@ public final class ConcordServer implements AutoCloseable {
                   () -> {
                     services.tick();
                     routes.tick();
-                    assembly.tick();
+                    others.tick();
                     arrivals.tick();
                   },
                   tickNanos,
                   tickNanos,
                   TimeUnit.NANOSECONDS);
       LOG.info("listening addresses={} http={}", ports.addresses(), httpPorts.addresses());
-      return new ConcordServer(config, services, routes, assembly, ports, httpPorts, ticks);
+      return new ConcordServer(config, services, routes, others, ports, httpPorts, ticks);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -251,7 +250,7 @@ public final class ConcordServer implements AutoCloseable {
       await();
     }
     httpPorts.close();
-    assembly.close();
+    others.close();
     config.listen().forEach(SocketFile::remove);
     config.http().forEach(SocketFile::remove);
     ticks.cancel(false);

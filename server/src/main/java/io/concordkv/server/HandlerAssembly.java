@@ -1,8 +1,7 @@
 package io.concordkv.server;
 
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.NetworkUrl;
-import io.concordkv.node.EtcdStore;
+import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.server.call.AuditedCalls;
@@ -23,10 +22,6 @@ import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.keyspace.KeyspaceUrls;
 import io.concordkv.server.keyspace.KnownMembers;
-import io.concordkv.server.keyspace.MemberResolver;
-import io.concordkv.server.keyspace.MemberTrust;
-import io.concordkv.server.keyspace.NodeChannels;
-import io.concordkv.server.keyspace.PassedClients;
 import io.concordkv.server.keyspace.RequestProxy;
 import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.LocalMethods;
@@ -34,25 +29,12 @@ import io.concordkv.server.metrics.CallCounts;
 import io.concordkv.server.rpc.EtcdServices;
 import io.concordkv.server.rpc.KeyspaceMembers;
 import io.concordkv.server.wire.ErrorStatuses;
-import io.concordkv.server.wire.NetworkLimits;
-import io.concordkv.tls.TlsSettings;
-import io.grpc.ManagedChannel;
-import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
-import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Assembles the handlers of each keyspace from the parts that all keyspaces of a server share.
-final class HandlerAssembly implements AutoCloseable {
-  private static final long IDLE_MINUTES = 5;
-
-  /// A machine that fails closes no connection: without pings, calls would wait for it for minutes.
-  private static final long PING_SECONDS = 10;
-
-  private static final long PING_TIMEOUT_SECONDS = 3;
-
+final class HandlerAssembly {
   private final Node node;
   private final HostedKeyspaces keyspaces;
   private final EtcdServices services;
@@ -63,10 +45,7 @@ final class HandlerAssembly implements AutoCloseable {
   private final IoLoop loop;
   private final KnownMembers members;
   private final KeyspaceUrls urls;
-  private final NodeChannels channels;
   private final RequestProxy proxy;
-  private final MemberTrust trust;
-  private final PassedClients clients;
 
   /// @param services those of the default keyspace
   /// @param paths the HTTP paths of the default keyspace
@@ -78,7 +57,7 @@ final class HandlerAssembly implements AutoCloseable {
       CallCounts calls,
       KeyspaceMethods shards,
       HttpPaths paths,
-      KnownMembers members,
+      MemberConnections others,
       IoLoop loop) {
     this.node = node;
     this.keyspaces = keyspaces;
@@ -88,26 +67,15 @@ final class HandlerAssembly implements AutoCloseable {
     this.shards = shards;
     this.paths = paths;
     this.loop = loop;
-    this.members = members;
-    node.observeMembers(members::refresh);
+    members = others.members();
     urls = new KeyspaceUrls(config.keyspaces().domain());
-    channels = new NodeChannels(members, this::dial);
-    var tls = config.tls();
-    var dialing = Objects.requireNonNullElse(config.keyspaces().tls(), TlsSettings.DEFAULT);
-    trust = new MemberTrust(node.introductions(), tls == null ? null : tls.context(), dialing);
-    clients = new PassedClients(node.id(), trust);
     var messages = new RequestMessages(services.methods());
     proxy =
         new RequestProxy(
-            channels,
+            others.channels(),
             node.memory(),
-            clients::describe,
+            others.clients()::describe,
             (service, name) -> AuditedCalls.ofPassed(service, services.audit(), name, messages));
-  }
-
-  /// Finds the clients of the calls that other members pass on to this one.
-  ServerInterceptor passedClients() {
-    return clients;
   }
 
   KeyspaceRoutes routes() {
@@ -147,7 +115,7 @@ final class HandlerAssembly implements AutoCloseable {
     };
   }
 
-  private KeyspaceHandlers hosted(String name, EtcdStore store, EtcdServices own) {
+  private KeyspaceHandlers hosted(String name, HostedShard store, EtcdServices own) {
     var methods = own.methods();
     return new KeyspaceHandlers(methods, front(name, methods, new StoreHealth(store)), null, own);
   }
@@ -216,42 +184,7 @@ final class HandlerAssembly implements AutoCloseable {
     return gateway;
   }
 
-  private ManagedChannel dial(NetworkUrl url) {
-    var builder =
-        MemberResolver.channel(url)
-            .eventLoopGroup(loop.group())
-            .channelType(loop.connecting())
-            .directExecutor()
-            .disableRetry()
-            .disableServiceConfigLookUp()
-            .maxInboundMessageSize(Integer.MAX_VALUE)
-            .maxInboundMetadataSize(NetworkLimits.GRPC_HEADER_BYTES)
-            .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
-            .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-            .idleTimeout(IDLE_MINUTES, TimeUnit.MINUTES);
-    if (url.scheme().equals("https")) {
-      builder.sslContext(trust.dialing(url.host()));
-    } else {
-      builder.usePlaintext();
-    }
-    return builder.build();
-  }
-
-  /// Call it once per election timeout.
-  void tick() {
-    members.refresh();
-    // Without other keyspaces, no member connects to another one.
-    if ((keyspaces.replicas() > 0 || proxy.calls() > 0) && trust.refresh()) {
-      channels.renew();
-    }
-  }
-
   RequestProxy proxy() {
     return proxy;
-  }
-
-  @Override
-  public void close() {
-    channels.close();
   }
 }

@@ -221,6 +221,8 @@ final class WorstCalls {
           List.of(unread(300, AuthRoleGetRequest.newBuilder().setRole(SmallMembers.ROLE)));
       case "Auth/RoleList", "Auth/UserList", "Lease/LeaseLeases", "Maintenance/Snapshot" ->
           List.of(unread(300, StatusRequest.newBuilder()));
+      case "Inspection/DescribeSession", "Inspection/Describe", "Inspection/Diagnose" ->
+          List.of(unread(300, StatusRequest.newBuilder()));
       case "Maintenance/Hash", "Maintenance/HashKV", "Maintenance/Defragment" ->
           List.of(unread(0, StatusRequest.newBuilder()));
       default -> List.of();

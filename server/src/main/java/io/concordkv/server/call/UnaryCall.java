@@ -53,6 +53,11 @@ public final class UnaryCall<A> extends Caller {
     return headers;
   }
 
+  /// The call of gRPC, for the description of its client. Answer through this object only.
+  public ServerCall<?, A> serverCall() {
+    return call;
+  }
+
   /// The connection of the client.
   public Attributes attributes() {
     return call.getAttributes();

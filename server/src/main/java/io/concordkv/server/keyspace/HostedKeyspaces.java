@@ -278,6 +278,11 @@ public final class HostedKeyspaces implements MetricSource {
     return known ? null : ErrorCode.SHARD_OF_OTHER_KEYSPACE;
   }
 
+  /// The latest shard map of this node.
+  public ShardMap map() {
+    return map;
+  }
+
   /// Returns null if this node knows no keyspace or shard of this name.
   public @Nullable KeyspaceLocation find(String name) {
     return places.get(name);

@@ -1,6 +1,6 @@
 package io.concordkv.server.keyspace;
 
-import io.concordkv.node.EtcdStore;
+import io.concordkv.node.HostedShard;
 import io.concordkv.node.cluster.ShardRange;
 import io.concordkv.node.cluster.ShardRouter;
 import java.util.List;
@@ -10,8 +10,8 @@ public sealed interface KeyspaceLocation {
   /// This node has a replica.
   ///
   /// @param closed whether only the cluster's root may use the keyspace until it has authentication
-  record Here(EtcdStore store, boolean closed) implements KeyspaceLocation {
-    public Here(EtcdStore store) {
+  record Here(HostedShard store, boolean closed) implements KeyspaceLocation {
+    public Here(HostedShard store) {
       this(store, false);
     }
   }
@@ -28,7 +28,7 @@ public sealed interface KeyspaceLocation {
   /// This node has a replica of one shard of a sharded keyspace.
   ///
   /// @param range the keys of the shard
-  record Part(EtcdStore store, ShardRange range) implements KeyspaceLocation {}
+  record Part(HostedShard store, ShardRange range) implements KeyspaceLocation {}
 
   /// Every node leads the calls to the shards of the keyspace.
   record Sharded(ShardRouter router) implements KeyspaceLocation {}

@@ -58,6 +58,20 @@ public final class KnownMembers {
         .collect(Collectors.toUnmodifiableSet());
   }
 
+  /// All members, in order of id.
+  public List<Member> all() {
+    return members;
+  }
+
+  /// Returns the name of a member; empty if it has none.
+  public String nameOf(long id) {
+    return members.stream()
+        .filter(each -> each.id() == id)
+        .map(Member::name)
+        .findFirst()
+        .orElse("");
+  }
+
   /// The hosts in the advertised client URLs, in lower case.
   public Set<String> hosts() {
     return hosts;

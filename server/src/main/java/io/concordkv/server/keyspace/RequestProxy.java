@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class RequestProxy implements MetricSource {
   static final Metadata.Key<String> PASSED =
       Metadata.Key.of("concord-passed-on", Metadata.ASCII_STRING_MARSHALLER);
-  private static final Metadata.Key<String> PASSED_TWICE =
+  static final Metadata.Key<String> PASSED_TWICE =
       Metadata.Key.of("concord-passed-on-twice", Metadata.ASCII_STRING_MARSHALLER);
 
   private final NodeChannels channels;
@@ -133,16 +133,10 @@ public final class RequestProxy implements MetricSource {
     return new ServerCall.Listener<>() {};
   }
 
-  private <A> ServerCall.Listener<byte[]> pass(
-      MethodDescriptor<byte[], A> method,
-      ServerCall<byte[], A> call,
-      Metadata received,
-      String keyspace,
-      Channel channel) {
-    calls.increment();
+  /// Returns a copy of `received` that selects a keyspace or shard by its name.
+  static Metadata selecting(Metadata received, String keyspace) {
     var headers = new Metadata();
     headers.merge(received);
-    var address = address(received, call.getAuthority());
     headers.discardAll(SelectedKeyspace.HEADER);
     headers.discardAll(ShardName.KEY);
     var name = ShardName.parse(keyspace);
@@ -150,11 +144,24 @@ public final class RequestProxy implements MetricSource {
     if (name.shard() != null) {
       headers.put(ShardName.KEY, name.shard());
     }
+    return headers;
+  }
+
+  private <A> ServerCall.Listener<byte[]> pass(
+      MethodDescriptor<byte[], A> method,
+      ServerCall<byte[], A> call,
+      Metadata received,
+      String keyspace,
+      Channel channel) {
+    calls.increment();
+    var address = address(received, call.getAuthority());
+    var headers = selecting(received, keyspace);
     headers.put(
         received.containsKey(PASSED) ? PASSED_TWICE : PASSED, address == null ? "" : address);
     describe.accept(call, headers);
     boolean raw = method.getResponseMarshaller() instanceof PassedMessages;
-    return new PassedMemory<>(new KeyspaceMemory(budget, name.keyspace()), method, call, raw)
+    return new PassedMemory<>(
+            new KeyspaceMemory(budget, ShardName.parse(keyspace).keyspace()), method, call, raw)
         .start(
             UnsentCalls.explained(channel),
             headers,

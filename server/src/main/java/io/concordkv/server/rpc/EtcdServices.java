@@ -1,6 +1,6 @@
 package io.concordkv.server.rpc;
 
-import io.concordkv.node.EtcdStore;
+import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.cluster.ShardRange;
 import io.concordkv.node.cluster.ShardRouter;
@@ -13,6 +13,7 @@ import io.concordkv.proto.etcdserverpb.SnapshotRequest;
 import io.concordkv.proto.etcdserverpb.SnapshotResponse;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
+import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.MembersGrpc;
 import io.concordkv.proto.v1.PlacementGrpc;
@@ -37,6 +38,8 @@ import io.concordkv.server.call.TenantAccess;
 import io.concordkv.server.call.UnknownMethods;
 import io.concordkv.server.call.WaitingCalls;
 import io.concordkv.server.health.StoreHealth;
+import io.concordkv.server.inspection.InspectedKeyspace;
+import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
@@ -77,6 +80,7 @@ public final class EtcdServices implements KeyspaceStreams {
   private final @Nullable AuditLog audit;
   private final StoreGateway gateway;
   private final Node node;
+  private final InspectionCalls inspection;
   private final List<ServerServiceDefinition> definitions;
   private volatile boolean closeNew;
 
@@ -98,6 +102,7 @@ public final class EtcdServices implements KeyspaceStreams {
       AuthOptions auth,
       SlowCallRules slowCalls,
       @Nullable AuditLog audit,
+      InspectionCalls inspection,
       Consumer<SocketAddress> disconnect) {
     this(
         node,
@@ -106,6 +111,7 @@ public final class EtcdServices implements KeyspaceStreams {
         limits,
         auth,
         audit,
+        inspection,
         ProcessLimits.of(node.memory(), auth, slowCalls, disconnect),
         services -> services.wholeCluster(node, keyspaces),
         UnaryOperator.identity(),
@@ -118,11 +124,12 @@ public final class EtcdServices implements KeyspaceStreams {
   /// @param keyspace empty: the default one
   private EtcdServices(
       Node node,
-      EtcdStore store,
+      HostedShard store,
       StoreGateway gateway,
       RequestLimits limits,
       AuthOptions auth,
       @Nullable AuditLog audit,
+      InspectionCalls inspection,
       ProcessLimits process,
       Function<EtcdServices, List<ServerServiceDefinition>> others,
       UnaryOperator<List<ServerServiceDefinition>> complete,
@@ -133,8 +140,10 @@ public final class EtcdServices implements KeyspaceStreams {
     this.limits = limits;
     this.auth = auth;
     this.audit = audit;
+    this.inspection = inspection;
     this.process = process;
-    memory = memoryOf(keyspace.isEmpty() ? KeyspaceSelector.DEFAULT : keyspace);
+    var name = keyspace.isEmpty() ? KeyspaceSelector.DEFAULT : keyspace;
+    memory = memoryOf(name);
     leaderRule =
         new LeaderRule(observer -> {
           // The first call of another keyspace creates its services. It does not wait for the node,
@@ -171,6 +180,9 @@ public final class EtcdServices implements KeyspaceStreams {
                 .bind(inspections(MaintenanceGrpc.SERVICE_NAME)),
             new StoreService(gateway, store.access(), limits, streams, memory, keyspace)
                 .bind(service(StoreGrpc.SERVICE_NAME)),
+            inspection.service(
+                inspections(InspectionGrpc.SERVICE_NAME),
+                new InspectedKeyspace(name, store, memory.ofOperators(), streams)),
             new HealthService(streams, new StoreHealth(store))
                 .bind(inspections(HealthGrpc.SERVICE_NAME)));
     var own = Stream.of(data, etcd, others.apply(this)).flatMap(List::stream).toList();
@@ -202,15 +214,15 @@ public final class EtcdServices implements KeyspaceStreams {
 
   /// Returns the services of another keyspace. They share the limits of this process. Services for
   /// the whole cluster refuse all calls.
-  public EtcdServices ofKeyspace(String name, EtcdStore store, KeyspaceMembers members) {
+  public EtcdServices ofKeyspace(String name, HostedShard store, KeyspaceMembers members) {
     return ofKeyspace(name, store, false, members);
   }
 
-  /// As [#ofKeyspace(String, EtcdStore, KeyspaceMembers)].
+  /// As [#ofKeyspace(String, HostedShard, KeyspaceMembers)].
   ///
   /// @param closed whether only the cluster's root may use the keyspace until it has authentication
   public EtcdServices ofKeyspace(
-      String name, EtcdStore store, boolean closed, KeyspaceMembers members) {
+      String name, HostedShard store, boolean closed, KeyspaceMembers members) {
     var access = new TenantAccess(store.access(), node.defaultShard().access(), methods(), closed);
     var reset =
         new RootReset(name, node.keyspaces(), store.accounts(), process.passwords())
@@ -233,7 +245,7 @@ public final class EtcdServices implements KeyspaceStreams {
   ///
   /// @param name of the shard
   public EtcdServices ofShard(
-      String name, EtcdStore store, ShardRange range, KeyspaceMembers members) {
+      String name, HostedShard store, ShardRange range, KeyspaceMembers members) {
     var calls = shardAccess();
     return ofKeyspace(name, store, members, (_, service) -> calls.guard(service, range));
   }
@@ -248,6 +260,8 @@ public final class EtcdServices implements KeyspaceStreams {
         new KeyspaceClusterService(node.defaultShard().membership(), members),
         new StoreService(
             gateway, node.defaultShard().access(), limits, streams, memoryOf(name), name),
+        inspection,
+        name,
         memoryOf(name),
         process,
         limits,
@@ -269,7 +283,7 @@ public final class EtcdServices implements KeyspaceStreams {
   }
 
   private EtcdServices ofKeyspace(
-      String name, EtcdStore store, KeyspaceMembers members, Guard guard) {
+      String name, HostedShard store, KeyspaceMembers members, Guard guard) {
     return new EtcdServices(
         node,
         store,
@@ -277,6 +291,7 @@ public final class EtcdServices implements KeyspaceStreams {
         limits,
         auth.ofKeyspace(gateway.keyspaces().tokensOf(name, store)),
         audit,
+        inspection,
         process,
         services ->
             List.of(

@@ -6,6 +6,7 @@ import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
+import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.server.call.LeaderRule;
 import io.concordkv.server.call.MemberTypeRule;
@@ -14,6 +15,8 @@ import io.concordkv.server.call.PermissionRule;
 import io.concordkv.server.call.ProcessLimits;
 import io.concordkv.server.call.ScopedServices;
 import io.concordkv.server.call.ServiceBuilder;
+import io.concordkv.server.inspection.InspectedKeyspace;
+import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.sharded.ShardedCalls;
@@ -53,6 +56,8 @@ public final class ShardedServices implements KeyspaceStreams {
       ShardedCalls calls,
       KeyspaceClusterService members,
       StoreService store,
+      InspectionCalls inspection,
+      String name,
       KeyspaceMemory memory,
       ProcessLimits process,
       RequestLimits limits,
@@ -73,18 +78,25 @@ public final class ShardedServices implements KeyspaceStreams {
             members.bind(service(ClusterGrpc.SERVICE_NAME)),
             store.bind(service(StoreGrpc.SERVICE_NAME)),
             new ShardedMaintenance(rules, calls).bind(service(MaintenanceGrpc.SERVICE_NAME)),
+            inspection.service(
+                service(InspectionGrpc.SERVICE_NAME, memory.ofOperators()),
+                new InspectedKeyspace(name, null, memory.ofOperators(), streams)),
             EtcdServices.named(HealthGrpc.SERVICE_NAME, defaults));
     // The guard adds the logins.
     definitions = ScopedServices.complete(own, defaults).stream().map(guard).toList();
   }
 
   private ServiceBuilder service(String name) {
+    return service(name, memory);
+  }
+
+  private ServiceBuilder service(String name, KeyspaceMemory open) {
     return new ServiceBuilder(
         name,
         leaderRule,
         memberTypeRule,
         permissionRule,
-        memory,
+        open,
         process.slowCalls(),
         limits.receiveBytes());
   }

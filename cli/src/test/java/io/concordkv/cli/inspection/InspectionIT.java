@@ -1,0 +1,17 @@
+package io.concordkv.cli.inspection;
+
+import io.concordkv.cli.RunningCluster;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Runs the cases of all subjects on one cluster of three members without authentication. Each
+/// subject is an interface with default test methods. A case uses keys and keyspaces of its own,
+/// and stops no member.
+class InspectionIT implements DescriptionCases {
+  @RegisterExtension
+  static final RunningCluster RUNNING = new RunningCluster("inspection", 3, "--cors=none");
+
+  @Override
+  public RunningCluster running() {
+    return RUNNING;
+  }
+}

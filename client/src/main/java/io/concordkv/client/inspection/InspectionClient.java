@@ -1,0 +1,48 @@
+package io.concordkv.client.inspection;
+
+import io.concordkv.proto.v1.DescribeRequest;
+import io.concordkv.proto.v1.DescribeResponse;
+import io.concordkv.proto.v1.DescribeSessionRequest;
+import io.concordkv.proto.v1.DescribeSessionResponse;
+import io.concordkv.proto.v1.DiagnoseRequest;
+import io.concordkv.proto.v1.DiagnoseResponse;
+import io.concordkv.proto.v1.InspectionGrpc;
+import io.grpc.MethodDescriptor;
+
+/// The state of a running cluster. One member asks all others, so the calls need no quorum. A login
+/// with a password does need one. Each answer names the members that were silent.
+public final class InspectionClient {
+  private final LeaderlessCalls calls;
+
+  /// Sends calls to any member, also to one without a leader. `ConcordClient` provides it.
+  public interface LeaderlessCalls {
+    /// Waits for the answer.
+    ///
+    /// @param repeatable whether several members may execute the call
+    <Q, A> A call(MethodDescriptor<Q, A> method, Q request, boolean repeatable);
+  }
+
+  public InspectionClient(LeaderlessCalls calls) {
+    this.calls = calls;
+  }
+
+  /// The user and the keyspace of this client, and the member that answers.
+  public DescribeSessionResponse session() {
+    return read(
+        InspectionGrpc.getDescribeSessionMethod(), DescribeSessionRequest.getDefaultInstance());
+  }
+
+  /// The members, and a page of the shards. It needs the root of the default keyspace.
+  public DescribeResponse describe(DescribeRequest request) {
+    return read(InspectionGrpc.getDescribeMethod(), request);
+  }
+
+  /// The problems of the cluster, with remedies. It needs the root of the default keyspace.
+  public DiagnoseResponse diagnose() {
+    return read(InspectionGrpc.getDiagnoseMethod(), DiagnoseRequest.getDefaultInstance());
+  }
+
+  private <Q, A> A read(MethodDescriptor<Q, A> method, Q request) {
+    return calls.call(method, request, true);
+  }
+}

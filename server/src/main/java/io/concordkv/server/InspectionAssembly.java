@@ -1,0 +1,57 @@
+package io.concordkv.server;
+
+import io.concordkv.node.Node;
+import io.concordkv.server.audit.AuditLog;
+import io.concordkv.server.inspection.InspectionCalls;
+import io.concordkv.server.inspection.MemberSurvey;
+import io.concordkv.server.inspection.cluster.DescriptionCalls;
+import io.concordkv.server.inspection.cluster.LocalReport;
+import io.concordkv.server.inspection.cluster.OwnCertificates;
+import io.concordkv.server.inspection.cluster.SessionCalls;
+import io.concordkv.server.keyspace.HostedKeyspaces;
+import io.concordkv.server.keyspace.MemberQuestions;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Assembles the subjects of the service `Inspection` from the parts of a server.
+final class InspectionAssembly {
+  private InspectionAssembly() {}
+
+  /// @param audit null for none
+  static InspectionCalls of(
+      Node node,
+      ServerConfig config,
+      HostedKeyspaces keyspaces,
+      MemberConnections others,
+      @Nullable AuditLog audit) {
+    var questions = new MemberQuestions(others.channels(), others.clients());
+    var survey = new MemberSurvey(node.id(), others.members(), questions, keyspaces::map);
+    var subjects = new ArrayList<InspectionCalls>();
+    subjects.add(new SessionCalls(node, audit == null ? List.of() : List.of("audit")));
+    subjects.add(new DescriptionCalls(node, survey, localReport(node, config)));
+    return (service, keyspace) -> subjects.forEach(each -> each.bind(service, keyspace));
+  }
+
+  private static LocalReport localReport(Node node, ServerConfig config) {
+    var tls = config.tls();
+    var certificates = new OwnCertificates(tls == null ? null : tls.context(), config.settings());
+    boolean open = isOpenToWebPages(config);
+    return new LocalReport(
+        node, config.settings(), certificates, report -> report.setOpenToWebPages(open));
+  }
+
+  /// Whether a page of any origin can call the gateway. It can neither reach a Unix socket nor show
+  /// a client certificate by itself.
+  private static boolean isOpenToWebPages(ServerConfig config) {
+    var rules = config.httpRules();
+    boolean certificates = config.tls() != null && config.tls().logins();
+    return rules.gateway()
+        && (rules.origins().isEmpty() || rules.origins().contains("*"))
+        && Stream.concat(config.listen().stream(), rules.listen().stream())
+            .filter(listen -> listen.address() instanceof InetSocketAddress)
+            .anyMatch(listen -> listen.plain() || !certificates);
+  }
+}

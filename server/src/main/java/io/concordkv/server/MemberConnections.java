@@ -1,0 +1,89 @@
+package io.concordkv.server;
+
+import io.concordkv.base.NetworkUrl;
+import io.concordkv.node.Node;
+import io.concordkv.server.keyspace.KnownMembers;
+import io.concordkv.server.keyspace.MemberResolver;
+import io.concordkv.server.keyspace.MemberTrust;
+import io.concordkv.server.keyspace.NodeChannels;
+import io.concordkv.server.keyspace.PassedClients;
+import io.concordkv.server.wire.NetworkLimits;
+import io.concordkv.tls.TlsSettings;
+import io.grpc.ManagedChannel;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+
+/// The connections of this member to the client ports of the others, and the proofs of its calls
+/// there. They carry passed calls and the questions of `Inspection`.
+final class MemberConnections implements AutoCloseable {
+  private static final long IDLE_MINUTES = 5;
+
+  /// A machine that fails closes no connection: without pings, calls would wait for it for minutes.
+  private static final long PING_SECONDS = 10;
+
+  private static final long PING_TIMEOUT_SECONDS = 3;
+
+  private final IoLoop loop;
+  private final KnownMembers members;
+  private final NodeChannels channels;
+  private final MemberTrust trust;
+  private final PassedClients clients;
+
+  MemberConnections(Node node, ServerConfig config, IoLoop loop) {
+    this.loop = loop;
+    members = new KnownMembers(node.defaultShard().membership());
+    node.observeMembers(members::refresh);
+    channels = new NodeChannels(members, this::dial);
+    var tls = config.tls();
+    var dialing = Objects.requireNonNullElse(config.keyspaces().tls(), TlsSettings.DEFAULT);
+    trust = new MemberTrust(node.introductions(), tls == null ? null : tls.context(), dialing);
+    clients = new PassedClients(node.id(), trust);
+  }
+
+  KnownMembers members() {
+    return members;
+  }
+
+  NodeChannels channels() {
+    return channels;
+  }
+
+  /// Describes the clients of calls to other members, and finds those of calls from them.
+  PassedClients clients() {
+    return clients;
+  }
+
+  private ManagedChannel dial(NetworkUrl url) {
+    var builder =
+        MemberResolver.channel(url)
+            .eventLoopGroup(loop.group())
+            .channelType(loop.connecting())
+            .directExecutor()
+            .disableRetry()
+            .disableServiceConfigLookUp()
+            .maxInboundMessageSize(Integer.MAX_VALUE)
+            .maxInboundMetadataSize(NetworkLimits.GRPC_HEADER_BYTES)
+            .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
+            .keepAliveTimeout(PING_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            .idleTimeout(IDLE_MINUTES, TimeUnit.MINUTES);
+    if (url.scheme().equals("https")) {
+      builder.sslContext(trust.dialing(url.host()));
+    } else {
+      builder.usePlaintext();
+    }
+    return builder.build();
+  }
+
+  /// Call it once per election timeout.
+  void tick() {
+    members.refresh();
+    if (members.all().size() > 1 && trust.refresh()) {
+      channels.renew();
+    }
+  }
+
+  @Override
+  public void close() {
+    channels.close();
+  }
+}

@@ -1,0 +1,202 @@
+package io.concordkv.server.inspection.cluster;
+
+import static io.concordkv.proto.v1.Finding.Severity.NOTICE;
+import static io.concordkv.proto.v1.Finding.Severity.SERIOUS;
+import static io.concordkv.proto.v1.Finding.Severity.WARNING;
+import static io.concordkv.server.inspection.cluster.ClusterFacts.counted;
+import static io.concordkv.server.inspection.cluster.ClusterFacts.finding;
+import static io.concordkv.server.inspection.cluster.ClusterFacts.listed;
+import static io.concordkv.server.inspection.cluster.ClusterFacts.size;
+
+import io.concordkv.proto.v1.CertificateExpiry;
+import io.concordkv.proto.v1.Finding;
+import io.concordkv.proto.v1.MemberDescription;
+import io.concordkv.proto.v1.SilentMember;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/// The findings about the resources and the settings of single members.
+final class MemberChecks {
+  /// Members report at different times, so a busy cluster always shows a smaller lag.
+  static final long LAG_ENTRIES = 10_000;
+
+  /// The limit of the shipped alert rule.
+  static final long SLOW_SYNC_MICROS = 500_000;
+
+  /// With fewer syncs, one slow one would be the 99th percentile.
+  static final long LEAST_SYNCS = 100;
+
+  /// The space for the log. A member also keeps up to [#COMPACTION_BYTES] for compactions.
+  static final long LOW_DISK_BYTES = 512 << 20;
+
+  private static final long COMPACTION_BYTES = 1 << 30;
+
+  static final Duration CERTIFICATE_NOTICE = Duration.ofDays(14);
+
+  private MemberChecks() {}
+
+  static Stream<Finding.Builder> lag(ClusterFacts facts) {
+    return facts
+        .reporting()
+        .filter(member -> member.getLagEntries() >= LAG_ENTRIES)
+        .map(member ->
+            finding(
+                    "lag",
+                    WARNING,
+                    String.format(
+                        Locale.ROOT,
+                        "%s is %,d log entries behind",
+                        member.getName(),
+                        member.getLagEntries()))
+                .setMember(member.getId())
+                .setCause("Its reads are slow or stale, and its watches are late.")
+                .setRemedy(
+                    "After a start, wait until it has caught up. If the lag grows, check its disk,"
+                        + " its processors and its network.")
+                .setCommand("concord status --all -w table"));
+  }
+
+  static Stream<Finding.Builder> slowDisk(ClusterFacts facts) {
+    return facts
+        .reporting()
+        .filter(member -> member.getReport().getLogSyncs() >= LEAST_SYNCS)
+        .filter(member -> member.getReport().getLogSyncP99Micros() > SLOW_SYNC_MICROS)
+        .map(member ->
+            finding("slow-disk", WARNING, "The disk of %s is slow".formatted(member.getName()))
+                .setMember(member.getId())
+                .setCause(
+                    "One of 100 recent syncs of its log took %d ms or more. Writes wait for such syncs."
+                        .formatted(member.getReport().getLogSyncP99Micros() / 1000))
+                .setRemedy(
+                    "Keep other programs off its disk, or move its data directory to a faster one."));
+  }
+
+  static Stream<Finding.Builder> lowDisk(ClusterFacts facts) {
+    return facts
+        .reporting()
+        .filter(member -> {
+          long free = member.getReport().getDiskFreeBytes();
+          return free >= 0
+              && free
+                  < LOW_DISK_BYTES
+                      + Math.min(member.getReport().getDiskUsedBytes(), COMPACTION_BYTES);
+        })
+        .map(member ->
+            finding(
+                    "low-disk",
+                    WARNING,
+                    "The disk of %s has only %s free"
+                        .formatted(member.getName(), size(member.getReport().getDiskFreeBytes())))
+                .setMember(member.getId())
+                .setCause(
+                    "A member refuses new data when its log and its compactions need the remaining space.")
+                .setRemedy(
+                    "Enlarge the disk, delete old snapshots, or delete keys and compact the history."));
+  }
+
+  static Stream<Finding.Builder> certificateExpiry(ClusterFacts facts) {
+    return facts
+        .reporting()
+        .flatMap(member ->
+            member.getReport().getCertificatesList().stream()
+                .filter(each ->
+                    each.getExpiryMillis() - member.getReport().getTimeMillis()
+                        < CERTIFICATE_NOTICE.toMillis())
+                .map(each -> expiry(member, each)));
+  }
+
+  private static Finding.Builder expiry(MemberDescription member, CertificateExpiry certificate) {
+    var left =
+        Duration.ofMillis(certificate.getExpiryMillis() - member.getReport().getTimeMillis());
+    var when =
+        left.isNegative()
+            ? "has expired"
+            : "expires in "
+                + (left.toDays() > 0 ? counted(left.toDays(), "day") : "less than a day");
+    return finding(
+            "certificate-expiry",
+            left.isNegative() ? SERIOUS : WARNING,
+            "A certificate of %s %s".formatted(member.getName(), when))
+        .setMember(member.getId())
+        .setCause(
+            "The certificate in --%s is valid until %s. New connections fail after that."
+                .formatted(
+                    certificate.getSetting(), Instant.ofEpochMilli(certificate.getExpiryMillis())))
+        .setRemedy(
+            "Replace the certificate and its key. The member reads the new files without a restart.");
+  }
+
+  static Stream<Finding.Builder> mixedVersions(ClusterFacts facts) {
+    var names = new TreeMap<String, List<String>>();
+    facts
+        .reporting()
+        .forEach(member ->
+            names
+                .computeIfAbsent(member.getReport().getVersion(), _ -> new ArrayList<>())
+                .add(member.getName()));
+    facts.description().getSilentList().stream()
+        .filter(silent -> silent.getReason() == SilentMember.Reason.OLDER_RELEASE)
+        .forEach(silent ->
+            names
+                .computeIfAbsent("an older release", _ -> new ArrayList<>())
+                .add(silent.getName()));
+    if (names.size() <= 1) {
+      return Stream.empty();
+    }
+    var groups = new StringJoiner("; ", "", ".");
+    names.forEach((version, members) -> groups.add(listed(members) + ": " + version));
+    return Stream.of(
+        finding("mixed-versions", NOTICE, "The members run different releases")
+            .setCause(groups + " New functions wait until all members have them.")
+            .setRemedy("Finish the upgrade, one member at a time."));
+  }
+
+  static Stream<Finding.Builder> laggingWatches(ClusterFacts facts) {
+    return facts
+        .reporting()
+        .filter(member -> member.getReport().getLaggingWatchers() > 0)
+        .map(member ->
+            finding(
+                    "lagging-watches",
+                    NOTICE,
+                    "%s has %s"
+                        .formatted(
+                            member.getName(),
+                            counted(member.getReport().getLaggingWatchers(), "lagging watcher")))
+                .setMember(member.getId())
+                .setCause(
+                    "Their clients read too slowly, or began at an old revision. A compaction ends a"
+                        + " watch that is behind it.")
+                .setRemedy(
+                    "Find the clients in the list of watchers. Let them read faster, or watch fewer keys.")
+                .setCommand("concord watchers"));
+  }
+
+  static Stream<Finding.Builder> openToWebPages(ClusterFacts facts) {
+    var open =
+        facts
+            .reporting()
+            .filter(member -> member.getReport().getOpenToWebPages())
+            .map(MemberDescription::getName)
+            .toList();
+    if (open.isEmpty() || facts.description().getAuthentication()) {
+      return Stream.empty();
+    }
+    return Stream.of(
+        finding("open-to-web-pages", WARNING, "Any web page can read and change the data")
+            .setCause(
+                ("Authentication is off, and --cors is * on %s. So each page in a browser that reaches"
+                        + " the client port can call the JSON gateway.")
+                    .formatted(listed(open)))
+            .setRemedy(
+                "Start the members with --cors set to the origins of your own pages, or with"
+                    + " --enable-grpc-gateway=false. Or enable authentication with these commands.")
+            .setCommand("concord user add root && concord auth enable"));
+  }
+}

@@ -1,0 +1,6 @@
+/// The description of members and shards, the findings that follow from it, and the session of a
+/// caller.
+@NullMarked
+package io.concordkv.server.inspection.cluster;
+
+import org.jspecify.annotations.NullMarked;
