@@ -27,7 +27,7 @@ TIMES ?=
 DRAWS ?=
 MODULE ?=
 jar := cli/target/concord.jar
-sources := pom.xml $(wildcard */pom.xml) $(shell find */src/main -type f 2>/dev/null)
+sources := pom.xml $(wildcard */pom.xml) $(shell find */src/main console/src/build -type f 2>/dev/null)
 
 # Maven with a suitable JDK, or one clear message if there is none.
 maven = JAVA_HOME=$$(bin/find-jdk) && MAVEN_OPTS="$${MAVEN_OPTS--XX:+UseSerialGC}" && export JAVA_HOME MAVEN_OPTS && \
@@ -124,7 +124,7 @@ test-long: ## run the long tests: more seeds, crashes at every disk operation, d
 lint: ## check the code with Error Prone and NullAway, its format, and for unused dependencies
 	@$(maven) -Plint process-test-classes
 
-test-all: lint test test-long test-clients sim ## run all checks and tests, then many simulated clusters
+test-all: lint test test-long test-console test-clients sim ## run all checks and tests, then many simulated clusters
 
 test-unit: ## run the fast tests
 	@$(maven) test
@@ -137,6 +137,9 @@ test-e2e: ## run etcdctl, jetcd and the launchers against a real cluster
 
 test-go: build ## lint and test the Go client with this build, and with ETCD=path or the etcd in the PATH
 	@clients/go/check.sh '$(ETCD)'
+
+test-console: build ## check types and lint of the web console, and test it in Chromium
+	@console/check.sh
 
 test-cpp: build ## lint and test the C++ client with this build, and with ETCD=path or the etcd in the PATH
 	@clients/cpp/check.sh '$(ETCD)'

@@ -28,6 +28,7 @@
     <module>replica</module>
     <module>node</module>
     <module>proto</module>
+    <module>console</module>
     <module>server</module>
     <module>client</module>
     <module>sim</module>
@@ -90,6 +91,7 @@
       <dependency><groupId>io.concordkv</groupId><artifactId>replica</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>node</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>proto</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.concordkv</groupId><artifactId>console</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>sim</artifactId><version>${project.version}</version></dependency>

@@ -16,6 +16,7 @@
 
   <dependencies>
     <dependency><groupId>io.concordkv</groupId><artifactId>server</artifactId></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>console</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>client</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>node</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>replica</artifactId></dependency>

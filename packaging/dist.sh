@@ -75,6 +75,17 @@ for library in $libraries; do
   fi
 done
 
+# The jar of the console has the licences of the npm packages in its bundle.
+(cd "$work" && "$("$root/bin/find-jdk")/bin/jar" --extract --file "$tree/lib/console-$version.jar" META-INF/licences)
+for text in "$work"/META-INF/licences/*.txt; do
+  [ -r "$text" ] || continue # a build without the console
+  file=console-${text##*/}
+  cp "$text" "$tree/licences/$file"
+  licence=MIT
+  case $file in console-diff.txt) licence=BSD-3-Clause ;; console-lucide-static.txt) licence=ISC ;; esac
+  echo "| \`$(basename "$text" .txt)\`, in the console | $licence | [$file]($file) |" >>"$tree/licences/README.md"
+done
+
 chmod -R u=rwX,go=rX "$tree"
 if [ "${1:-}" = tree ]; then
   mkdir "$2" # fails if it exists

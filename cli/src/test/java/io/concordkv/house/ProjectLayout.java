@@ -34,6 +34,8 @@ record ProjectLayout(String root) {
     SEES.put("txn", List.of("base", "mvcc"));
     SEES.put("node", List.of("base", "raft", "storage", "transport", "mvcc", "replica", "txn"));
     SEES.put("proto", List.of());
+    // Contains only the files of the web console.
+    SEES.put("console", List.of());
     SEES.put("server", List.of("node", "proto", "base", "mvcc", "txn", "tls"));
     SEES.put("client", List.of("proto", "tls"));
     SEES.put("embedded", List.of("base", "storage", "mvcc", "txn"));

@@ -1,0 +1,7 @@
+declare module "*.css";
+
+/** The address of the bundled file. */
+declare module "*.svg" {
+  const address: string;
+  export default address;
+}

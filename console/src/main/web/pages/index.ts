@@ -1,0 +1,1 @@
+// One line for each page: its module calls `registerPage`.

@@ -1,0 +1,61 @@
+import { expect, expectAccessible, HOSTILE, HOSTILE_SHOWN, logIn, screenshot, test } from "./harness";
+
+test("the keyboard alone changes the keyspace and the theme", async ({ page, node }) => {
+  await node.call("Keyspaces/Create", { name: "shell-team" });
+  await page.goto(node.page());
+  await expect(page.getByText("Authentication is off.")).toBeVisible();
+
+  await page.keyboard.press("Control+k");
+  await expect(page.getByRole("option", { name: "default" })).toBeVisible();
+  await screenshot(page, "palette");
+  await expectAccessible(page);
+  await page.keyboard.type("shell-te");
+  await page.keyboard.press("Enter");
+  await expect(page.getByRole("button", { name: "Keyspace shell-team" })).toBeVisible();
+  await page.goBack();
+  await expect(page.getByRole("button", { name: "Keyspace default" })).toBeVisible();
+
+  await page.keyboard.press("?");
+  await expect(page.getByRole("dialog", { name: "Keyboard shortcuts" })).toContainText("Ctrl K");
+  await page.keyboard.press("Escape");
+  await expect(page.locator("dialog")).toHaveCount(0);
+  await page.keyboard.press("Control+k");
+  await page.keyboard.type("light and dark");
+  await page.keyboard.press("Enter");
+  await page.reload();
+  await expect(page.locator("html")).toHaveAttribute("data-theme", "dark");
+  await expect(page.getByText("Authentication is off.")).toBeVisible();
+  await expectAccessible(page);
+});
+
+test("a login keeps a token in the tab, and nothing else", async ({ page, context, startNode }) => {
+  const node = await startNode();
+  const token = await node.enableAuth("secret-of-root");
+  await node.call("Auth/UserAdd", { name: HOSTILE, password: "secret-of-user" }, { token });
+  await page.goto(node.page());
+
+  const dialog = page.getByRole("dialog", { name: "Log in" });
+  await dialog.getByLabel("User").fill("root");
+  await dialog.getByLabel("Password").fill("wrong");
+  await page.keyboard.press("Enter");
+  await expect(dialog.getByRole("alert")).toHaveText("The user or the password is wrong.");
+  await screenshot(page, "login");
+  await expectAccessible(page);
+  await logIn(page, HOSTILE, "secret-of-user");
+  await page.reload();
+  await expect(page.getByRole("button", { name: `User ${HOSTILE_SHOWN}` })).toBeVisible();
+  await expect(page.getByText("Authentication is off.")).toBeHidden();
+  expect(await context.cookies()).toEqual([]);
+  expect(await page.evaluate(() => localStorage.length)).toBe(0);
+  expect(await page.evaluate(() => JSON.stringify(sessionStorage))).not.toContain("secret");
+
+  // A new password ends the tokens of the user.
+  await node.call("Auth/UserChangePassword", { name: HOSTILE, password: "other" }, { token });
+  await page.reload();
+  await expect(dialog).toContainText("Your login has expired.");
+  await logIn(page, "root", "secret-of-root");
+  await page.getByRole("button", { name: "User root" }).click();
+  await page.getByRole("button", { name: "Log out" }).click();
+  await expect(dialog).toBeVisible();
+  expect(await page.evaluate(() => JSON.stringify(sessionStorage))).not.toContain("token");
+});
