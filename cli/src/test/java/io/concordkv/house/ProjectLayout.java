@@ -127,6 +127,7 @@ record ProjectLayout(String root) {
           "node.members",
           "node.maintenance",
           "node.transaction",
+          "node.control",
           "node");
 
   /// The modules in which a node is a deterministic function of its inputs.

@@ -1,104 +1,54 @@
 package io.concordkv.node;
 
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
-import io.concordkv.node.cluster.KeyspaceDescriptor;
-import io.concordkv.node.cluster.KeyspaceSettings;
-import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.intent.ReadBarriers;
 import io.concordkv.node.limits.NodeLimits;
 import io.concordkv.node.maintenance.SweepRounds;
 import io.concordkv.node.members.FeatureLevels;
-import io.concordkv.node.members.JoiningReplicas;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.requests.NodeFrames;
+import io.concordkv.node.table.Member;
 import io.concordkv.node.transaction.LocalShard;
 import io.concordkv.replica.ReplicaHost;
-import io.concordkv.storage.engine.lsm.LsmDirectory;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// The shards with a replica on this node. Replicas start and stop as the shard map changes. On the
-/// loop.
-///
-/// The shard map is part of the default shard, so that shard starts first and never stops. The
-/// other shards follow within one sweep after a change of the map is applied here. The first
-/// matching row decides how a replica starts:
-///
-/// | log of the shard | tombstone | action |
-/// |---|---|---|
-/// | exists | older than the log, or none | restart from the log |
-/// | none | none, and the node is a founder | found the group, with the same first entry on each |
-/// | none | any | join: the leader sends everything |
-///
-/// Two quorums can never form: any majority of new founders shares a node with the majority that
-/// made progress, and this node has a log or a tombstone.
-///
-/// A removal writes the tombstone first and then deletes the state. A start without a log therefore
-/// deletes what an interrupted removal left.
+/// The shards with a replica on this node: finds them, passes frames to them, and gives each its
+/// turn for the periodic work. [ShardMapFollower] adds and removes them. On the loop.
 final class HostedShards {
-  /// The number of shards that workers open at a time. Each waits for several syncs.
-  private static final int MAX_OPENING = 16;
-
-  /// The number of sweeps after the start in which the other shards wait for a leader of the
-  /// default shard. Their opening takes all processor time, and most clients need the default
-  /// shard.
-  private static final int MAX_WAITING_SWEEPS = 20;
-
   private final Env env;
-  private final NodeConfig config;
-  private final Bootstrap bootstrap;
-  private final MemberIdentity identity;
-  private final ReplicaHost host;
-  private final Transport transport;
   private final HostedShard defaultShard;
   private final FeatureLevels levels;
   private final ShardLimits limits;
+  private final ShardMapFollower follower;
   private final TreeMap<Long, HostedShard> shards = new TreeMap<>();
   private final SweepRounds<HostedShard> rounds = new SweepRounds<>(DefaultShardPace::isIdle);
   private final DefaultShardPace pace = new DefaultShardPace();
 
-  /// Shards whose replicas here open next, in this order.
-  private final LinkedHashSet<Long> unopened = new LinkedHashSet<>();
-
-  /// Shards that a worker opens.
-  private final TreeSet<Long> opening = new TreeSet<>();
-
-  /// Removed replicas whose state a worker deletes.
-  private final TreeSet<Long> discarding = new TreeSet<>();
-
-  private final ShardMapObservers observers;
-
-  /// The map that the replicas follow.
-  private ShardMap map = ShardMap.EMPTY;
-
   /// Returns the way to the leader of a shard for its waiting reads.
   private LongFunction<ReadBarriers> barriers = _ -> (_, _, _) -> {};
 
-  /// Whether a replica may have to start or stop although the map is the same.
-  private boolean unsettled;
-
   private boolean followPosted;
-  private int sweeps;
   private boolean closed;
 
   /// Opens the default shard and begins to open the others. Blocks.
+  ///
+  /// @param members gets the members of the cluster and the removed ones, now and at each change
   HostedShards(
       Env env,
       NodeConfig config,
@@ -106,40 +56,62 @@ final class HostedShards {
       MemberIdentity identity,
       ReplicaHost host,
       Transport transport,
-      MemberDialer dialer) {
+      BiConsumer<List<Member>, List<Long>> members) {
     this.env = env;
-    this.config = config;
-    this.bootstrap = bootstrap;
-    this.identity = identity;
-    this.host = host;
-    this.transport = transport;
-    observers = new ShardMapObservers(env.loop());
-    var site = ShardSite.ofDefault(identity);
-    defaultShard =
-        new HostedShard(
-            env,
-            config,
-            bootstrap,
-            site,
-            ShardEngines.ofDefault(env, site, config.lsm()),
-            identity,
-            host,
-            transport,
-            new FollowingDialer(dialer, this::followSoon));
     levels =
-        new FeatureLevels(env.clock(), identity.member(), defaultShard::stateMachine, transport);
+        new FeatureLevels(
+            env.clock(), identity.member(), () -> defaultShard().stateMachine(), transport);
+    var node = new NodeContext(env, bootstrap, identity, host, transport, levels);
+    var site = ShardSite.ofDefault(identity);
+    var engine = ShardEngines.ofDefault(env, site, config.lsm());
+    defaultShard = new HostedShard(node, config, site, engine, new ClusterEvents(members));
     limits = new ShardLimits(new NodeLimits(env, config, host), config.background().quotaBytes());
-    limits.add(defaultShard, map);
+    limits.add(defaultShard, ShardMap.EMPTY);
     shards.put(defaultShard.id(), defaultShard);
-    rounds.add(defaultShard.id(), defaultShard);
+    wake(defaultShard.id());
     // This map is durable, so no restart can bring the dropped shards back.
     var durable = defaultShard.stateMachine().shardMap();
     host.forgetRemoved(durable::wasDropped);
-    host.onWake(this::woken);
-    follow();
+    host.onWake(this::wake);
+    follower = new ShardMapFollower(node, config, this, limits);
+    follower.follow();
   }
 
-  private void woken(long id) {
+  /// Passes the events of the default shard to the node and to the follower of the map.
+  private final class ClusterEvents implements ShardEvents.Observer {
+    private final BiConsumer<List<Member>, List<Long>> observer;
+
+    ClusterEvents(BiConsumer<List<Member>, List<Long>> observer) {
+      this.observer = observer;
+    }
+
+    @Override
+    public void membersChanged(List<Member> members, List<Long> removed) {
+      observer.accept(members, removed);
+      followSoon();
+    }
+
+    @Override
+    public void shardMapChanged() {
+      followSoon();
+    }
+  }
+
+  /// Adds a replica that has just opened.
+  void add(HostedShard shard) {
+    connect(shard);
+    shards.put(shard.id(), shard);
+    wake(shard.id());
+  }
+
+  /// Takes a replica out, and returns it; null if there is none.
+  @Nullable HostedShard remove(long id) {
+    rounds.remove(id);
+    return shards.remove(id);
+  }
+
+  /// Gives the shard a turn in the next round of the periodic work.
+  void wake(long id) {
     var shard = shards.get(id);
     if (shard != null) {
       rounds.add(id, shard);
@@ -189,27 +161,28 @@ final class HostedShards {
 
   /// The replicas that are here or have to be, for the placement.
   LoadReport report(ToLongFunction<LocalShard> commits) {
+    var map = follower.map();
     var replicas = new ArrayList<LoadReport.Replica>();
     for (var shard : map.shards()) {
       var hosted = shards.get(shard.id());
       if (hosted != null) {
         replicas.add(ReplicaLoad.of(hosted, commits.applyAsLong(local(hosted))));
-      } else if (belongsHere(shard)) {
+      } else if (follower.belongsHere(shard)) {
         replicas.add(new LoadReport.Replica(shard.id(), 0, false, 0, 0, 0, List.of()));
       }
     }
     return new LoadReport(map.version(), replicas);
   }
 
-  /// Reports the map to `observer`, now and after each change of the map or of the replicas here.
+  /// As [ShardMapFollower#observe].
   void observe(Consumer<ShardMap> observer) {
-    observers.add(observer, map);
+    follower.observe(observer);
   }
 
   void receive(long from, Frame frame) {
     var shard = shards.get(frame.group());
     if (FrameKind.REMOVE_REPLICA.matches(frame)) {
-      removalAsked(from, frame.group(), NodeFrames.readRemoveReplica(frame.payload()));
+      follower.removalAsked(from, frame.group(), NodeFrames.readRemoveReplica(frame.payload()));
     } else if (FrameKind.LEVEL.matches(frame)) {
       levels.receive(from, NodeFrames.readFeatureLevel(frame.payload()));
     } else if (shard != null) {
@@ -224,9 +197,7 @@ final class HostedShards {
     }
     var due = rounds.next();
     due.forEach(HostedShard::sweep);
-    sweeps = Math.min(sweeps + 1, MAX_WAITING_SWEEPS);
-    follow();
-    openNext();
+    follower.sweep();
     levels.sweep();
     limits().sweep();
     return due;
@@ -247,7 +218,7 @@ final class HostedShards {
   /// As [HostedShard#stop].
   void stop() {
     closed = true;
-    observers.close();
+    follower.stop();
     levels.close();
     limits().close();
     shards.values().forEach(HostedShard::stop);
@@ -266,211 +237,9 @@ final class HostedShards {
           .post(() -> {
             followPosted = false;
             if (!closed) {
-              follow();
+              follower.follow();
             }
           });
     }
-  }
-
-  /// Starts and stops replicas if the shard map has changed.
-  private void follow() {
-    var now = defaultShard.stateMachine().shardMap();
-    boolean changed = !now.equals(map);
-    if (!changed && !unsettled) {
-      return;
-    }
-    map = now;
-    unsettled = false;
-    for (var shard : List.copyOf(shards.values())) {
-      if (!shard.equals(defaultShard)) {
-        place(shard);
-      }
-    }
-    for (long group : host.unstarted()) {
-      if (map.wasDropped(group) && !isBusy(group)) {
-        remove(group, 1, () -> {});
-      }
-    }
-    unopened.clear();
-    for (var shard : map.shards()) {
-      if (isMissing(shard)) {
-        unopened.add(shard.id());
-      }
-    }
-    shards.values().forEach(shard -> limits.follow(shard, map));
-    openNext();
-    if (changed || observers.isDue()) {
-      observers.tell(map);
-    }
-  }
-
-  /// Whether a replica has to open here.
-  private boolean isMissing(ShardDescriptor shard) {
-    return !shards.containsKey(shard.id())
-        && !isBusy(shard.id())
-        && !shard.reserved()
-        && belongsHere(shard);
-  }
-
-  private void openNext() {
-    if (defaultShard.replica().status().leader() == 0 && sweeps < MAX_WAITING_SWEEPS) {
-      return;
-    }
-    while (opening.size() < MAX_OPENING && !unopened.isEmpty()) {
-      var shard = map.shard(unopened.removeFirst());
-      if (shard != null && isMissing(shard)) {
-        open(shard);
-      }
-    }
-  }
-
-  private boolean isBusy(long id) {
-    return opening.contains(id) || discarding.contains(id);
-  }
-
-  /// A replica with a log runs until its group has removed it, even if the placement no longer has
-  /// this node: until then the group may need its vote.
-  private boolean belongsHere(ShardDescriptor shard) {
-    boolean founds = host.removedIn(shard.id()) == 0 && founds(shard);
-    return host.has(shard.id()) || founds || shard.placement().contains(identity.member());
-  }
-
-  private boolean founds(ShardDescriptor shard) {
-    return shard.founders().contains(identity.member());
-  }
-
-  private KeyspaceSettings settings(ShardDescriptor shard) {
-    var keyspace = map.keyspace(shard.keyspace());
-    return (keyspace == null ? KeyspaceDescriptor.DEFAULT : keyspace).settings();
-  }
-
-  private void place(HostedShard shard) {
-    var descriptor = map.shard(shard.id());
-    if (descriptor != null) {
-      shard.place(descriptor.placement(), defaultShard.stateMachine());
-      if (!shard.isIdle()) {
-        rounds.add(shard.id(), shard);
-      }
-    }
-    boolean placed = descriptor != null && descriptor.placement().contains(identity.member());
-    if (map.wasDropped(shard.id()) || (joins(shard) && !placed)) {
-      remove(shard.id(), termOf(shard), () -> {});
-    }
-  }
-
-  /// Only such a replica follows the placement alone. After a restart the map may be an old one.
-  private boolean joins(HostedShard shard) {
-    return JoiningReplicas.waits(shard.replica().status(), host.removedIn(shard.id()));
-  }
-
-  private void open(ShardDescriptor shard) {
-    long id = shard.id();
-    var settings = config.of(settings(shard));
-    boolean founds = host.removedIn(id) == 0 && shard.founders().contains(identity.member());
-    var site = ShardSite.of(shard, founds);
-    boolean fresh = !host.has(id);
-    boolean mayRenew = host.mayRenew(id);
-    var caches = defaultShard.stateMachine().engine().caches().share();
-    opening.add(id);
-    env.workers()
-        .run(
-            Lane.BACKGROUND,
-            () -> ShardEngines.prepare(env, site, settings.lsm(), caches, fresh, mayRenew),
-            env.loop(),
-            engine -> opened(site, settings, engine));
-  }
-
-  private void opened(ShardSite site, NodeConfig settings, ShardEngines engine) {
-    opening.remove(site.id());
-    if (closed) {
-      return;
-    }
-    var shard =
-        new HostedShard(
-            env,
-            settings,
-            bootstrap,
-            site,
-            engine,
-            identity,
-            host,
-            transport,
-            // The members of this shard are nodes of the cluster, which are connected already.
-            (_, _, _) -> transport);
-    connect(shard);
-    shards.put(site.id(), shard);
-    rounds.add(site.id(), shard);
-    observers.replicaChanged();
-    // The map may have changed while the replica opened.
-    limits.add(shard, map);
-    limits.follow(shard, map);
-    place(shard);
-    openNext();
-    observers.tellSoon(() -> map, opening.isEmpty());
-  }
-
-  /// The leader of a shard says that this node is no longer a member. A delayed request could
-  /// arrive after the return of the replica. Its term is then not later than the tombstone, because
-  /// each new leader raises the tombstone to the term before its own.
-  private void removalAsked(long from, long id, NodeFrames.RemoveReplica request) {
-    if (id == ShardMap.DEFAULT_SHARD || isBusy(id)) {
-      return;
-    }
-    long removedIn = host.removedIn(id);
-    var shard = shards.get(id);
-    // A replica that waits for its return has nothing yet.
-    boolean here = shard == null ? host.has(id) : removedIn == 0 || !joins(shard);
-    if (request.remove() && request.term() > removedIn && (here || removedIn == 0)) {
-      long term = shard == null ? 0 : termOf(shard);
-      remove(id, Math.max(term, request.term()), () -> answerRemoval(from, id));
-    } else if (!here && removedIn > 0 && removedIn < request.term() - 1) {
-      // The leader may return the replica in its term. Delayed requests are of earlier terms.
-      remove(id, request.term() - 1, () -> answerRemoval(from, id));
-    } else if (!here || !request.remove()) {
-      transport.send(from, NodeFrames.replicaRemoved(id, here ? 0 : removedIn));
-    }
-  }
-
-  private void answerRemoval(long to, long id) {
-    transport.send(to, NodeFrames.replicaRemoved(id, host.removedIn(id)));
-  }
-
-  private static long termOf(HostedShard shard) {
-    return shard.replica().status().hardState().term();
-  }
-
-  /// Ends the replica, if there is one, with a tombstone of `term`. Then deletes its state.
-  private void remove(long id, long after, Runnable done) {
-    long term = Math.max(1, after);
-    discarding.add(id);
-    var shard = shards.remove(id);
-    rounds.remove(id);
-    limits().remove(id);
-    observers.replicaChanged();
-    unsettled = true;
-    if (shard != null) {
-      shard.stop();
-    }
-    host.remove(id, term, () -> discard(id, done));
-    if (shard != null) {
-      shard.close();
-    }
-    env.reached("node/replica-removed");
-  }
-
-  private void discard(long id, Runnable done) {
-    env.workers()
-        .run(
-            Lane.BACKGROUND,
-            () -> {
-              LsmDirectory.discard(env.files(), ShardSite.state(id));
-              return true;
-            },
-            env.loop(),
-            _ -> {
-              discarding.remove(id);
-              unsettled = true;
-              done.run();
-            });
   }
 }

@@ -6,6 +6,7 @@ import io.concordkv.base.env.Clock;
 import io.concordkv.node.api.KnownLeader;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.raft.RaftStatus;
 import io.concordkv.replica.Replica;
 import java.util.ArrayList;
@@ -15,7 +16,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Transfers leadership on request, and reports whether a leader is known.
-final class LeadershipTransfer {
+final class LeadershipTransfer implements ShardComponent {
   private final Clock clock;
   private final NodeConfig config;
   private final Replica replica;
@@ -85,7 +86,8 @@ final class LeadershipTransfer {
     return configuration.voters().contains(member) && configuration.mayLead(member);
   }
 
-  void lead(KnownLeader now) {
+  @Override
+  public void lead(KnownLeader now) {
     boolean known = now.leader() != 0;
     if (known != (leadership.leader() != 0)) {
       observers.forEach(observer -> observer.accept(known));
@@ -99,7 +101,8 @@ final class LeadershipTransfer {
     }
   }
 
-  void sweep() {
+  @Override
+  public void sweep() {
     for (var move : List.copyOf(moves)) {
       if (move.deadlineNanos - clock.nanos() <= 0) {
         moves.remove(move);
@@ -108,7 +111,8 @@ final class LeadershipTransfer {
     }
   }
 
-  void close() {
+  @Override
+  public void stop() {
     var all = List.copyOf(moves);
     moves.clear();
     all.forEach(move -> move.reply.failed(new ConcordException(ErrorCode.STOPPED)));

@@ -11,6 +11,9 @@ import io.concordkv.node.api.HistoryRetention;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.control.ClusterControl;
+import io.concordkv.node.control.ClusterPlacement;
+import io.concordkv.node.control.KeyspaceChanges;
 import io.concordkv.node.limits.NodeSizes;
 import io.concordkv.node.maintenance.LogLossHorizon;
 import io.concordkv.node.members.MemberIdentity;
@@ -57,12 +60,9 @@ public final class Node {
   private final ReplicaHost host;
   private final HostedShards shards;
   private final HostedShard hosted;
-  private final KeyspaceChanges keyspaces;
+  private final ClusterControl control;
   private final LostMapVersions lostVersions;
   private final TransactionDriver transactions;
-  private final LoadSurvey survey;
-  private final ClusterPlacement placement;
-  private final PlacementDriver placementDriver;
   private final LogLossHorizon lossHorizon;
   private final MemberIntroductions introductions;
   private final List<Runnable> memberObservers = new ArrayList<>();
@@ -87,8 +87,18 @@ public final class Node {
     host =
         ReplicaHost.open(
             env, transport, ShardSite.host(env.files(), config, identity.member()), this::receive);
-    var observed = new FollowingDialer(dialer, () -> memberObservers.forEach(env.loop()::post));
-    shards = new HostedShards(env, config, bootstrap, identity, host, transport, observed);
+    shards =
+        new HostedShards(
+            env,
+            config,
+            bootstrap,
+            identity,
+            host,
+            transport,
+            (members, removed) -> {
+              dialer.members(members, removed);
+              memberObservers.forEach(env.loop()::post);
+            });
     hosted = shards.defaultShard();
     transactions =
         new TransactionDriver(
@@ -99,16 +109,18 @@ public final class Node {
             transport,
             config.leaders().deadlocks());
     shards.connect(transactions::barriers);
-    survey =
-        new LoadSurvey(
-            env, shards, transactions::owedCommits, transport, id(), config.leaders().priority());
-    hosted.membership().explainWith(survey::stranded);
-    keyspaces = new KeyspaceChanges(env, hosted, shards.levels(), survey, transactions);
-    lostVersions = new LostMapVersions(hosted.stateMachine()::shardMap, keyspaces::change);
-    placement = new ClusterPlacement(env, hosted, keyspaces, survey);
-    placementDriver =
-        new PlacementDriver(
-            env.clock(), config.members(), hosted, survey, placement, keyspaces.removal());
+    var access = new ShardControlAccess(shards, transactions::owedCommits);
+    control =
+        new ClusterControl(
+            env,
+            config,
+            id(),
+            transport,
+            access,
+            hosted.parts.members,
+            shards.levels(),
+            transactions);
+    lostVersions = new LostMapVersions(hosted.stateMachine()::shardMap, keyspaces()::change);
     lossHorizon = new LogLossHorizon(host, hosted.replica(), hosted.stateMachine());
     introductions = new MemberIntroductions(env, id(), hosted.stateMachine()::members, transport);
     env.loop().post(this::sweep);
@@ -196,7 +208,7 @@ public final class Node {
 
   /// The keyspaces of the cluster, and changes of them.
   public KeyspaceChanges keyspaces() {
-    return keyspaces;
+    return control.keyspaces();
   }
 
   /// The exchange of cards between the servers of the members.
@@ -211,12 +223,12 @@ public final class Node {
 
   /// The nodes and shards of the cluster, and changes of their placement.
   public ClusterPlacement placement() {
-    return placement;
+    return control.placement();
   }
 
   /// Reports damage and its repair to `observer`, one line each. On the loop.
   public void observeDamage(Consumer<String> observer) {
-    env.loop().post(() -> hosted.damage().observe(observer));
+    env.loop().post(() -> hosted.parts.repair.observe(observer));
   }
 
   /// Reports to `observer` when the memory or the disk stops a keyspace, one line each. On the
@@ -240,7 +252,7 @@ public final class Node {
 
   /// Runs `task` as soon as this node has a state. It may first have to get one from a peer.
   public void whenStatePresent(Runnable task) {
-    env.loop().post(() -> hosted.damage().whenStatePresent(task));
+    env.loop().post(() -> hosted.parts.repair.whenStatePresent(task));
   }
 
   /// This node's member id.
@@ -282,7 +294,7 @@ public final class Node {
 
   private void receive(long from, Frame frame) {
     if (!closed
-        && !survey.receive(from, frame)
+        && !control.receive(from, frame)
         && !transactions.receive(frame)
         && !introductions.receive(from, frame)) {
       shards.receive(from, frame);
@@ -294,8 +306,7 @@ public final class Node {
       lossHorizon.sweep();
       introductions.sweep();
       var due = shards.sweep();
-      survey.capacity().sweep();
-      placementDriver.sweep();
+      control.sweep();
       due.forEach(shard -> transactions.sweep(HostedShards.local(shard)));
       due.forEach(shard -> lostVersions.sweep(HostedShards.local(shard)));
       host.afterTicks(SWEEP, this::sweep);

@@ -1,23 +1,31 @@
 package io.concordkv.node;
 
+import io.concordkv.node.api.KnownLeader;
 import io.concordkv.node.command.MemberType;
+import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.table.Member;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// Listeners for the readiness and the type of this member. On the loop.
-final class ReadinessListeners {
+final class ReadinessListeners implements ShardComponent {
   private final List<Runnable> whenReady = new ArrayList<>();
   private final List<Consumer<MemberType>> memberTypeObservers = new ArrayList<>();
+  private final BooleanSupplier published;
   private MemberType memberType;
+  private boolean leaderKnown;
 
-  ReadinessListeners(MemberType first) {
+  /// @param published whether this member has published itself, if it has to
+  ReadinessListeners(MemberType first, BooleanSupplier published) {
+    this.published = published;
     memberType = first;
   }
 
   void whenReady(Runnable task) {
     whenReady.add(task);
+    tellReady();
   }
 
   void observeMemberType(Consumer<MemberType> observer) {
@@ -27,6 +35,11 @@ final class ReadinessListeners {
 
   MemberType memberType() {
     return memberType;
+  }
+
+  /// A witness has no data, so it can neither read nor see the result of a write.
+  boolean isWitness() {
+    return memberType == MemberType.WITNESS;
   }
 
   /// Takes the type of the member `self` from `members`.
@@ -45,8 +58,20 @@ final class ReadinessListeners {
     }
   }
 
-  void ready() {
-    if (!whenReady.isEmpty()) {
+  @Override
+  public void lead(KnownLeader now) {
+    leaderKnown = now.leader() != 0;
+    tellReady();
+  }
+
+  @Override
+  public void sweep() {
+    tellReady();
+  }
+
+  /// Runs the waiting tasks if a leader is known and this member is published.
+  void tellReady() {
+    if (leaderKnown && published.getAsBoolean() && !whenReady.isEmpty()) {
       var ready = List.copyOf(whenReady);
       whenReady.clear();
       ready.forEach(Runnable::run);

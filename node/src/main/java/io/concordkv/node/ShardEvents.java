@@ -5,44 +5,81 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.node.api.KnownLeader;
+import io.concordkv.node.command.MemberType;
 import io.concordkv.node.command.RequestId;
+import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.requests.PendingWrites;
+import io.concordkv.node.requests.ShardComponents;
+import io.concordkv.node.requests.ShardContext;
 import io.concordkv.node.shard.ShardListener;
+import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.node.table.Member;
 import io.concordkv.raft.Role;
 import io.concordkv.txn.StepResult;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Passes the events of the shard on to the parts of its node. On the loop.
+/// Passes the events of the shard on to its components and its node. On the loop.
 final class ShardEvents implements ShardListener {
+  /// Follows the members and the shard map of the default shard, which concern the whole node.
+  interface Observer {
+    Observer NONE = new Observer() {};
+
+    /// @param removed the removed members that are no longer needed
+    default void membersChanged(List<Member> members, List<Long> removed) {}
+
+    default void shardMapChanged() {}
+  }
+
   private final Scheduler loop;
-  private final Runnable membersChanged;
-  private final Runnable writeSettled;
-  private final Consumer<KnownLeader> leaderChanged;
+  private final ShardSite site;
+  private final MemberIdentity identity;
+  private final ReadinessListeners readiness;
+  private final Observer observer;
+  private @Nullable ShardStateMachine state;
   private @Nullable PendingWrites writes;
+  private ShardComponents components = new ShardComponents();
   private Consumer<CorruptionError> damaged =
       damage -> {
         throw damage;
       };
+  private KnownLeader leadership = KnownLeader.UNKNOWN;
+  private boolean stopped;
 
   ShardEvents(
       Scheduler loop,
-      Runnable membersChanged,
-      Runnable writeSettled,
-      Consumer<KnownLeader> leaderChanged) {
+      ShardSite site,
+      MemberIdentity identity,
+      ReadinessListeners readiness,
+      Observer observer) {
     this.loop = loop;
-    this.membersChanged = membersChanged;
-    this.writeSettled = writeSettled;
-    this.leaderChanged = leaderChanged;
+    this.site = site;
+    this.identity = identity;
+    this.readiness = readiness;
+    this.observer = observer;
   }
 
-  /// Results of writes go to `writes` from here on. While the log is replayed at the start, no
-  /// request waits for a result.
+  /// Events go to these parts from here on, beginning with the present members. While the log is
+  /// replayed at the start, no request waits for a result.
   ///
   /// @param damaged begins the repair of the state
-  void connect(PendingWrites writes, Consumer<CorruptionError> damaged) {
-    this.writes = writes;
+  void connect(ShardContext shard, ShardComponents components, Consumer<CorruptionError> damaged) {
+    state = shard.state();
+    writes = shard.writes();
+    this.components = components;
     this.damaged = damaged;
+    membersChanged();
+  }
+
+  /// The last known leader.
+  KnownLeader leadership() {
+    return leadership;
+  }
+
+  /// No later change of the leader is passed on.
+  void stop() {
+    stopped = true;
   }
 
   @Override
@@ -75,7 +112,7 @@ final class ShardEvents implements ShardListener {
   public void settled(RequestId request, @Nullable ErrorCode refused) {
     if (writes != null) {
       writes.settled(request, refused);
-      writeSettled.run();
+      readiness.tellReady();
     }
   }
 
@@ -86,12 +123,20 @@ final class ShardEvents implements ShardListener {
 
   @Override
   public void membersChanged() {
-    membersChanged.run();
+    if (state == null) {
+      return;
+    }
+    var known = state.members();
+    var current = known.isEmpty() && site.isDefault() ? identity.first() : known;
+    observer.membersChanged(current, state.releasedMembers());
+    // A replica of a keyspace has no vote before its group adds it, and after its removal.
+    var absent = site.isDefault() || known.isEmpty() ? readiness.memberType() : MemberType.LEARNER;
+    readiness.follow(current, identity.member(), absent);
   }
 
   @Override
   public void shardMapChanged() {
-    membersChanged.run();
+    observer.shardMapChanged();
   }
 
   @Override
@@ -104,6 +149,11 @@ final class ShardEvents implements ShardListener {
   /// The replica may call this while the node is still being built, so the loop runs it later.
   @Override
   public void lead(Role role, long term, long leader) {
-    loop.post(() -> leaderChanged.accept(new KnownLeader(role, term, leader)));
+    loop.post(() -> {
+      if (!stopped) {
+        leadership = new KnownLeader(role, term, leader);
+        components.lead(leadership);
+      }
+    });
   }
 }

@@ -10,8 +10,10 @@ record ShardLimits(NodeLimits node, long quotaBytes) {
   /// Counts a replica that has just opened.
   void add(HostedShard shard, ShardMap map) {
     var descriptor = map.shard(shard.id());
+    var maintenance = shard.parts.maintenance;
     var parts =
-        new NodeLimits.Parts(shard.stateMachine(), shard.replica(), shard.maintenance, shard.quota);
+        new NodeLimits.Parts(
+            shard.stateMachine(), shard.replica(), maintenance.files(), maintenance.quota());
     node.add(shard.id(), descriptor == null ? 0 : descriptor.keyspace(), parts);
   }
 
@@ -22,7 +24,7 @@ record ShardLimits(NodeLimits node, long quotaBytes) {
     var keyspace = descriptor == null ? null : map.keyspace(descriptor.keyspace());
     if (keyspace != null) {
       long own = Math.ceilDiv(keyspace.settings().quotaBytes(), map.shardsOf(keyspace.id()).size());
-      shard.quota.limit(own == 0 ? quotaBytes : own);
+      shard.parts.maintenance.quota().limit(own == 0 ? quotaBytes : own);
     }
   }
 }

@@ -17,6 +17,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
+import io.concordkv.node.control.ClusterPlacement;
 import io.concordkv.node.placement.BalancingStrategy;
 import io.concordkv.node.table.Member;
 import java.time.Duration;

@@ -7,10 +7,13 @@ import io.concordkv.base.env.Measure;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.lease.Lessor;
+import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.requests.PendingWrites;
+import io.concordkv.node.requests.ShardComponent;
+import io.concordkv.node.shard.ShardStateMachine;
 import java.time.Duration;
 import java.util.TreeMap;
 
@@ -20,7 +23,7 @@ import java.util.TreeMap;
 /// 100,000 leases may end in the same second. So the leader revokes them in small batches, and
 /// pauses after each one for as long as the batch took. Half of the time remains for requests,
 /// however slow the machine is.
-public final class LeaseExpiry {
+public final class LeaseExpiry implements ShardComponent {
   /// The number of leases that are revoked together. All members apply them in about 2 ms.
   static final int BATCH = 100;
 
@@ -30,6 +33,7 @@ public final class LeaseExpiry {
 
   private final Env env;
   private final Lessor lessor;
+  private final MvccStore store;
   private final PendingWrites writes;
   private final TreeMap<Long, Long> retryNanosByLease = new TreeMap<>();
 
@@ -40,12 +44,19 @@ public final class LeaseExpiry {
   private long batchNanos;
   private boolean pausing;
 
-  public LeaseExpiry(Env env, Lessor lessor, PendingWrites writes) {
+  public LeaseExpiry(Env env, ShardStateMachine shard, PendingWrites writes) {
     this.env = env;
-    this.lessor = lessor;
+    lessor = shard.lessor();
+    store = shard.store();
     this.writes = writes;
   }
 
+  @Override
+  public boolean isAwaited() {
+    return lessor.primary() && store.hasLeases();
+  }
+
+  @Override
   public void sweep() {
     long now = env.clock().nanos();
     if (!lessor.primary()) {

@@ -17,6 +17,7 @@ import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.node.requests.NodeFrames.Ask;
 import io.concordkv.node.requests.NodeFrames.Question;
 import io.concordkv.node.requests.PendingWrites;
+import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.replica.Replica;
 import io.concordkv.transport.Frame;
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Invariant: a client learns of the end of a lease only after the asked node has deleted the keys
 /// of the lease. A client can thus create its keys again at once.
-public final class LeaseQueries {
+public final class LeaseQueries implements ShardComponent {
   /// Time after which a question to another node counts as lost.
   private static final Duration RESEND = Duration.ofMillis(500);
 
@@ -219,7 +220,12 @@ public final class LeaseQueries {
     return new LeaseState(lease, remaining, known.ttlSeconds(), keys);
   }
 
-  /// Handles a frame from another node if it is about a lease.
+  @Override
+  public List<FrameKind> frameKinds() {
+    return List.of(FrameKind.ASK, FrameKind.ANSWER, FrameKind.ASK_FEATURE, FrameKind.FEATURE);
+  }
+
+  @Override
   public void receive(long from, Frame frame) {
     readers.receive(from, frame);
     if (FrameKind.ASK.matches(frame)) {
@@ -266,6 +272,7 @@ public final class LeaseQueries {
     return state.grantedSeconds() == 0 && shard.store().lease(state.id()) != null;
   }
 
+  @Override
   public void lead(KnownLeader now) {
     boolean changed = now.leader() != leadership.leader();
     leadership = now;
@@ -275,8 +282,14 @@ public final class LeaseQueries {
     }
   }
 
+  @Override
+  public boolean isAwaited() {
+    return !asked.isEmpty();
+  }
+
   /// Ends the questions that waited too long, and repeats those without an answer. Records the
   /// remaining times of leases.
+  @Override
   public void sweep() {
     checkpoints.sweep();
     long now = clock.nanos();
@@ -292,7 +305,8 @@ public final class LeaseQueries {
     }
   }
 
-  public void close() {
+  @Override
+  public void stop() {
     closed = true;
     var all = List.copyOf(asked.values());
     asked.clear();

@@ -3,6 +3,7 @@ package io.concordkv.node.maintenance;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.BackgroundLimits;
+import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.replica.Replica;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.storage.engine.Engine;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 ///   Without a peer the node stops.
 /// - Damaged log segment: the state contains its entries, so the state is made durable and the log
 ///   trimmed beyond the segment. If the node stops earlier, the next start asks the peers.
-public final class CorruptionRepair {
+public final class CorruptionRepair implements ShardComponent {
   private final DamageAlarms alarms = new DamageAlarms();
   private final ReplicaHost host;
   private final Replica replica;
@@ -100,6 +101,7 @@ public final class CorruptionRepair {
     }
   }
 
+  @Override
   public void sweep() {
     tellWhole();
     var damage = engine.damage();
@@ -114,7 +116,8 @@ public final class CorruptionRepair {
     }
   }
 
-  public void close() {
+  @Override
+  public void stop() {
     scrubber.close();
   }
 }

@@ -9,6 +9,7 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.store.KeyspaceExport;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.etcdfile.EtcdExport;
+import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.shard.OmittedData;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.replica.Replica;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Sends the local state in the format of `etcdctl snapshot save`. The state is frozen, so writes
 /// go on meanwhile. Any thread may call it.
-public final class EtcdSnapshots {
+public final class EtcdSnapshots implements ShardComponent {
   /// Each snapshot keeps old files and reads all data.
   private static final int MAX_OPEN = 4;
 
@@ -189,7 +190,8 @@ public final class EtcdSnapshots {
     return open >= MAX_OPEN ? ErrorCode.TOO_MANY_REQUESTS : null;
   }
 
-  public void close() {
+  @Override
+  public void stop() {
     closed = true;
   }
 }

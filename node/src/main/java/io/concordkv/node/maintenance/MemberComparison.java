@@ -11,6 +11,7 @@ import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.node.requests.NodeFrames.Hash;
 import io.concordkv.node.requests.PendingWrites;
+import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.table.Member;
 import io.concordkv.transport.Frame;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 ///    are corrupt. Without a majority, the alarm is about the whole cluster, as in etcd.
 ///
 /// On the loop.
-public final class MemberComparison {
+public final class MemberComparison implements ShardComponent {
   /// Time limit for the answers. Each needs a scan of all data.
   private static final Duration PATIENCE = Duration.ofMinutes(5);
 
@@ -89,11 +90,17 @@ public final class MemberComparison {
     compactionSeenAt = comparedAt;
   }
 
+  @Override
   public void lead(KnownLeader now) {
     leadership = now;
   }
 
-  /// Handles a frame from another node if it is about a hash.
+  @Override
+  public List<FrameKind> frameKinds() {
+    return List.of(FrameKind.ASK_HASH, FrameKind.HASH);
+  }
+
+  @Override
   public void receive(long from, Frame frame) {
     if (FrameKind.ASK_HASH.matches(frame)) {
       if (shard.member(from) != null) {
@@ -104,6 +111,7 @@ public final class MemberComparison {
     }
   }
 
+  @Override
   public void sweep() {
     if (closed || shard.store().reloading()) {
       return;
@@ -244,7 +252,8 @@ public final class MemberComparison {
     }
   }
 
-  public void close() {
+  @Override
+  public void stop() {
     closed = true;
   }
 }

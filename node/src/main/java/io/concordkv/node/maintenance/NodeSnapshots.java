@@ -7,6 +7,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.shard.OmittedData;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.replica.Replica;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// time. They are [LsmCheckpoint]s, which share their files with the live state. They use disk
 /// space only as that state changes. [io.concordkv.node.SnapshotRestoration] creates a cluster from
 /// one.
-public final class NodeSnapshots {
+public final class NodeSnapshots implements ShardComponent {
   private static final String SNAPSHOTS = "snapshots/";
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
 
@@ -188,7 +189,8 @@ public final class NodeSnapshots {
     }
   }
 
-  public void close() {
+  @Override
+  public void stop() {
     closed = true;
     refuse(new ConcordException(ErrorCode.STOPPED));
   }

@@ -5,6 +5,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.requests.PendingWrites;
+import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.storage.engine.lsm.LsmFootprint;
 import java.time.Duration;
@@ -16,7 +17,7 @@ import java.util.function.BooleanSupplier;
 /// The leader compacts the history according to its settings, and deletes compacted revisions in
 /// steps with pauses. Any node may request an early flush point: if its log is pinned by a state
 /// that is not durable, or for a snapshot.
-public final class ReplicatedMaintenance {
+public final class ReplicatedMaintenance implements ShardComponent {
   private static final Duration PAUSE = Duration.ofMillis(10);
 
   /// Time after which a disconnected node flushes alone.
@@ -52,13 +53,15 @@ public final class ReplicatedMaintenance {
     compaction = new AutoCompaction(env.clock(), shard.store(), writes, background.retention());
   }
 
+  @Override
   public void sweep() {
     compaction.sweep();
     purge();
     requestFlushPoint();
   }
 
-  public void close() {
+  @Override
+  public void stop() {
     closed = true;
   }
 

@@ -9,6 +9,7 @@ import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.requests.ChangeGuard;
 import io.concordkv.node.requests.PendingWrites;
+import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.table.SpaceCost;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /// The quota limits the readable data with the users and roles, not the files. So a compaction
 /// makes room at once. The memory and the disk of the member are limits, too ([MemberLimits]).
 /// Their refusals name the limit, and end as soon as there is room.
-public final class StorageQuota implements ChangeGuard {
+public final class StorageQuota implements ChangeGuard, ShardComponent {
   /// A full keyspace accepts users and roles up to this size, since etcd accepts them, too.
   private static final long EXEMPT_USER_BYTES = 64 << 10;
 
@@ -137,6 +138,7 @@ public final class StorageQuota implements ChangeGuard {
   }
 
   /// Raises the alarm if changes that other members accepted have exceeded the quota.
+  @Override
   public void sweep() {
     if (quotaBytes == 0 || closed || shard.store().reloading()) {
       return;
@@ -149,7 +151,8 @@ public final class StorageQuota implements ChangeGuard {
     seenBytes = bytes;
   }
 
-  public void close() {
+  @Override
+  public void stop() {
     closed = true;
   }
 

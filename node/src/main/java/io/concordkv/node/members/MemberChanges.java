@@ -9,6 +9,7 @@ import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.placement.DepartureCheck;
 import io.concordkv.node.requests.DepartureFence;
+import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.table.Member;
 import io.concordkv.raft.ConfigChange;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Proposes membership changes, on the leader, with the checks of etcd against the applied members.
 /// Raft accepts one change at a time, so the checks still hold when the change is applied.
-public final class MemberChanges {
+public final class MemberChanges implements ShardComponent {
   /// Connection time after which a voter counts as healthy.
   private static final Duration HEALTHY = Duration.ofSeconds(5);
 
@@ -75,6 +76,7 @@ public final class MemberChanges {
   }
 
   /// Updates the connection times of the members.
+  @Override
   public void sweep() {
     long now = clock.nanos();
     connectedSinceNanos.keySet().removeIf(id -> !transport.connected(id));

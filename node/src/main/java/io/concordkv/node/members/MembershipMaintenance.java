@@ -7,6 +7,7 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.node.requests.PendingWrites;
+import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.replica.Replica;
 import io.concordkv.transport.Frame;
@@ -19,7 +20,7 @@ import java.util.function.LongPredicate;
 /// - Removed members are released.
 /// - In the default shard, whose members are the nodes of the cluster, each node publishes itself.
 /// - In any other shard, the members follow the placement of the shard.
-public final class MembershipMaintenance {
+public final class MembershipMaintenance implements ShardComponent {
   private final boolean isDefault;
   private final MemberPublication publication;
   private final RemovedMemberRelease release;
@@ -55,17 +56,27 @@ public final class MembershipMaintenance {
     reconciler.place(nodes, departed);
   }
 
+  @Override
   public void lead(KnownLeader now) {
     reconciler.lead(now);
   }
 
-  /// Handles a frame from another node if it is about a removed replica.
-  public void receive(long from, Frame frame) {
-    if (FrameKind.REPLICA_REMOVED.matches(frame)) {
-      reconciler.removed(from, NodeFrames.readReplicaRemoved(frame.payload()));
-    }
+  @Override
+  public List<FrameKind> frameKinds() {
+    return List.of(FrameKind.REPLICA_REMOVED);
   }
 
+  @Override
+  public void receive(long from, Frame frame) {
+    reconciler.removed(from, NodeFrames.readReplicaRemoved(frame.payload()));
+  }
+
+  @Override
+  public boolean isAwaited() {
+    return !isPublished();
+  }
+
+  @Override
   public void sweep() {
     release.sweep();
     if (isDefault) {

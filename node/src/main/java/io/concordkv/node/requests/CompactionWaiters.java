@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Each compaction gets a place here before it is proposed. After the commit no bound can refuse it
 /// any more.
-public final class CompactionWaiters {
+public final class CompactionWaiters implements ShardComponent {
   private final NodeConfig config;
   private final Clock clock;
   private final ShardStateMachine shard;
@@ -113,6 +113,7 @@ public final class CompactionWaiters {
     }
   }
 
+  @Override
   public void sweep() {
     if (waiting.isEmpty()) {
       return;
@@ -129,7 +130,8 @@ public final class CompactionWaiters {
     next = step;
   }
 
-  public void close() {
+  @Override
+  public void stop() {
     closed = true;
     fail(ErrorCode.STOPPED);
   }

@@ -27,7 +27,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /// Reads the local state. Data in memory is returned at once; a worker reads the rest.
-public final class KeyspaceReads {
+public final class KeyspaceReads implements ShardComponent {
   /// Factor of the reservation for a read that has exceeded the previous one.
   private static final int GROWTH = 4;
 
@@ -72,12 +72,14 @@ public final class KeyspaceReads {
   }
 
   /// Fails the requests that have waited too long.
+  @Override
   public void sweep() {
     locked.sweep();
   }
 
   /// Fails all waiting requests.
-  public void close() {
+  @Override
+  public void stop() {
     memory.close();
     locked.close();
   }

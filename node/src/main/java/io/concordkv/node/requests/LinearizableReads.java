@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Linearizable reads: they see all writes acknowledged before them (ReadIndex, Ongaro 2014,
 /// section 6.4). Without a leader, a read is retried until its timeout.
-public final class LinearizableReads {
+public final class LinearizableReads implements ShardComponent {
   /// As in etcd, which then asks the leader again.
   private static final long SLOW_NANOS = 500_000_000;
 
@@ -129,6 +129,12 @@ public final class LinearizableReads {
     });
   }
 
+  @Override
+  public boolean isAwaited() {
+    return open > 0;
+  }
+
+  @Override
   public void sweep() {
     long now = clock.nanos();
     for (var waiting : drain()) {
@@ -141,7 +147,8 @@ public final class LinearizableReads {
   }
 
   /// The replica ends the reads that it holds.
-  public void close() {
+  @Override
+  public void stop() {
     closed = true;
     drain().forEach(waiting -> waiting.end(ErrorCode.STOPPED));
   }

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// Invariant: a command is sent again only if the first attempt can have no effect.
 ///
 /// A command is not sent after its caller has ended the call.
-public final class PendingWrites {
+public final class PendingWrites implements ShardComponent {
   /// The steps of slower writes are reported to their callers.
   private static final long SLOW_NANOS = 5_000_000;
 
@@ -260,7 +260,13 @@ public final class PendingWrites {
     }
   }
 
-  /// Handles a frame from another node if it is about a write.
+  @Override
+  public List<FrameKind> frameKinds() {
+    return List.of(
+        FrameKind.FORWARD, FrameKind.FORWARD_IN_TERM, FrameKind.CHECKS_TERMS, FrameKind.REFUSED);
+  }
+
+  @Override
   public void receive(long from, Frame frame) {
     if (FrameKind.REFUSED.matches(frame)) {
       refused(NodeFrames.readRefused(frame.payload()));
@@ -346,6 +352,7 @@ public final class PendingWrites {
     }
   }
 
+  @Override
   public void lead(KnownLeader now) {
     if (leadership.leader() != 0 && leadership.leader() != now.leader()) {
       leaderLostNanos = clock.nanos();
@@ -360,7 +367,13 @@ public final class PendingWrites {
     waiters.values().forEach(waiter -> waiter.skipped = true);
   }
 
+  @Override
+  public boolean isAwaited() {
+    return size() > 0;
+  }
+
   /// Fails commands at their deadline, and sends those again that no leader has accepted.
+  @Override
   public void sweep() {
     long now = clock.nanos();
     long patience = config.requestTimeout().toNanos();
@@ -395,7 +408,8 @@ public final class PendingWrites {
   }
 
   /// Fails all waiting and later commands, because this node stops.
-  public void close() {
+  @Override
+  public void stop() {
     closed = true;
     steps.end();
     for (var waiter : new ArrayDeque<>(waiters.values())) {

@@ -14,7 +14,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The open watch streams of a node. Brings their calls from other threads to the loop.
-public final class WatchStreams {
+public final class WatchStreams implements ShardComponent {
   private final Scheduler loop;
   private final WatchHub hub;
   private final Set<Posted> open = new LinkedHashSet<>();
@@ -34,7 +34,8 @@ public final class WatchStreams {
     return handle;
   }
 
-  public void close() {
+  @Override
+  public void stop() {
     closed = true;
     for (var handle : open) {
       handle.end();

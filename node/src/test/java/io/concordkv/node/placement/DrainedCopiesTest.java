@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.node.ClusterPlacement;
 import io.concordkv.node.Node;
 import io.concordkv.node.TestNodes;
 import io.concordkv.node.api.MemberRules;
@@ -13,6 +12,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.NodeDescriptor;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.control.ClusterPlacement;
 import io.concordkv.node.table.Member;
 import java.time.Duration;
 import java.util.ArrayList;

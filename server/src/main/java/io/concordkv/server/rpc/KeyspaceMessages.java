@@ -2,12 +2,12 @@ package io.concordkv.server.rpc;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.node.ClusterPlacement;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Alarm;
+import io.concordkv.node.control.ClusterPlacement;
 import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.Partitioning;

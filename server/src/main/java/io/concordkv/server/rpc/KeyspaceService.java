@@ -5,13 +5,13 @@ import static io.concordkv.server.auth.CallPermission.ROOT;
 import static io.concordkv.server.spec.MethodScope.CLUSTER;
 
 import io.concordkv.base.ErrorCode;
-import io.concordkv.node.ClusterPlacement;
-import io.concordkv.node.ForcedDrop;
-import io.concordkv.node.KeyspaceChanges;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.control.ClusterPlacement;
+import io.concordkv.node.control.ForcedDrop;
+import io.concordkv.node.control.KeyspaceChanges;
 import io.concordkv.node.placement.ShardCopies;
 import io.concordkv.proto.v1.AlterKeyspaceRequest;
 import io.concordkv.proto.v1.CompactKeyspaceRequest;

@@ -5,8 +5,8 @@ import static io.concordkv.server.spec.MethodScope.CLUSTER;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.node.ClusterPlacement;
 import io.concordkv.node.cluster.NodeDescriptor;
+import io.concordkv.node.control.ClusterPlacement;
 import io.concordkv.node.placement.BalancingStrategy;
 import io.concordkv.node.placement.ShardBalancer;
 import io.concordkv.proto.v1.AlterNodeRequest;

@@ -1,9 +1,9 @@
 package io.concordkv.server.rpc;
 
 import io.concordkv.base.ErrorCode;
-import io.concordkv.node.KeyspaceChanges;
 import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.auth.PasswordHash;
+import io.concordkv.node.control.KeyspaceChanges;
 import io.concordkv.proto.v1.ResetRootRequest;
 import io.concordkv.proto.v1.ResetRootResponse;
 import io.concordkv.server.auth.PasswordHasher;

@@ -1,4 +1,4 @@
-package io.concordkv.node;
+package io.concordkv.node.control;
 
 import io.concordkv.base.env.Env;
 import io.concordkv.node.command.MemberType;
@@ -8,12 +8,10 @@ import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.placement.LoadReports;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.table.Member;
-import io.concordkv.node.transaction.LocalShard;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.ToLongFunction;
 
 /// Asks all nodes for their replicas, and answers such questions. On the loop.
 final class LoadSurvey {
@@ -23,32 +21,22 @@ final class LoadSurvey {
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
   private final Env env;
-  private final HostedShards shards;
-  private final ToLongFunction<LocalShard> commits;
+  private final ControlledShards shards;
   private final Transport transport;
   private final long self;
   private final int priority;
   private final LoadReports reports = new LoadReports();
   private final ReplicaCapacity capacity;
 
-  /// @param commits counts the committed transactions of a shard that others have still to apply
   /// @param priority the priority of this node in elections
-  LoadSurvey(
-      Env env,
-      HostedShards shards,
-      ToLongFunction<LocalShard> commits,
-      Transport transport,
-      long self,
-      int priority) {
+  LoadSurvey(Env env, ControlledShards shards, Transport transport, long self, int priority) {
     this.priority = priority;
-    this.commits = commits;
     this.env = env;
     this.shards = shards;
     this.transport = transport;
     this.self = self;
-    var cluster = shards.defaultShard().stateMachine();
-    capacity =
-        new ReplicaCapacity(env.clock(), self, shards.limits()::maxReplicas, cluster, transport);
+    var cluster = shards.cluster();
+    capacity = new ReplicaCapacity(env.clock(), self, shards::maxReplicas, cluster, transport);
   }
 
   ReplicaCapacity capacity() {
@@ -65,12 +53,12 @@ final class LoadSurvey {
   }
 
   List<Member> members() {
-    return shards.defaultShard().stateMachine().members();
+    return shards.cluster().members();
   }
 
   /// The nodes that can have replicas of keyspaces.
   List<Long> voters() {
-    var cluster = shards.defaultShard().stateMachine();
+    var cluster = shards.cluster();
     return cluster.members().stream()
         .filter(member -> member.type() == MemberType.VOTER && !cluster.departs(member.id()))
         .map(Member::id)
@@ -88,7 +76,7 @@ final class LoadSurvey {
       return List.of();
     }
     ask();
-    var map = shards.defaultShard().stateMachine().shardMap();
+    var map = shards.cluster().shardMap();
     return map.shards().stream()
         .filter(shard -> reports.leader(shard.id()) == 0 || !isAlive(reports.leader(shard.id())))
         .filter(shard -> {
@@ -119,22 +107,15 @@ final class LoadSurvey {
   }
 
   private LoadReport report() {
-    return shards.report(commits).withPriority(priority);
+    return shards.report().withPriority(priority);
   }
 
   /// Asks the leader of a shard to let another node lead. A lost request is no harm.
   void transfer(long shard, long leader, long to) {
     if (leader == self) {
-      transfer(shard, to);
+      shards.transferLeadership(shard, to);
     } else {
       transport.send(leader, new LeaderRequest(shard, to).frame());
-    }
-  }
-
-  private void transfer(long shard, long to) {
-    var here = shards.get(shard);
-    if (here != null) {
-      here.replica().transferLeadership(to);
     }
   }
 
@@ -142,7 +123,7 @@ final class LoadSurvey {
   boolean receive(long from, Frame frame) {
     if (FrameKind.LEAD.matches(frame)) {
       var request = LeaderRequest.read(frame);
-      transfer(request.shard(), request.to());
+      shards.transferLeadership(request.shard(), request.to());
       return true;
     } else if (!FrameKind.LOAD.matches(frame)) {
       return capacity.receive(from, frame);

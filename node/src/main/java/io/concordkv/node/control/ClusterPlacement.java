@@ -1,4 +1,4 @@
-package io.concordkv.node;
+package io.concordkv.node.control;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
@@ -40,7 +40,7 @@ public final class ClusterPlacement {
   private static final int MAX_NAMED = 10;
 
   private final Env env;
-  private final HostedShard defaultShard;
+  private final ControlledShards shards;
   private final KeyspaceChanges keyspaces;
   private final LoadSurvey survey;
   private Consumer<SortedMap<String, ShardCopies>> shortageObserver = _ -> {};
@@ -98,10 +98,9 @@ public final class ClusterPlacement {
     }
   }
 
-  ClusterPlacement(
-      Env env, HostedShard defaultShard, KeyspaceChanges keyspaces, LoadSurvey survey) {
+  ClusterPlacement(Env env, ControlledShards shards, KeyspaceChanges keyspaces, LoadSurvey survey) {
     this.env = env;
-    this.defaultShard = defaultShard;
+    this.shards = shards;
     this.keyspaces = keyspaces;
     this.survey = survey;
   }
@@ -259,7 +258,7 @@ public final class ClusterPlacement {
   public void publish(SortedMap<String, String> labels) {
     env.loop()
         .post(() -> {
-          var known = defaultShard.stateMachine().shardMap().node(survey.self());
+          var known = shards.cluster().shardMap().node(survey.self());
           if (!known.with(labels).equals(known)) {
             alter(
                 survey.self(),
@@ -311,7 +310,7 @@ public final class ClusterPlacement {
   }
 
   private void balanceNow(BalancingStrategy strategy, Reply<ShardBalancer.Plan> reply) {
-    var map = defaultShard.stateMachine().shardMap();
+    var map = shards.cluster().shardMap();
     balance(map, nodes(map), strategy, false, reply);
   }
 
@@ -332,7 +331,7 @@ public final class ClusterPlacement {
       return;
     }
     // The plan holds for this map only, so a refusal ends the run.
-    defaultShard.submit(
+    shards.submit(
         new Command.UpdateShardMap(map.place(plan.placements())),
         () -> {
           transfer(plan, loads);

@@ -1,4 +1,4 @@
-package io.concordkv.node;
+package io.concordkv.node.control;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;

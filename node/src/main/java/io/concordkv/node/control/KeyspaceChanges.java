@@ -1,4 +1,4 @@
-package io.concordkv.node;
+package io.concordkv.node.control;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
@@ -25,7 +25,7 @@ import java.util.function.UnaryOperator;
 /// same. Otherwise the change is computed again from the new map.
 public final class KeyspaceChanges {
   private final Env env;
-  private final HostedShard defaultShard;
+  private final ControlledShards shards;
   private final FeatureLevels levels;
   private final LoadSurvey survey;
   private final ShardMapChanges changes;
@@ -33,7 +33,7 @@ public final class KeyspaceChanges {
 
   KeyspaceChanges(
       Env env,
-      HostedShard defaultShard,
+      ControlledShards shards,
       FeatureLevels levels,
       LoadSurvey survey,
       TransactionDriver transactions) {
@@ -41,15 +41,13 @@ public final class KeyspaceChanges {
     this.levels = levels;
     this.survey = survey;
     this.env = env;
-    this.defaultShard = defaultShard;
-    changes = new ShardMapChanges(defaultShard);
+    this.shards = shards;
+    changes = new ShardMapChanges(shards);
   }
 
   /// The shard map with all changes that were acknowledged before the call.
   public void map(Reply<ShardMap> reply) {
-    env.loop()
-        .post(() ->
-            defaultShard.await(reply, () -> reply.done(defaultShard.stateMachine().shardMap())));
+    env.loop().post(() -> shards.await(reply, () -> reply.done(shards.cluster().shardMap())));
   }
 
   /// Creates an etcd keyspace. The reply has the map that contains it.
@@ -207,7 +205,7 @@ public final class KeyspaceChanges {
 
   /// Applies the update that `edit` computes from the current map. `edit` throws a
   /// [ConcordException] to refuse the change.
-  void change(Function<ShardMap, ShardMapUpdate> edit, Reply<ShardMap> reply) {
+  public void change(Function<ShardMap, ShardMapUpdate> edit, Reply<ShardMap> reply) {
     Runnable task =
         () -> changes.add(map -> survey.capacity().checked(map, edit.apply(map)), reply);
     env.loop()
@@ -229,7 +227,7 @@ public final class KeyspaceChanges {
 
   /// The map after the change, if it were applied now.
   private ShardMap next(Function<ShardMap, ShardMapUpdate> edit) {
-    var map = defaultShard.stateMachine().shardMap();
+    var map = shards.cluster().shardMap();
     try {
       var update = edit.apply(map);
       return map.refusal(update) == null ? map.with(update) : ShardMap.EMPTY;

@@ -1,4 +1,4 @@
-package io.concordkv.node;
+package io.concordkv.node.control;
 
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.txn.TransactionId;

@@ -1,4 +1,4 @@
-package io.concordkv.node;
+package io.concordkv.node.control;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
@@ -13,7 +13,6 @@ import io.concordkv.node.placement.PlacementNode;
 import io.concordkv.node.placement.PlacementRules;
 import io.concordkv.node.placement.SilentNodes;
 import io.concordkv.node.table.Member;
-import io.concordkv.raft.Role;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
@@ -51,7 +50,7 @@ final class PlacementDriver {
 
   private final Clock clock;
   private final MemberRules rules;
-  private final HostedShard defaultShard;
+  private final ControlledShards shards;
   private final LoadSurvey survey;
   private final ClusterPlacement placement;
   private final KeyspaceRemoval removal;
@@ -79,23 +78,22 @@ final class PlacementDriver {
   PlacementDriver(
       Clock clock,
       MemberRules rules,
-      HostedShard defaultShard,
+      ControlledShards shards,
       LoadSurvey survey,
       ClusterPlacement placement,
       KeyspaceRemoval removal) {
     this.removal = removal;
     this.clock = clock;
     this.rules = rules;
-    this.defaultShard = defaultShard;
+    this.shards = shards;
     this.survey = survey;
     this.placement = placement;
     departures = new MemberDepartures(survey.reports());
     nextNanos = clock.nanos();
-    defaultShard.changes.checkWith(this::refusal);
   }
 
   private ShardMap map() {
-    return defaultShard.stateMachine().shardMap();
+    return shards.cluster().shardMap();
   }
 
   void sweep() {
@@ -105,7 +103,7 @@ final class PlacementDriver {
       return;
     }
     nextNanos = now + PERIOD.toNanos();
-    if (defaultShard.replica().status().role() != Role.LEADER) {
+    if (!shards.leadsCluster()) {
       leading = false;
       return;
     }
@@ -147,7 +145,7 @@ final class PlacementDriver {
     if (!update.rows().isEmpty()) {
       changing = true;
       // The next period computes the change again after a refusal.
-      defaultShard.submit(
+      shards.submit(
           new Command.UpdateShardMap(update), () -> changing = false, _ -> changing = false);
     } else if (rules.balancing() != null) {
       balance(map, nodes, rules.balancing(), now);
@@ -188,7 +186,7 @@ final class PlacementDriver {
       return map.put(map.node(node).drainedByForce());
     }
     for (var node : map.nodes()) {
-      if (defaultShard.stateMachine().member(node.id()) == null) {
+      if (shards.cluster().member(node.id()) == null) {
         return map.forget(node);
       }
     }
@@ -227,7 +225,7 @@ final class PlacementDriver {
         .toList();
   }
 
-  private @Nullable ErrorCode refusal(Collection<Long> leaving, boolean replaced) {
+  @Nullable ErrorCode refusal(Collection<Long> leaving, boolean replaced) {
     long now = clock.nanos();
     observe(now);
     var refused = departures.refusal(leaving, replaced, now);

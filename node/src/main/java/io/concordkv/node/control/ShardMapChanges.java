@@ -1,4 +1,4 @@
-package io.concordkv.node;
+package io.concordkv.node.control;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
@@ -31,7 +31,7 @@ final class ShardMapChanges {
   /// Limit of the rows to which another change is added. A sharded keyspace has a row per shard.
   private static final int MAX_ROWS = 1024;
 
-  private final HostedShard defaultShard;
+  private final ControlledShards shards;
   private final ArrayDeque<Change> waiting = new ArrayDeque<>();
   private boolean busy;
 
@@ -49,8 +49,8 @@ final class ShardMapChanges {
     }
   }
 
-  ShardMapChanges(HostedShard defaultShard) {
-    this.defaultShard = defaultShard;
+  ShardMapChanges(ControlledShards shards) {
+    this.shards = shards;
   }
 
   /// Queues a change.
@@ -67,9 +67,9 @@ final class ShardMapChanges {
   }
 
   private void attempt(int left) {
-    defaultShard.await(
+    shards.await(
         Reply.from(_ -> {}, failed -> end(refused(failed))),
-        () -> propose(defaultShard.stateMachine().shardMap(), left));
+        () -> propose(shards.cluster().shardMap(), left));
   }
 
   /// The first changes that wait, all with the same refusal.
@@ -84,7 +84,7 @@ final class ShardMapChanges {
       end(outcomes);
       return;
     }
-    defaultShard.submit(
+    shards.submit(
         new Command.UpdateShardMap(new ShardMapUpdate(map.version(), List.copyOf(rows.values()))),
         () -> end(outcomes),
         failed -> {
@@ -126,7 +126,7 @@ final class ShardMapChanges {
   private void end(List<Outcome> outcomes) {
     outcomes.forEach(_ -> waiting.remove());
     busy = !waiting.isEmpty();
-    var map = defaultShard.stateMachine().shardMap();
+    var map = shards.cluster().shardMap();
     if (busy) {
       attempt(MAX_ATTEMPTS);
     }

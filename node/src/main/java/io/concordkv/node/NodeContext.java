@@ -1,0 +1,17 @@
+package io.concordkv.node;
+
+import io.concordkv.base.env.Env;
+import io.concordkv.node.api.Bootstrap;
+import io.concordkv.node.members.FeatureLevels;
+import io.concordkv.node.members.MemberIdentity;
+import io.concordkv.replica.ReplicaHost;
+import io.concordkv.transport.Transport;
+
+/// The parts of a node that all its shards share.
+record NodeContext(
+    Env env,
+    Bootstrap bootstrap,
+    MemberIdentity identity,
+    ReplicaHost host,
+    Transport transport,
+    FeatureLevels levels) {}

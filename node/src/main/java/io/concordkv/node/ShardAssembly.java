@@ -1,0 +1,170 @@
+package io.concordkv.node;
+
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.Bytes;
+import io.concordkv.node.access.AccessControl;
+import io.concordkv.node.access.CallerGuard;
+import io.concordkv.node.access.UserAccounts;
+import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.command.RequestId;
+import io.concordkv.node.leases.ShardLeases;
+import io.concordkv.node.maintenance.CorruptionRepair;
+import io.concordkv.node.maintenance.ShardMaintenance;
+import io.concordkv.node.members.MemberChanges;
+import io.concordkv.node.members.ShardMembers;
+import io.concordkv.node.requests.KeyspaceReads;
+import io.concordkv.node.requests.KeyspaceRequests;
+import io.concordkv.node.requests.KeyspaceWrites;
+import io.concordkv.node.requests.LeaderProposals;
+import io.concordkv.node.requests.LinearizableReads;
+import io.concordkv.node.requests.PendingWrites;
+import io.concordkv.node.requests.ReadAdmission;
+import io.concordkv.node.requests.RequestDispatcher;
+import io.concordkv.node.requests.RequestGuard;
+import io.concordkv.node.requests.ResponseHeaders;
+import io.concordkv.node.requests.ShardComponents;
+import io.concordkv.node.requests.ShardContext;
+import io.concordkv.node.requests.WatchStreams;
+import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.raft.LogPosition;
+import io.concordkv.raft.SnapshotMark;
+import io.concordkv.replica.Replica;
+import java.util.List;
+
+/// Opens the state and the replica of a shard, and builds the components around them.
+///
+/// Leases, maintenance and members build their own components. The order of [#components] is the
+/// order of their periodic work.
+final class ShardAssembly {
+  final ShardEvents events;
+  final ShardContext context;
+  final ShardComponents components = new ShardComponents();
+  final ReadinessListeners readiness;
+  final AccessControl access;
+  final RequestGuard guard;
+  final UserAccounts accounts;
+  final KeyspaceRequests keyspace;
+  final WatchStreams watchStreams;
+  final ShardLeases leases;
+  final ShardMaintenance maintenance;
+  final ShardMembers members;
+  final LeadershipTransfer leadershipTransfer;
+  final CorruptionRepair repair;
+
+  /// Opens or creates the replica and starts it. Blocks. Called on the loop.
+  ///
+  /// Fails with a [CorruptionError] if the state is damaged and no other member has a copy.
+  ///
+  /// @param engine opens the engine of the state
+  ShardAssembly(
+      NodeContext node,
+      NodeConfig config,
+      ShardSite site,
+      ShardEngines engine,
+      ShardEvents.Observer observer) {
+    var env = node.env();
+    var identity = node.identity();
+    readiness = new ReadinessListeners(site.firstType(), this::isPublished);
+    events = new ShardEvents(env.loop(), site, identity, readiness, observer);
+    var start = new SnapshotMark(LogPosition.START, site.first().next());
+    var stored = StoredShard.open(env, config, node.host(), site, engine, start, events);
+    var state = stored.shard();
+    if (site.isDefault() && state.wasReleased(identity.member())) {
+      throw identity.removed();
+    }
+    var replica =
+        node.host().start(config.replica(identity.member(), site.id(), site.first()), state);
+    // A random start: late answers to requests of an earlier process match no request of this one.
+    long life = new ByteReader(Bytes.wrap(env.entropy(8))).u64();
+    var changes =
+        new MemberChanges(
+            env.clock(), config.members(), state, replica, node.transport(), !site.isDefault());
+    context = context(node, config, site.id(), state, replica, changes, life);
+    var dispatcher = context.dispatcher();
+    var headers = context.headers();
+    var writes = context.writes();
+    var reads = context.reads();
+
+    repair =
+        new CorruptionRepair(
+            env,
+            config.background(),
+            node.host(),
+            replica,
+            stored.engine(),
+            site.isDefault(),
+            stored.discarded());
+    maintenance = new ShardMaintenance(context, site.directory(), repair.scans());
+    var quota = maintenance.quota();
+    access = new AccessControl(dispatcher, state, reads);
+    guard = new CallerGuard(access, state);
+    accounts = new UserAccounts(dispatcher, access, state, reads, writes, quota, headers::latest);
+    var keyspaceReads =
+        new KeyspaceReads(env, config, site.keyspace(), state, repair::stateDamaged);
+    var keyspaceWrites =
+        new KeyspaceWrites(
+            config.mvcc(),
+            state.store(),
+            keyspaceReads.answers(),
+            writes,
+            quota,
+            readiness::isWitness);
+    keyspace =
+        new KeyspaceRequests(
+            dispatcher,
+            context.admission(),
+            guard,
+            keyspaceReads,
+            keyspaceWrites,
+            maintenance.compactionWaiters(),
+            headers);
+    watchStreams = new WatchStreams(env.loop(), state.watches());
+    leases = new ShardLeases(context, life, guard, quota);
+    members = new ShardMembers(context, changes, identity, node.bootstrap());
+    leadershipTransfer = new LeadershipTransfer(env.clock(), config, replica);
+
+    components.add(List.of(watchStreams, writes, reads, keyspaceReads));
+    components.add(leases.components());
+    components.add(maintenance.components());
+    components.add(members.components());
+    components.add(List.of(leadershipTransfer, repair, readiness));
+    events.connect(context, components, repair::stateDamaged);
+  }
+
+  /// Builds the paths of writes and linearizable reads, which all components use.
+  private ShardContext context(
+      NodeContext node,
+      NodeConfig config,
+      long group,
+      ShardStateMachine state,
+      Replica replica,
+      MemberChanges changes,
+      long life) {
+    var env = node.env();
+    long self = node.identity().member();
+    var proposals = new LeaderProposals(config, replica, changes::propose, changes.fence());
+    var first = new RequestId(self, life, life);
+    var writes = new PendingWrites(config, env.clock(), group, first, proposals, node.transport());
+    writes.follow(state);
+    var reads = new LinearizableReads(config, env, replica);
+    return new ShardContext(
+        env,
+        config,
+        group,
+        self,
+        state,
+        replica,
+        node.transport(),
+        new RequestDispatcher(env.loop()),
+        new ResponseHeaders(
+            node.identity().cluster(), self, state.store(), () -> events.leadership().term()),
+        writes,
+        reads,
+        new ReadAdmission(replica, reads, readiness::isWitness),
+        readiness::isWitness);
+  }
+
+  private boolean isPublished() {
+    return members.maintenance().isPublished();
+  }
+}

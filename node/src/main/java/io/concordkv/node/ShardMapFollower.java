@@ -1,0 +1,298 @@
+package io.concordkv.node;
+
+import io.concordkv.base.env.Env;
+import io.concordkv.base.env.Workers.Lane;
+import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.cluster.KeyspaceSettings;
+import io.concordkv.node.cluster.ShardDescriptor;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.members.JoiningReplicas;
+import io.concordkv.node.members.MemberIdentity;
+import io.concordkv.node.requests.NodeFrames;
+import io.concordkv.replica.ReplicaHost;
+import io.concordkv.storage.engine.lsm.LsmDirectory;
+import io.concordkv.transport.Transport;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/// Starts and removes the replicas on this node as the shard map says. On the loop.
+///
+/// The shard map is part of the default shard, so that shard starts first and never stops. The
+/// other shards follow within one sweep after a change of the map is applied here. The first
+/// matching row decides how a replica starts:
+///
+/// | log of the shard | tombstone | action |
+/// |---|---|---|
+/// | exists | older than the log, or none | restart from the log |
+/// | none | none, and the node is a founder | found the group, with the same first entry on each |
+/// | none | any | join: the leader sends everything |
+///
+/// Two quorums can never form: any majority of new founders shares a node with the majority that
+/// made progress, and this node has a log or a tombstone.
+///
+/// A removal writes the tombstone first and then deletes the state. A start without a log therefore
+/// deletes what an interrupted removal left.
+final class ShardMapFollower {
+  /// The number of shards that workers open at a time. Each waits for several syncs.
+  private static final int MAX_OPENING = 16;
+
+  /// The number of sweeps after the start in which the other shards wait for a leader of the
+  /// default shard. Their opening takes all processor time, and most clients need the default
+  /// shard.
+  private static final int MAX_WAITING_SWEEPS = 20;
+
+  private final NodeContext node;
+  private final Env env;
+  private final NodeConfig config;
+  private final MemberIdentity identity;
+  private final ReplicaHost host;
+  private final Transport transport;
+  private final HostedShards shards;
+  private final HostedShard defaultShard;
+  private final ShardLimits limits;
+
+  /// Shards whose replicas here open next, in this order.
+  private final LinkedHashSet<Long> unopened = new LinkedHashSet<>();
+
+  /// Shards that a worker opens.
+  private final TreeSet<Long> opening = new TreeSet<>();
+
+  /// Removed replicas whose state a worker deletes.
+  private final TreeSet<Long> discarding = new TreeSet<>();
+
+  private final ShardMapObservers observers;
+
+  private ShardMap map = ShardMap.EMPTY;
+
+  /// Whether a replica may have to start or stop although the map is the same.
+  private boolean unsettled;
+
+  private int sweeps;
+  private boolean closed;
+
+  ShardMapFollower(NodeContext node, NodeConfig config, HostedShards shards, ShardLimits limits) {
+    this.node = node;
+    this.config = config;
+    this.shards = shards;
+    this.limits = limits;
+    env = node.env();
+    identity = node.identity();
+    host = node.host();
+    transport = node.transport();
+    defaultShard = shards.defaultShard();
+    observers = new ShardMapObservers(env.loop());
+  }
+
+  /// The map that the replicas follow.
+  ShardMap map() {
+    return map;
+  }
+
+  /// Reports the map to `observer`, now and after each change of the map or of the replicas here.
+  void observe(Consumer<ShardMap> observer) {
+    observers.add(observer, map);
+  }
+
+  void sweep() {
+    sweeps = Math.min(sweeps + 1, MAX_WAITING_SWEEPS);
+    follow();
+    openNext();
+  }
+
+  /// No replica opens any more.
+  void stop() {
+    closed = true;
+    observers.close();
+  }
+
+  /// Starts and stops replicas if the shard map has changed.
+  void follow() {
+    var now = defaultShard.stateMachine().shardMap();
+    boolean changed = !now.equals(map);
+    if (!changed && !unsettled) {
+      return;
+    }
+    map = now;
+    unsettled = false;
+    for (var shard : List.copyOf(shards.all())) {
+      if (!shard.equals(defaultShard)) {
+        place(shard);
+      }
+    }
+    for (long group : host.unstarted()) {
+      if (map.wasDropped(group) && !isBusy(group)) {
+        remove(group, 1, () -> {});
+      }
+    }
+    unopened.clear();
+    for (var shard : map.shards()) {
+      if (isMissing(shard)) {
+        unopened.add(shard.id());
+      }
+    }
+    shards.all().forEach(shard -> limits.follow(shard, map));
+    openNext();
+    if (changed || observers.isDue()) {
+      observers.tell(map);
+    }
+  }
+
+  /// Whether a replica has to open here.
+  private boolean isMissing(ShardDescriptor shard) {
+    return shards.get(shard.id()) == null
+        && !isBusy(shard.id())
+        && !shard.reserved()
+        && belongsHere(shard);
+  }
+
+  private void openNext() {
+    if (defaultShard.replica().status().leader() == 0 && sweeps < MAX_WAITING_SWEEPS) {
+      return;
+    }
+    while (opening.size() < MAX_OPENING && !unopened.isEmpty()) {
+      var shard = map.shard(unopened.removeFirst());
+      if (shard != null && isMissing(shard)) {
+        open(shard);
+      }
+    }
+  }
+
+  private boolean isBusy(long id) {
+    return opening.contains(id) || discarding.contains(id);
+  }
+
+  /// A replica with a log runs until its group has removed it, even if the placement no longer has
+  /// this node: until then the group may need its vote.
+  boolean belongsHere(ShardDescriptor shard) {
+    boolean founds = host.removedIn(shard.id()) == 0 && founds(shard);
+    return host.has(shard.id()) || founds || shard.placement().contains(identity.member());
+  }
+
+  private boolean founds(ShardDescriptor shard) {
+    return shard.founders().contains(identity.member());
+  }
+
+  private KeyspaceSettings settings(ShardDescriptor shard) {
+    var keyspace = map.keyspace(shard.keyspace());
+    return (keyspace == null ? KeyspaceDescriptor.DEFAULT : keyspace).settings();
+  }
+
+  private void place(HostedShard shard) {
+    var descriptor = map.shard(shard.id());
+    if (descriptor != null) {
+      shard.place(descriptor.placement(), defaultShard.stateMachine());
+      if (!shard.isIdle()) {
+        shards.wake(shard.id());
+      }
+    }
+    boolean placed = descriptor != null && descriptor.placement().contains(identity.member());
+    if (map.wasDropped(shard.id()) || (joins(shard) && !placed)) {
+      remove(shard.id(), termOf(shard), () -> {});
+    }
+  }
+
+  /// Only such a replica follows the placement alone. After a restart the map may be an old one.
+  private boolean joins(HostedShard shard) {
+    return JoiningReplicas.waits(shard.replica().status(), host.removedIn(shard.id()));
+  }
+
+  private void open(ShardDescriptor shard) {
+    long id = shard.id();
+    var settings = config.of(settings(shard));
+    boolean founds = host.removedIn(id) == 0 && shard.founders().contains(identity.member());
+    var site = ShardSite.of(shard, founds);
+    boolean fresh = !host.has(id);
+    boolean mayRenew = host.mayRenew(id);
+    var caches = defaultShard.stateMachine().engine().caches().share();
+    opening.add(id);
+    env.workers()
+        .run(
+            Lane.BACKGROUND,
+            () -> ShardEngines.prepare(env, site, settings.lsm(), caches, fresh, mayRenew),
+            env.loop(),
+            engine -> opened(site, settings, engine));
+  }
+
+  private void opened(ShardSite site, NodeConfig settings, ShardEngines engine) {
+    opening.remove(site.id());
+    if (closed) {
+      return;
+    }
+    var shard = new HostedShard(node, settings, site, engine, ShardEvents.Observer.NONE);
+    shards.add(shard);
+    observers.replicaChanged();
+    // The map may have changed while the replica opened.
+    limits.add(shard, map);
+    limits.follow(shard, map);
+    place(shard);
+    openNext();
+    observers.tellSoon(() -> map, opening.isEmpty());
+  }
+
+  /// The leader of a shard says that this node is no longer a member. A delayed request could
+  /// arrive after the return of the replica. Its term is then not later than the tombstone, because
+  /// each new leader raises the tombstone to the term before its own.
+  void removalAsked(long from, long id, NodeFrames.RemoveReplica request) {
+    if (id == ShardMap.DEFAULT_SHARD || isBusy(id)) {
+      return;
+    }
+    long removedIn = host.removedIn(id);
+    var shard = shards.get(id);
+    // A replica that waits for its return has nothing yet.
+    boolean here = shard == null ? host.has(id) : removedIn == 0 || !joins(shard);
+    if (request.remove() && request.term() > removedIn && (here || removedIn == 0)) {
+      long term = shard == null ? 0 : termOf(shard);
+      remove(id, Math.max(term, request.term()), () -> answerRemoval(from, id));
+    } else if (!here && removedIn > 0 && removedIn < request.term() - 1) {
+      // The leader may return the replica in its term. Delayed requests are of earlier terms.
+      remove(id, request.term() - 1, () -> answerRemoval(from, id));
+    } else if (!here || !request.remove()) {
+      transport.send(from, NodeFrames.replicaRemoved(id, here ? 0 : removedIn));
+    }
+  }
+
+  private void answerRemoval(long to, long id) {
+    transport.send(to, NodeFrames.replicaRemoved(id, host.removedIn(id)));
+  }
+
+  private static long termOf(HostedShard shard) {
+    return shard.replica().status().hardState().term();
+  }
+
+  /// Ends the replica, if there is one, with a tombstone of `term`. Then deletes its state.
+  private void remove(long id, long after, Runnable done) {
+    long term = Math.max(1, after);
+    discarding.add(id);
+    var shard = shards.remove(id);
+    limits.node().remove(id);
+    observers.replicaChanged();
+    unsettled = true;
+    if (shard != null) {
+      shard.stop();
+    }
+    host.remove(id, term, () -> discard(id, done));
+    if (shard != null) {
+      shard.close();
+    }
+    env.reached("node/replica-removed");
+  }
+
+  private void discard(long id, Runnable done) {
+    env.workers()
+        .run(
+            Lane.BACKGROUND,
+            () -> {
+              LsmDirectory.discard(env.files(), ShardSite.state(id));
+              return true;
+            },
+            env.loop(),
+            _ -> {
+              discarding.remove(id);
+              unsettled = true;
+              done.run();
+            });
+  }
+}

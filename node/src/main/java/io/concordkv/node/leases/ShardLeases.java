@@ -1,0 +1,50 @@
+package io.concordkv.node.leases;
+
+import io.concordkv.node.requests.ChangeGuard;
+import io.concordkv.node.requests.RequestGuard;
+import io.concordkv.node.requests.ShardComponent;
+import io.concordkv.node.requests.ShardContext;
+import java.util.List;
+
+/// Builds the parts of a shard that serve leases.
+public final class ShardLeases {
+  private final LeaseQueries queries;
+  private final LeaseExpiry expiry;
+  private final LeaseRequests requests;
+
+  /// @param firstQuestion the number of the first question, different after each start of the node
+  /// @param quota may refuse a grant
+  public ShardLeases(
+      ShardContext shard, long firstQuestion, RequestGuard guard, ChangeGuard quota) {
+    var env = shard.env();
+    var writes = shard.writes();
+    queries =
+        new LeaseQueries(
+            shard.config(),
+            env,
+            shard.group(),
+            firstQuestion,
+            shard.state(),
+            shard.replica(),
+            shard.transport(),
+            writes);
+    expiry = new LeaseExpiry(env, shard.state(), writes);
+    var grants = new LeaseGrants(env, shard.config(), shard.state().store(), writes, quota);
+    requests =
+        new LeaseRequests(
+            shard.dispatcher(), shard.admission(), guard, grants, queries, shard.headers());
+  }
+
+  public List<ShardComponent> components() {
+    return List.of(queries, expiry);
+  }
+
+  public LeaseRequests requests() {
+    return requests;
+  }
+
+  /// The number of questions that wait for the leader.
+  public int openQuestions() {
+    return queries.size();
+  }
+}

@@ -1,0 +1,77 @@
+package io.concordkv.node.maintenance;
+
+import io.concordkv.node.requests.CompactionWaiters;
+import io.concordkv.node.requests.ShardComponent;
+import io.concordkv.node.requests.ShardContext;
+import java.util.List;
+
+/// Builds the parts of a shard that compact, limit, compare and save its data.
+public final class ShardMaintenance {
+  private final ReplicatedMaintenance files;
+  private final StorageQuota quota;
+  private final CompactionWaiters compactionWaiters;
+  private final ClusterAlarms alarms;
+  private final NodeDiagnostics diagnostics;
+  private final NodeSnapshots snapshots;
+  private final EtcdSnapshots etcdSnapshots;
+  private final MemberComparison comparison;
+
+  /// @param directory the directory of the shard in the data directory
+  /// @param scans reads that report damage
+  public ShardMaintenance(ShardContext shard, String directory, StateScans scans) {
+    var env = shard.env();
+    var limits = shard.config().background();
+    var state = shard.state();
+    var replica = shard.replica();
+    var writes = shard.writes();
+    files = new ReplicatedMaintenance(env, limits, state, writes, shard.witness());
+    quota = new StorageQuota(scans, shard.self(), limits.quotaBytes(), state, writes);
+    compactionWaiters = new CompactionWaiters(shard.config(), env.clock(), state);
+    alarms =
+        new ClusterAlarms(shard.dispatcher(), state, shard.admission(), writes, shard.headers());
+    diagnostics = new NodeDiagnostics(scans, state, replica, quota, shard.headers());
+    snapshots = new NodeSnapshots(env, directory, state, replica, shard.witness());
+    etcdSnapshots = new EtcdSnapshots(scans, state, replica, shard.witness());
+    comparison =
+        new MemberComparison(
+            scans,
+            limits.comparison(),
+            shard.group(),
+            shard.self(),
+            state,
+            writes,
+            shard.transport());
+  }
+
+  public List<ShardComponent> components() {
+    return List.of(files, quota, comparison, compactionWaiters, snapshots, etcdSnapshots);
+  }
+
+  public ReplicatedMaintenance files() {
+    return files;
+  }
+
+  public StorageQuota quota() {
+    return quota;
+  }
+
+  public CompactionWaiters compactionWaiters() {
+    return compactionWaiters;
+  }
+
+  public ClusterAlarms alarms() {
+    return alarms;
+  }
+
+  public NodeDiagnostics diagnostics() {
+    return diagnostics;
+  }
+
+  public NodeSnapshots snapshots() {
+    return snapshots;
+  }
+
+  public EtcdSnapshots etcdSnapshots() {
+    return etcdSnapshots;
+  }
+}
