@@ -11,9 +11,12 @@ import io.concordkv.server.health.StoreHealth;
 import io.concordkv.server.http.HealthChecks;
 import io.concordkv.server.http.HttpPaths;
 import io.concordkv.server.http.HttpService;
+import io.concordkv.server.inspection.load.Hotspots;
+import io.concordkv.server.inspection.load.LoadRecorder;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
+import io.concordkv.server.keyspace.RequestProxy;
 import io.concordkv.server.keyspace.SelectedKeyspace;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.LimitTrailer;
@@ -50,6 +53,7 @@ public final class ConcordServer implements AutoCloseable {
   private final GrpcPorts ports;
   private final HttpPorts httpPorts;
   private final Future<?> ticks;
+  private final LoadRecorder load;
 
   private ConcordServer(
       ServerConfig config,
@@ -58,7 +62,9 @@ public final class ConcordServer implements AutoCloseable {
       MemberConnections others,
       GrpcPorts ports,
       HttpPorts httpPorts,
-      Future<?> ticks) {
+      Future<?> ticks,
+      LoadRecorder load) {
+    this.load = load;
     this.config = config;
     this.services = services;
     this.routes = routes;
@@ -83,6 +89,10 @@ public final class ConcordServer implements AutoCloseable {
     var methods = new KeyspaceMethods();
     var connections = new ClientConnections(arrivals);
     var others = new MemberConnections(node, config, loop);
+    var rules = config.httpRules();
+    var calls = new CallCounts(rules.extensiveMetrics(), RequestProxy::isPassed);
+    var load = new LoadRecorder(node, rules.metrics(), calls, loop::schedule);
+    var hotspots = new Hotspots(keyspaces);
     var services =
         new EtcdServices(
             node,
@@ -91,8 +101,9 @@ public final class ConcordServer implements AutoCloseable {
             config.limits().within(node.memory()),
             config.auth(),
             config.slowCalls(),
+            hotspots,
             audit,
-            InspectionAssembly.of(node, config, keyspaces, others, audit),
+            InspectionAssembly.of(node, config, keyspaces, others, load, hotspots, audit),
             connections::close);
     services.closeNewKeyspaces(config.keyspaces().closeNew());
     var gateway =
@@ -103,8 +114,7 @@ public final class ConcordServer implements AutoCloseable {
                 services.memoryOf(KeyspaceSelector.DEFAULT).requests(),
                 loop::schedule)
             : null;
-    var rules = config.httpRules();
-    var calls = new CallCounts(services.definitions(), rules.extensiveMetrics());
+    calls.count(services.definitions());
     var page = new MetricsPage(node, rules.metrics(), config.slowCalls(), keyspaces::isLeaderless);
     if (gateway != null) {
       gateway.countWith(calls);
@@ -152,7 +162,8 @@ public final class ConcordServer implements AutoCloseable {
                   tickNanos,
                   TimeUnit.NANOSECONDS);
       LOG.info("listening addresses={} http={}", ports.addresses(), httpPorts.addresses());
-      return new ConcordServer(config, services, routes, others, ports, httpPorts, ticks);
+      load.start();
+      return new ConcordServer(config, services, routes, others, ports, httpPorts, ticks, load);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -254,6 +265,7 @@ public final class ConcordServer implements AutoCloseable {
     config.listen().forEach(SocketFile::remove);
     config.http().forEach(SocketFile::remove);
     ticks.cancel(false);
+    load.stop();
   }
 
   private boolean await() {

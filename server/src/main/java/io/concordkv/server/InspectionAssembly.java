@@ -8,6 +8,10 @@ import io.concordkv.server.inspection.cluster.DescriptionCalls;
 import io.concordkv.server.inspection.cluster.LocalReport;
 import io.concordkv.server.inspection.cluster.OwnCertificates;
 import io.concordkv.server.inspection.cluster.SessionCalls;
+import io.concordkv.server.inspection.load.HotspotCalls;
+import io.concordkv.server.inspection.load.Hotspots;
+import io.concordkv.server.inspection.load.LoadCalls;
+import io.concordkv.server.inspection.load.LoadRecorder;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.MemberQuestions;
 import java.net.InetSocketAddress;
@@ -26,21 +30,34 @@ final class InspectionAssembly {
       ServerConfig config,
       HostedKeyspaces keyspaces,
       MemberConnections others,
+      LoadRecorder load,
+      Hotspots hotspots,
       @Nullable AuditLog audit) {
     var questions = new MemberQuestions(others.channels(), others.clients());
     var survey = new MemberSurvey(node.id(), others.members(), questions, keyspaces::map);
     var subjects = new ArrayList<InspectionCalls>();
     subjects.add(new SessionCalls(node, audit == null ? List.of() : List.of("audit")));
-    subjects.add(new DescriptionCalls(node, survey, localReport(node, config)));
+    subjects.add(new DescriptionCalls(node, survey, localReport(node, config, load)));
+    subjects.add(new LoadCalls(survey, load));
+    subjects.add(new HotspotCalls(survey, hotspots, config.slowCalls()));
     return (service, keyspace) -> subjects.forEach(each -> each.bind(service, keyspace));
   }
 
-  private static LocalReport localReport(Node node, ServerConfig config) {
+  private static LocalReport localReport(Node node, ServerConfig config, LoadRecorder load) {
     var tls = config.tls();
     var certificates = new OwnCertificates(tls == null ? null : tls.context(), config.settings());
     boolean open = isOpenToWebPages(config);
     return new LocalReport(
-        node, config.settings(), certificates, report -> report.setOpenToWebPages(open));
+        node,
+        config.settings(),
+        certificates,
+        report -> {
+          var syncs = load.recentLogSyncs();
+          report
+              .setOpenToWebPages(open)
+              .setLogSyncs(syncs.getCount())
+              .setLogSyncP99Micros(syncs.getP99Micros());
+        });
   }
 
   /// Whether a page of any origin can call the gateway. It can neither reach a Unix socket nor show

@@ -93,6 +93,10 @@ public final class CommandSession implements AutoCloseable {
     asked.clear();
   }
 
+  public boolean isShell() {
+    return shell;
+  }
+
   public InputStream in() {
     return in;
   }

@@ -23,6 +23,7 @@ import io.concordkv.cli.mirror.MakeMirrorCommand;
 import io.concordkv.cli.tool.CompletionCommand;
 import io.concordkv.cli.tool.OptionsCommand;
 import io.concordkv.cli.tool.VersionCommand;
+import io.concordkv.cli.top.TopCommand;
 import io.concordkv.cli.transaction.TransactionCommand;
 import picocli.CommandLine;
 
@@ -51,6 +52,7 @@ public final class SharedCommands {
                 new ElectCommand(),
                 new MakeMirrorCommand(),
                 new CheckCommand(),
+                new TopCommand(),
                 new VersionCommand(),
                 new OptionsCommand(),
                 new CompletionCommand())

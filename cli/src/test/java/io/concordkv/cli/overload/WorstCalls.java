@@ -24,6 +24,7 @@ import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.LockRequest;
+import io.concordkv.proto.v1.MetricsRequest;
 import io.concordkv.proto.v1.ReadRequest;
 import io.concordkv.proto.v1.WatchRangeRequest;
 import io.concordkv.proto.v1.Write;
@@ -222,6 +223,10 @@ final class WorstCalls {
       case "Auth/RoleList", "Auth/UserList", "Lease/LeaseLeases", "Maintenance/Snapshot" ->
           List.of(unread(300, StatusRequest.newBuilder()));
       case "Inspection/DescribeSession", "Inspection/Describe", "Inspection/Diagnose" ->
+          List.of(unread(300, StatusRequest.newBuilder()));
+      case "Inspection/Metrics" ->
+          List.of(unread(300, MetricsRequest.newBuilder().setMethods(true)));
+      case "Inspection/Events", "Inspection/SlowRequests", "Inspection/HotKeys" ->
           List.of(unread(300, StatusRequest.newBuilder()));
       case "Maintenance/Hash", "Maintenance/HashKV", "Maintenance/Defragment" ->
           List.of(unread(0, StatusRequest.newBuilder()));

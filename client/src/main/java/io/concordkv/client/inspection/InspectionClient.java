@@ -6,7 +6,15 @@ import io.concordkv.proto.v1.DescribeSessionRequest;
 import io.concordkv.proto.v1.DescribeSessionResponse;
 import io.concordkv.proto.v1.DiagnoseRequest;
 import io.concordkv.proto.v1.DiagnoseResponse;
+import io.concordkv.proto.v1.EventsRequest;
+import io.concordkv.proto.v1.EventsResponse;
+import io.concordkv.proto.v1.HotKeysRequest;
+import io.concordkv.proto.v1.HotKeysResponse;
 import io.concordkv.proto.v1.InspectionGrpc;
+import io.concordkv.proto.v1.MetricsRequest;
+import io.concordkv.proto.v1.MetricsResponse;
+import io.concordkv.proto.v1.SlowRequestsRequest;
+import io.concordkv.proto.v1.SlowRequestsResponse;
 import io.grpc.MethodDescriptor;
 
 /// The state of a running cluster. One member asks all others, so the calls need no quorum. A login
@@ -40,6 +48,27 @@ public final class InspectionClient {
   /// The problems of the cluster, with remedies. It needs the root of the default keyspace.
   public DiagnoseResponse diagnose() {
     return read(InspectionGrpc.getDiagnoseMethod(), DiagnoseRequest.getDefaultInstance());
+  }
+
+  /// The recent load of the members. It needs the root of the default keyspace.
+  public MetricsResponse metrics(MetricsRequest request) {
+    return read(InspectionGrpc.getMetricsMethod(), request);
+  }
+
+  /// Recent elections and other events. It needs the root of the default keyspace.
+  public EventsResponse events(EventsRequest request) {
+    return read(InspectionGrpc.getEventsMethod(), request);
+  }
+
+  /// The last slow requests to this client's keyspace. It needs the root of that keyspace.
+  public SlowRequestsResponse slowRequests(SlowRequestsRequest request) {
+    return read(InspectionGrpc.getSlowRequestsMethod(), request);
+  }
+
+  /// The hottest keys of this client's keyspace, for its root. The members count only for 10
+  /// seconds after this call, so repeat it.
+  public HotKeysResponse hotKeys(HotKeysRequest request) {
+    return read(InspectionGrpc.getHotKeysMethod(), request);
   }
 
   private <Q, A> A read(MethodDescriptor<Q, A> method, Q request) {

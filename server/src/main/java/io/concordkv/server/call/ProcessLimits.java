@@ -20,7 +20,12 @@ public record ProcessLimits(
   /// With a budget of its own, for the whole heap.
   public static ProcessLimits of(
       AuthOptions auth, SlowCallRules slowCalls, Consumer<SocketAddress> disconnect) {
-    return of(MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()), auth, slowCalls, disconnect);
+    return of(
+        MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()),
+        auth,
+        slowCalls,
+        CallObserver.NONE,
+        disconnect);
   }
 
   /// @param disconnect closes the connection of a client that does not read its answers
@@ -28,11 +33,12 @@ public record ProcessLimits(
       MemoryBudget budget,
       AuthOptions auth,
       SlowCallRules slowCalls,
+      CallObserver observer,
       Consumer<SocketAddress> disconnect) {
     return new ProcessLimits(
         budget,
         new UnsentAnswers(budget, System::nanoTime, disconnect),
         new PasswordHasher(auth.bcryptCost()),
-        new SlowCalls(slowCalls));
+        new SlowCalls(slowCalls, observer));
   }
 }

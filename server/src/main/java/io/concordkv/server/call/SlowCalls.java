@@ -1,10 +1,18 @@
 package io.concordkv.server.call;
 
 import com.google.protobuf.Message;
+import com.google.protobuf.MessageLite;
 import io.concordkv.node.api.RequestDelay;
+import io.concordkv.proto.v1.CommitRequest;
+import io.concordkv.proto.v1.InspectionGrpc;
+import io.concordkv.proto.v1.SlowRequest;
 import io.concordkv.server.audit.RequestKeys;
+import io.concordkv.server.secure.PassedClient;
 import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.spec.MethodTrait;
 import io.concordkv.server.wire.SlowCallRules;
+import io.grpc.Grpc;
+import io.grpc.ServerCall;
 import io.grpc.Status;
 import java.net.SocketAddress;
 import java.time.Duration;
@@ -17,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Logs unary calls that take long, with their keys and the steps in which they waited. Logs at
-/// most ten lines in ten seconds. Any thread may call it.
+/// most ten lines in ten seconds. A [CallObserver] learns of all of them. Any thread may call it.
 public final class SlowCalls {
   private static final Logger LOG = LoggerFactory.getLogger(SlowCalls.class);
   private static final int LINES = 10;
@@ -26,19 +34,46 @@ public final class SlowCalls {
 
   private final long callNanos;
   private final long applyNanos;
-  private final AtomicLong periodStart = new AtomicLong(System.nanoTime());
-  private final AtomicLong lines = new AtomicLong();
+  private final AtomicLong periodStart;
+  private final AtomicLong lines;
+  private final CallObserver observer;
+  private final String name;
+  private final boolean replica;
 
-  SlowCalls(SlowCallRules rules) {
+  SlowCalls(SlowCallRules rules, CallObserver observer) {
     callNanos = rules.call().toNanos();
     applyNanos = rules.apply().toNanos();
+    periodStart = new AtomicLong(System.nanoTime());
+    lines = new AtomicLong();
+    this.observer = observer;
+    name = "";
+    replica = false;
+  }
+
+  private SlowCalls(SlowCalls all, String name, boolean replica) {
+    callNanos = all.callNanos;
+    applyNanos = all.applyNanos;
+    periodStart = all.periodStart;
+    lines = all.lines;
+    observer = all.observer;
+    this.name = name;
+    this.replica = replica;
+  }
+
+  /// The instance for the calls to one keyspace or shard. All instances share the limit of lines.
+  ///
+  /// @param replica false for a sharded keyspace, whose shards get its calls again
+  public SlowCalls of(String name, boolean replica) {
+    return new SlowCalls(this, name, replica);
   }
 
   /// Returns the measurement of a call that starts now.
   ///
-  /// @param request null if the log may not contain any of it
-  Measured start(MethodSpec<?, ?> method, @Nullable Message request) {
-    return new Measured(method, request);
+  /// @param reportsKeys whether reports may contain the keys of the request
+  Measured start(MethodSpec<?, ?> method, Message request, boolean reportsKeys) {
+    var commit = request instanceof CommitRequest ? request : null;
+    return new Measured(
+        method, reportsKeys ? request : null, reportsKeys && replica ? request : commit);
   }
 
   /// One call. Its delays are reported on the node's loop, its end on any thread.
@@ -46,9 +81,12 @@ public final class SlowCalls {
     private final long startNanos = System.nanoTime();
     private final MethodSpec<?, ?> method;
     private final @Nullable Message request;
+    private final @Nullable Message observed;
     private @Nullable EnumMap<RequestDelay, Long> delays;
 
-    private Measured(MethodSpec<?, ?> method, @Nullable Message request) {
+    private Measured(
+        MethodSpec<?, ?> method, @Nullable Message request, @Nullable Message observed) {
+      this.observed = observed;
       this.method = method;
       this.request = request;
     }
@@ -63,17 +101,43 @@ public final class SlowCalls {
       delays = all;
     }
 
-    void end(@Nullable SocketAddress client, boolean cancelled, Status status) {
+    void answered(MessageLite answer) {
+      if (observed != null) {
+        observer.answered(name, observed, answer);
+      }
+    }
+
+    void end(ServerCall<?, ?> call, Status status) {
       long took = System.nanoTime() - startNanos;
       var known = delays;
       boolean slow =
           took >= callNanos
               || (known != null && known.getOrDefault(RequestDelay.APPLY, 0L) >= applyNanos);
-      if (slow) {
-        var code = cancelled ? Status.Code.CANCELLED : status.getCode();
+      // An inspection waits for silent members on purpose.
+      if (slow && !InspectionGrpc.SERVICE_NAME.equals(method.method().getServiceName())) {
+        var code = call.isCancelled() ? Status.Code.CANCELLED : status.getCode();
+        var client = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
         report(method, client, code, took, known, request);
+        if (!method.has(MethodTrait.WAITS)) {
+          var steps = known == null ? Map.<RequestDelay, Long>of() : known;
+          observer.slow(name, describe(call, code, took, steps), request);
+        }
       }
     }
+  }
+
+  private static SlowRequest.Builder describe(
+      ServerCall<?, ?> call, Status.Code status, long tookNanos, Map<RequestDelay, Long> delays) {
+    return SlowRequest.newBuilder()
+        .setTimeMillis(System.currentTimeMillis())
+        .setMethod(call.getMethodDescriptor().getFullMethodName())
+        .setStatus(status.name())
+        .setClient(PassedClient.addressOf(call))
+        .setTookMicros(tookNanos / 1000)
+        .setLeaderMicros(delays.getOrDefault(RequestDelay.LEADER, 0L) / 1000)
+        .setDiskMicros(delays.getOrDefault(RequestDelay.DISK, 0L) / 1000)
+        .setQuorumMicros(delays.getOrDefault(RequestDelay.QUORUM, 0L) / 1000)
+        .setApplyMicros(delays.getOrDefault(RequestDelay.APPLY, 0L) / 1000);
   }
 
   private void report(

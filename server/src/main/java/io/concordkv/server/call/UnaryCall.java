@@ -14,7 +14,6 @@ import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.spec.MethodTrait;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
@@ -83,11 +82,6 @@ public final class UnaryCall<A> extends Caller {
     measured.delayed(step, nanos);
   }
 
-  private void measure(Status status) {
-    var client = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-    measured.end(client, call.isCancelled(), status);
-  }
-
   /// Whether the client has ended the call, or its deadline has passed.
   public boolean ended() {
     return end.reached();
@@ -145,7 +139,8 @@ public final class UnaryCall<A> extends Caller {
     if (!hold((MessageLite) message)) {
       return;
     }
-    measure(Status.OK);
+    measured.answered((MessageLite) message);
+    measured.end(call, Status.OK);
     if (call.isCancelled()) {
       return;
     }
@@ -159,7 +154,7 @@ public final class UnaryCall<A> extends Caller {
   }
 
   public void fail(Status status) {
-    measure(status);
+    measured.end(call, status);
     if (!call.isCancelled()) {
       call.close(status, new Metadata());
     }

@@ -114,12 +114,7 @@ public final class UnaryMethod<Q extends Message, A>
           request = null;
           var unary =
               new UnaryCall<>(
-                  call,
-                  headers,
-                  bytes,
-                  end,
-                  slowCalls.start(spec, reportsKeys ? value : null),
-                  memory);
+                  call, headers, bytes, end, slowCalls.start(spec, value, reportsKeys), memory);
           if (admit(memoryBytes, unary)) {
             run(value, unary);
           }

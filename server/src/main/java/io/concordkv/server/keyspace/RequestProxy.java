@@ -168,6 +168,11 @@ public final class RequestProxy implements MetricSource {
             onward -> new PassedCall<>(call, onward).start(headers));
   }
 
+  /// Whether another member has passed on the call with these headers.
+  public static boolean isPassed(Metadata headers) {
+    return headers.containsKey(PASSED);
+  }
+
   @Override
   public void collect(MetricSamples out) {
     out.counter(

@@ -10,6 +10,8 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import java.util.function.Predicate;
 
 /// Counts gRPC calls by method and status, also those of the JSON gateway.
 public final class CallCounts extends ServerStreamTracer.Factory implements MetricSource {
@@ -37,14 +39,19 @@ public final class CallCounts extends ServerStreamTracer.Factory implements Metr
   private static final ServerStreamTracer NOTHING = new ServerStreamTracer() {};
 
   private final Map<String, Method> methods = new TreeMap<>();
-  private final LongAdder receivedBytes = new LongAdder();
-  private final LongAdder sentBytes = new LongAdder();
+  private final Predicate<Metadata> passed;
   private final boolean durations;
   private final RequestMetrics requests = new RequestMetrics();
 
   /// @param durations whether to measure the duration of calls, too
-  public CallCounts(Collection<ServerServiceDefinition> services, boolean durations) {
+  /// @param passed whether another member has passed a call on
+  public CallCounts(boolean durations, Predicate<Metadata> passed) {
+    this.passed = passed;
     this.durations = durations;
+  }
+
+  /// Adds the methods of services. Call it before the first call arrives.
+  public void count(Collection<ServerServiceDefinition> services) {
     for (var service : services) {
       for (var method : service.getMethods()) {
         var descriptor = method.getMethodDescriptor();
@@ -66,6 +73,10 @@ public final class CallCounts extends ServerStreamTracer.Factory implements Metr
     private final LongAdder started = new LongAdder();
     private final LongAdder received = new LongAdder();
     private final LongAdder sent = new LongAdder();
+    private final LongAdder receivedBytes = new LongAdder();
+    private final LongAdder sentBytes = new LongAdder();
+    private final LatencyCounts latencies = new LatencyCounts();
+    private final LongAdder errors = new LongAdder();
     private final LongAdder[] handled = new LongAdder[CODES.length];
     private final DurationHistogram duration = DurationHistogram.ofCalls();
 
@@ -101,14 +112,16 @@ public final class CallCounts extends ServerStreamTracer.Factory implements Metr
       return NOTHING;
     }
     requests.started(method.unary, headers);
-    return new Call(method, System.nanoTime());
+    return new Call(method, method.unary && !passed.test(headers), System.nanoTime());
   }
 
   private final class Call extends ServerStreamTracer {
     private final Method method;
+    private final boolean direct;
     private final long startNanos;
 
-    Call(Method method, long startNanos) {
+    Call(Method method, boolean direct, long startNanos) {
+      this.direct = direct;
       this.method = method;
       this.startNanos = startNanos;
       method.started.increment();
@@ -117,13 +130,13 @@ public final class CallCounts extends ServerStreamTracer.Factory implements Metr
     @Override
     public void inboundMessageRead(int number, long wireBytes, long bytes) {
       method.received.increment();
-      receivedBytes.add(bytes);
+      method.receivedBytes.add(bytes);
     }
 
     @Override
     public void outboundMessageSent(int number, long wireBytes, long bytes) {
       method.sent.increment();
-      sentBytes.add(bytes);
+      method.sentBytes.add(bytes);
     }
 
     @Override
@@ -131,10 +144,52 @@ public final class CallCounts extends ServerStreamTracer.Factory implements Metr
       method.handled[status.getCode().value()].increment();
       long nanos = System.nanoTime() - startNanos;
       requests.ended(method.etcdName, status, nanos);
+      if (direct) {
+        method.latencies.add(nanos);
+        if (!status.isOk() && status.getCode() != Status.Code.CANCELLED) {
+          method.errors.increment();
+        }
+      }
       if (durations) {
         method.duration.add(nanos);
       }
     }
+  }
+
+  /// The unary calls of a method that clients have sent to this member itself.
+  ///
+  /// @param buckets those of [LatencyCounts]
+  @SuppressWarnings("ArrayRecordComponent")
+  public record Completed(long[] buckets, long errors) {}
+
+  /// The chosen unary methods that had calls, by full name.
+  public Map<String, Completed> completed(Predicate<String> chosen) {
+    var used = new TreeMap<String, Completed>();
+    methods.forEach((name, method) -> {
+      if (method.unary && method.started.sum() > 0 && chosen.test(name)) {
+        var buckets = method.latencies.addTo(new long[LatencyCounts.BUCKETS]);
+        used.put(name, new Completed(buckets, method.errors.sum()));
+      }
+    });
+    return used;
+  }
+
+  /// The size of all requests of the chosen methods.
+  public long receivedBytes(Predicate<String> chosen) {
+    return sum(chosen, method -> method.receivedBytes);
+  }
+
+  /// The size of all answers of the chosen methods.
+  public long sentBytes(Predicate<String> chosen) {
+    return sum(chosen, method -> method.sentBytes);
+  }
+
+  private long sum(Predicate<String> chosen, Function<Method, LongAdder> count) {
+    long sum = 0;
+    for (var method : methods.entrySet()) {
+      sum += chosen.test(method.getKey()) ? count.apply(method.getValue()).sum() : 0;
+    }
+    return sum;
   }
 
   /// The writes that this member could not complete.
@@ -152,8 +207,11 @@ public final class CallCounts extends ServerStreamTracer.Factory implements Metr
     requests.collect(out);
     methods.values().forEach(method -> collect(out, method));
     out.counter(
-        "etcd_network_client_grpc_received_bytes_total", "Bytes of requests.", receivedBytes.sum());
-    out.counter("etcd_network_client_grpc_sent_bytes_total", "Bytes of answers.", sentBytes.sum());
+        "etcd_network_client_grpc_received_bytes_total",
+        "Bytes of requests.",
+        receivedBytes(_ -> true));
+    out.counter(
+        "etcd_network_client_grpc_sent_bytes_total", "Bytes of answers.", sentBytes(_ -> true));
     out.counter(
         "etcd_server_proposals_failed_total",
         "Writes that this member could not complete.",

@@ -149,7 +149,11 @@ final class MeasuredFiles implements FileSystem {
     public void sync() {
       long start = clock.nanos();
       file.sync();
-      (log ? metrics.logSyncs() : metrics.stateSyncs()).add(clock.nanos() - start);
+      long nanos = clock.nanos() - start;
+      (log ? metrics.logSyncs() : metrics.stateSyncs()).add(nanos);
+      if (log) {
+        metrics.fineLogSyncs().add(nanos);
+      }
     }
 
     @Override

@@ -18,6 +18,7 @@ public final class MemberMetrics {
       DurationHistogram.doubling(FIRST_SYNC_SECONDS, SYNC_BUCKETS);
   private final DurationHistogram stateSyncs =
       DurationHistogram.doubling(FIRST_SYNC_SECONDS, SYNC_BUCKETS);
+  private final LatencyCounts fineLogSyncs = new LatencyCounts();
   private final Map<Long, Peer> peers = new ConcurrentSkipListMap<>();
   private final DurationHistogram logWrites =
       DurationHistogram.doubling(FIRST_SYNC_SECONDS, SYNC_BUCKETS);
@@ -64,6 +65,11 @@ public final class MemberMetrics {
   /// The durations of syncs of the log.
   public DurationHistogram logSyncs() {
     return logSyncs;
+  }
+
+  /// As [#logSyncs], in finer buckets than those of etcd.
+  public LatencyCounts fineLogSyncs() {
+    return fineLogSyncs;
   }
 
   /// The durations of syncs of the state.

@@ -24,6 +24,7 @@ import io.concordkv.proto.v3lockpb.LockGrpc;
 import io.concordkv.server.audit.AuditLog;
 import io.concordkv.server.auth.AuthOptions;
 import io.concordkv.server.call.AuditedCalls;
+import io.concordkv.server.call.CallObserver;
 import io.concordkv.server.call.LeaderRule;
 import io.concordkv.server.call.MemberTypeRule;
 import io.concordkv.server.call.OpenStreams;
@@ -34,6 +35,7 @@ import io.concordkv.server.call.RefusedCalls;
 import io.concordkv.server.call.RequestParser;
 import io.concordkv.server.call.ScopedServices;
 import io.concordkv.server.call.ServiceBuilder;
+import io.concordkv.server.call.SlowCalls;
 import io.concordkv.server.call.TenantAccess;
 import io.concordkv.server.call.UnknownMethods;
 import io.concordkv.server.call.WaitingCalls;
@@ -75,6 +77,7 @@ public final class EtcdServices implements KeyspaceStreams {
   private final OpenStreams streams;
   private final ProcessLimits process;
   private final KeyspaceMemory memory;
+  private final SlowCalls slowCalls;
   private final RequestLimits limits;
   private final AuthOptions auth;
   private final @Nullable AuditLog audit;
@@ -101,6 +104,7 @@ public final class EtcdServices implements KeyspaceStreams {
       RequestLimits limits,
       AuthOptions auth,
       SlowCallRules slowCalls,
+      CallObserver observer,
       @Nullable AuditLog audit,
       InspectionCalls inspection,
       Consumer<SocketAddress> disconnect) {
@@ -112,7 +116,7 @@ public final class EtcdServices implements KeyspaceStreams {
         auth,
         audit,
         inspection,
-        ProcessLimits.of(node.memory(), auth, slowCalls, disconnect),
+        ProcessLimits.of(node.memory(), auth, slowCalls, observer, disconnect),
         services -> services.wholeCluster(node, keyspaces),
         UnaryOperator.identity(),
         "",
@@ -144,6 +148,7 @@ public final class EtcdServices implements KeyspaceStreams {
     this.process = process;
     var name = keyspace.isEmpty() ? KeyspaceSelector.DEFAULT : keyspace;
     memory = memoryOf(name);
+    slowCalls = process.slowCalls().of(name, true);
     leaderRule =
         new LeaderRule(observer -> {
           // The first call of another keyspace creates its services. It does not wait for the node,
@@ -319,13 +324,7 @@ public final class EtcdServices implements KeyspaceStreams {
 
   private ServiceBuilder service(String name, KeyspaceMemory open) {
     return new ServiceBuilder(
-        name,
-        leaderRule,
-        memberTypeRule,
-        permissionRule,
-        open,
-        process.slowCalls(),
-        limits.receiveBytes());
+        name, leaderRule, memberTypeRule, permissionRule, open, slowCalls, limits.receiveBytes());
   }
 
   /// The audit log; null: none.

@@ -97,7 +97,7 @@ public final class ShardedServices implements KeyspaceStreams {
         memberTypeRule,
         permissionRule,
         open,
-        process.slowCalls(),
+        process.slowCalls().of(memory.keyspace(), false),
         limits.receiveBytes());
   }
 

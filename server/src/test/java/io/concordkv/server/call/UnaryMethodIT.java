@@ -198,7 +198,7 @@ final class UnaryMethodIT {
                 new MemberTypeRule(observer -> observer.accept(MemberType.VOTER)),
                 new PermissionRule(_ -> {}, (_, _, next) -> next.run()),
                 memory(),
-                new SlowCalls(SlowCallRules.DEFAULT),
+                new SlowCalls(SlowCallRules.DEFAULT, CallObserver.NONE),
                 LIMIT)
             .unary(EtcdMethods.PUT, this::put)
             .build();

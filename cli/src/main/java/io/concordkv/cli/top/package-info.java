@@ -1,0 +1,5 @@
+/// `concord top`: the load of a cluster in a terminal.
+@NullMarked
+package io.concordkv.cli.top;
+
+import org.jspecify.annotations.NullMarked;

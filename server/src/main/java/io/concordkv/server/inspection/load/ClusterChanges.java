@@ -1,0 +1,164 @@
+package io.concordkv.server.inspection.load;
+
+import io.concordkv.node.Node;
+import io.concordkv.node.command.Alarm;
+import io.concordkv.node.command.MemberType;
+import io.concordkv.proto.v1.ClusterEvent;
+import io.concordkv.proto.v1.ClusterEvent.Kind;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Derives events from successive views of a member, so that the node needs no hooks for them. A
+/// change that is undone before the next view has no event. One thread calls it.
+final class ClusterChanges {
+  private static final int MAX_DAMAGE_CHARS = 200;
+
+  /// The knowledge of a member at one moment.
+  ///
+  /// @param names of all members of the cluster; empty for a member that has never run
+  /// @param connected the other members with a peer connection
+  /// @param shards its replicas, by id
+  record View(
+      Map<Long, String> names,
+      Set<Long> connected,
+      Set<String> keyspaces,
+      Map<Long, ShardFacts> shards) {}
+
+  private final long self;
+  private final Consumer<ClusterEvent.Builder> events;
+  private final Set<Long> lost = new HashSet<>();
+
+  /// The names in this view and the last, which still has removed members.
+  private Map<Long, String> names = Map.of();
+
+  private @Nullable View last;
+
+  ClusterChanges(long self, Consumer<ClusterEvent.Builder> events) {
+    this.self = self;
+    this.events = events;
+  }
+
+  void see(View now) {
+    var before = last;
+    last = now;
+    names = new HashMap<>(before == null ? Map.of() : before.names());
+    names.putAll(now.names());
+    if (before == null) {
+      events.accept(event(Kind.MEMBER, self, "Member " + name(self) + " has started."));
+      return;
+    }
+    lost.retainAll(now.names().keySet());
+    eachNew(
+        now.connected(),
+        before.connected(),
+        member -> {
+          if (now.names().containsKey(member) && lost.add(member)) {
+            var text = "The connection to " + name(member) + " is lost.";
+            events.accept(event(Kind.MEMBER, member, text).setWarning(true));
+          }
+        });
+    eachNew(
+        before.connected(),
+        now.connected(),
+        member -> {
+          if (lost.remove(member)) {
+            events.accept(event(Kind.MEMBER, member, name(member) + " is connected again."));
+          }
+        });
+    eachNew(before.keyspaces(), now.keyspaces(), name -> keyspace(name, "created"));
+    eachNew(now.keyspaces(), before.keyspaces(), name -> keyspace(name, "dropped"));
+    now.shards()
+        .forEach((id, facts) -> {
+          var earlier = before.shards().get(id);
+          if (earlier != null && !earlier.equals(facts)) {
+            shard(id, earlier, facts);
+          }
+        });
+  }
+
+  private void keyspace(String name, String verb) {
+    events.accept(
+        event(Kind.KEYSPACE, 0, "Keyspace " + name + " was " + verb + ".").setKeyspace(name));
+  }
+
+  private void shard(long id, ShardFacts before, ShardFacts now) {
+    var subject = (now.sharded() ? "shard " + id + " of " : "keyspace ") + now.keyspace();
+    Consumer<ClusterEvent.Builder> out =
+        event -> events.accept(event.setKeyspace(now.keyspace()).setShard(id));
+    if (now.leader() != 0 && (now.leader() != before.leader() || now.term() != before.term())) {
+      var text = name(now.leader()) + " leads " + subject + " in term " + now.term() + ".";
+      out.accept(event(Kind.ELECTION, now.leader(), text));
+    } else if (now.leader() == 0 && before.leader() != 0) {
+      out.accept(
+          event(Kind.ELECTION, 0, "No leader is known for " + subject + ".").setWarning(true));
+    }
+    if (now.compactRevision() > before.compactRevision()) {
+      var text = "The history of " + subject + " is compacted to revision " + now.compactRevision();
+      out.accept(event(Kind.COMPACTION, 0, text + "."));
+    }
+    // A new replica has no members until it has applied its first entries.
+    if (!before.members().isEmpty()) {
+      members(id == Node.GROUP ? "the cluster" : subject, before.members(), now.members(), out);
+    }
+    eachNew(
+        before.alarms(),
+        now.alarms(),
+        alarm -> out.accept(alarm(alarm, subject, "raised").setWarning(true)));
+    eachNew(now.alarms(), before.alarms(), alarm -> out.accept(alarm(alarm, subject, "disarmed")));
+    var replica = " of " + subject + " on " + name(self);
+    if (before.damages().isEmpty() && !now.damages().isEmpty()) {
+      var damage = now.damages().getFirst();
+      var cause = damage.substring(0, Math.min(damage.length(), MAX_DAMAGE_CHARS));
+      out.accept(
+          event(Kind.REPAIR, self, "Data" + replica + " is damaged: " + cause).setWarning(true));
+    } else if (!before.damages().isEmpty() && now.damages().isEmpty()) {
+      out.accept(event(Kind.REPAIR, self, "The data" + replica + " is repaired."));
+    }
+  }
+
+  private void members(
+      String subject,
+      Map<Long, MemberType> before,
+      Map<Long, MemberType> now,
+      Consumer<ClusterEvent.Builder> out) {
+    now.forEach((member, type) -> {
+      if (before.get(member) != type) {
+        var role = type.name().toLowerCase(Locale.ROOT);
+        var text =
+            before.containsKey(member)
+                ? " has become a " + role + " of " + subject
+                : " has joined " + subject + " as a " + role;
+        out.accept(event(Kind.MOVE, member, name(member) + text + "."));
+      }
+    });
+    eachNew(
+        now.keySet(),
+        before.keySet(),
+        member ->
+            out.accept(event(Kind.MOVE, member, name(member) + " has left " + subject + ".")));
+  }
+
+  private static ClusterEvent.Builder alarm(Alarm alarm, String subject, String verb) {
+    var text = "The alarm " + alarm.typeName() + " of " + subject + " is " + verb + ".";
+    return event(Kind.ALARM, alarm.member(), text);
+  }
+
+  private static <T> void eachNew(Collection<T> known, Collection<T> all, Consumer<T> action) {
+    all.stream().filter(each -> !known.contains(each)).forEach(action);
+  }
+
+  private String name(long member) {
+    var name = names.getOrDefault(member, "");
+    return name.isEmpty() ? Long.toHexString(member) : name;
+  }
+
+  private static ClusterEvent.Builder event(Kind kind, long member, String message) {
+    return ClusterEvent.newBuilder().setKind(kind).setMember(member).setMessage(message);
+  }
+}

@@ -1,0 +1,91 @@
+package io.concordkv.server.inspection.load;
+
+import com.google.protobuf.Message;
+import com.google.protobuf.MessageLite;
+import io.concordkv.proto.etcdserverpb.TxnResponse;
+import io.concordkv.proto.v1.CommitRequest;
+import io.concordkv.proto.v1.HotKeysRequest;
+import io.concordkv.proto.v1.HotKeysResponse;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+
+/// The sketches of the keyspaces whose hot keys a client has asked for in the last 10 seconds.
+/// Without such a client, nothing is counted. Any thread may call it.
+final class HotKeys {
+  private static final long WATCH_NANOS = 10_000_000_000L;
+
+  /// A further keyspace replaces the one that was asked for least recently.
+  private static final int MAX_KEYSPACES = 8;
+
+  private record Watched(long id, long askedNanos, HotKeySketch sketch) {}
+
+  private final Map<String, Watched> keyspaces = new ConcurrentHashMap<>();
+  private final LongSupplier clock;
+  private volatile boolean counting;
+
+  /// The time of the next search for sketches that no client asks for.
+  private volatile long expiryNanos;
+
+  /// @param clock in nanoseconds
+  HotKeys(LongSupplier clock) {
+    this.clock = clock;
+  }
+
+  boolean isCounting() {
+    return counting;
+  }
+
+  /// Counts a successful call.
+  ///
+  /// @param shard 0: the keyspace is not sharded
+  void add(String keyspace, long shard, Message request, MessageLite answer) {
+    long now = clock.getAsLong();
+    if (now - expiryNanos > 0) {
+      expire(now);
+    }
+    if (request instanceof CommitRequest commit) {
+      for (var write : commit.getWritesList()) {
+        var name = write.getKeyspace().isEmpty() ? keyspace : write.getKeyspace();
+        add(now, name, 0, write.hasPut() ? write.getPut() : write.getDeleteRange(), answer);
+      }
+    } else {
+      add(now, keyspace, shard, request, answer);
+    }
+  }
+
+  private void add(long now, String keyspace, long shard, Message request, MessageLite answer) {
+    var watched = keyspaces.get(keyspace);
+    int weight = watched == null ? 0 : watched.sketch().draw();
+    if (watched != null && weight > 0) {
+      var keys = TouchedKey.of(request, !(answer instanceof TxnResponse txn) || txn.getSucceeded());
+      long bytes = (long) request.getSerializedSize() + answer.getSerializedSize();
+      watched.sketch().add(now, weight, keys, shard, bytes);
+    }
+  }
+
+  private synchronized void expire(long now) {
+    keyspaces.values().removeIf(each -> now - each.askedNanos() > WATCH_NANOS);
+    counting = !keyspaces.isEmpty();
+    expiryNanos = now + WATCH_NANOS / 10;
+  }
+
+  /// Returns the part of this member, and counts for 10 further seconds.
+  ///
+  /// @param id of the keyspace: a later keyspace with the same name must not see these keys
+  synchronized HotKeysResponse read(String keyspace, long id, HotKeysRequest request) {
+    long now = clock.getAsLong();
+    expire(now);
+    var known = keyspaces.get(keyspace);
+    if (known == null && keyspaces.size() == MAX_KEYSPACES) {
+      keyspaces.values().stream()
+          .min(Comparator.comparingLong(each -> each.askedNanos() - now))
+          .ifPresent(keyspaces.values()::remove);
+    }
+    var sketch = known != null && known.id() == id ? known.sketch() : new HotKeySketch(now);
+    keyspaces.put(keyspace, new Watched(id, now, sketch));
+    counting = true;
+    return sketch.read(now, request);
+  }
+}

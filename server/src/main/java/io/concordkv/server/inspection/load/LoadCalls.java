@@ -1,0 +1,69 @@
+package io.concordkv.server.inspection.load;
+
+import static io.concordkv.server.auth.CallPermission.ROOT;
+import static io.concordkv.server.spec.MethodScope.CLUSTER;
+import static io.concordkv.server.spec.ServingMembers.WITH_DATA;
+
+import io.concordkv.proto.v1.EventsRequest;
+import io.concordkv.proto.v1.EventsResponse;
+import io.concordkv.proto.v1.InspectionGrpc;
+import io.concordkv.proto.v1.MetricsRequest;
+import io.concordkv.proto.v1.MetricsResponse;
+import io.concordkv.server.call.ServiceBuilder;
+import io.concordkv.server.inspection.InspectedKeyspace;
+import io.concordkv.server.inspection.InspectionCalls;
+import io.concordkv.server.inspection.MemberAnswers;
+import io.concordkv.server.inspection.MemberSurvey;
+import io.concordkv.server.spec.MethodSpec;
+
+/// `Metrics` and `Events`.
+public final class LoadCalls implements InspectionCalls {
+  private static final MethodSpec<MetricsRequest, MetricsResponse> METRICS =
+      MethodSpec.reads(InspectionGrpc.getMetricsMethod(), ROOT).in(CLUSTER).servedBy(WITH_DATA);
+  private static final MethodSpec<EventsRequest, EventsResponse> EVENTS =
+      MethodSpec.reads(InspectionGrpc.getEventsMethod(), ROOT).in(CLUSTER).servedBy(WITH_DATA);
+
+  private final MemberSurvey survey;
+  private final LoadRecorder recorder;
+
+  public LoadCalls(MemberSurvey survey, LoadRecorder recorder) {
+    this.survey = survey;
+    this.recorder = recorder;
+  }
+
+  @Override
+  public void bind(ServiceBuilder service, InspectedKeyspace keyspace) {
+    service.unary(
+        METRICS,
+        (request, call) ->
+            survey.askAll(
+                keyspace,
+                request,
+                call,
+                reply -> reply.done(recorder.read(request)),
+                LoadCalls::metrics));
+    service.unary(
+        EVENTS,
+        (request, call) ->
+            survey.askAll(
+                keyspace,
+                request,
+                call,
+                reply -> reply.done(recorder.events().read(request)),
+                all -> {
+                  var parts = all.answers().stream().map(MemberAnswers.Answered::answer).toList();
+                  return EventRing.ofCluster(request, parts).addAllSilent(all.silent()).build();
+                }));
+  }
+
+  private static MetricsResponse metrics(MemberAnswers<MetricsResponse> all) {
+    var parts = all.answers().stream().map(LoadCalls::named).toList();
+    return LoadSums.ofCluster(parts).addAllSilent(all.silent()).build();
+  }
+
+  private static MetricsResponse named(MemberAnswers.Answered<MetricsResponse> part) {
+    var named = part.answer().toBuilder();
+    named.getMembersBuilderList().forEach(member -> member.setName(part.name()));
+    return named.build();
+  }
+}

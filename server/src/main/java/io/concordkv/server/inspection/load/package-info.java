@@ -1,0 +1,6 @@
+/// The recent past of a member and its calls: load, events, slow requests and hot keys. All of it
+/// is in bounded rings in memory, and ends with the process.
+@NullMarked
+package io.concordkv.server.inspection.load;
+
+import org.jspecify.annotations.NullMarked;
