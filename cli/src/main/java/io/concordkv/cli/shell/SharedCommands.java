@@ -15,6 +15,7 @@ import io.concordkv.cli.lock.ElectCommand;
 import io.concordkv.cli.lock.LockCommand;
 import io.concordkv.cli.maintenance.AlarmCommand;
 import io.concordkv.cli.maintenance.DefragCommand;
+import io.concordkv.cli.maintenance.DoctorCommand;
 import io.concordkv.cli.maintenance.DowngradeCommand;
 import io.concordkv.cli.maintenance.EndpointCommand;
 import io.concordkv.cli.maintenance.SnapshotCommand;
@@ -42,6 +43,7 @@ public final class SharedCommands {
                 new EndpointCommand(),
                 new DefragCommand(),
                 new AlarmCommand(),
+                new DoctorCommand(),
                 new DowngradeCommand(),
                 new SnapshotCommand(),
                 new KeyspaceCommand(),

@@ -69,5 +69,9 @@ interface DescriptionCases extends InspectedCluster {
     assertThat(diagnosis.getToleratedFailures()).isOne();
     assertThat(diagnosis.getFindingsList())
         .noneMatch(finding -> finding.getKind().equals("open-to-web-pages"));
+    assertThat(concord("doctor").out()).containsPattern("(?s)^[A-Z][a-z ]+: .* leader ");
+    assertThat(concord("doctor", "-w", "json").out())
+        .startsWith("{\"health\":\"")
+        .contains("\"tolerated_failures\":1");
   }
 }

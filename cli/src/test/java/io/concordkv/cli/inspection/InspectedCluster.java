@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /// The cluster of [InspectionIT], for the cases of each subject.
-interface InspectedCluster {
+public interface InspectedCluster {
   RunningCluster running();
 
   /// A client of the default keyspace at all members.

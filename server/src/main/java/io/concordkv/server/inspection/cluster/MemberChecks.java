@@ -29,8 +29,10 @@ final class MemberChecks {
   /// The limit of the shipped alert rule.
   static final long SLOW_SYNC_MICROS = 500_000;
 
-  /// With fewer syncs, one slow one would be the 99th percentile.
-  static final long LEAST_SYNCS = 100;
+  /// With fewer syncs, only one that takes [#STALLED_SYNC_MICROS] is a finding.
+  static final long LEAST_SYNCS = 20;
+
+  static final long STALLED_SYNC_MICROS = 2_000_000;
 
   /// The space for the log. A member also keeps up to [#COMPACTION_BYTES] for compactions.
   static final long LOW_DISK_BYTES = 512 << 20;
@@ -65,13 +67,16 @@ final class MemberChecks {
   static Stream<Finding.Builder> slowDisk(ClusterFacts facts) {
     return facts
         .reporting()
-        .filter(member -> member.getReport().getLogSyncs() >= LEAST_SYNCS)
-        .filter(member -> member.getReport().getLogSyncP99Micros() > SLOW_SYNC_MICROS)
+        .filter(member ->
+            member.getReport().getLogSyncP99Micros()
+                > (member.getReport().getLogSyncs() >= LEAST_SYNCS
+                    ? SLOW_SYNC_MICROS
+                    : STALLED_SYNC_MICROS))
         .map(member ->
             finding("slow-disk", WARNING, "The disk of %s is slow".formatted(member.getName()))
                 .setMember(member.getId())
                 .setCause(
-                    "One of 100 recent syncs of its log took %d ms or more. Writes wait for such syncs."
+                    "The 99th percentile of its recent log syncs is %d ms. Writes wait for such syncs."
                         .formatted(member.getReport().getLogSyncP99Micros() / 1000))
                 .setRemedy(
                     "Keep other programs off its disk, or move its data directory to a faster one."));
