@@ -51,8 +51,8 @@ import java.util.function.Consumer;
 ///
 /// Each keyspace has a shard with revisions, leases, watches, users and alarms of its own.
 ///
-/// Life: [HostedShards] creates the shard on the loop, and calls [#sweep] several times a second.
-/// At the end it calls [#stop], closes the replica, and then calls [#close].
+/// Life: the node creates the shard on the loop, and [HostedShards] calls [#sweep] several times a
+/// second. At the end, the node calls [#stop], closes the replica, and then calls [#close].
 ///
 /// Invariants:
 /// - Any thread may call the request methods. They return at once. Replies run on the loop and must
@@ -247,8 +247,13 @@ public final class HostedShard implements EtcdStore {
   /// its application here. On the loop.
   public void submit(
       Command.TableChange command, Runnable settled, Consumer<ConcordException> failed) {
-    levels.await(
-        command.kind().feature(), () -> context.writes().submit(command, settled, failed), failed);
+    var feature = command.kind().feature();
+    Runnable send = () -> context.writes().submit(command, settled, failed);
+    if (stateMachine().tables().uses(feature)) {
+      send.run();
+    } else {
+      levels.await(feature, send, failed);
+    }
   }
 
   /// The steps of transactions that this node proposes as the leader. On the loop.

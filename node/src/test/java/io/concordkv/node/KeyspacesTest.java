@@ -19,6 +19,7 @@ import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.command.Command;
 import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.raft.Role;
 import java.nio.ByteBuffer;
@@ -405,6 +406,23 @@ final class KeyspacesTest {
     nodes.kill("n2");
     change(
         reply -> nodes.one("n0").node().keyspaces().create("b", KeyspaceSettings.DEFAULT, reply));
+  }
+
+  @Test
+  void a_command_for_a_table_waits_until_all_members_know_its_feature() {
+    nodes.kill("n2");
+    var shard = nodes.one("n0").node().defaultShard();
+    var update =
+        ShardMap.EMPTY.create("a", KeyspaceSettings.DEFAULT, List.of(nodes.one("n0").node().id()));
+    Consumer<Reply<ShardMap>> submit =
+        reply ->
+            shard.submit(
+                new Command.UpdateShardMap(update),
+                () -> reply.done(shard.stateMachine().shardMap()),
+                reply::failed);
+    refused(ErrorCode.MEMBERS_TOO_OLD, submit);
+    nodes.start("n2");
+    assertThat(change(submit).keyspace("a")).isNotNull();
   }
 
   @Test

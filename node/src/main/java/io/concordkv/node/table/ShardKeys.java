@@ -22,8 +22,7 @@ public final class ShardKeys {
   private static final int MEMBERS = 4;
   private static final int SHARD = 6;
 
-  public static final Bytes APPLIED =
-      new ByteWriter().u8(SHARD).u32(0).raw(Bytes.of("applied")).finish();
+  public static final Bytes APPLIED = named("applied").finish();
   public static final KeyRange ALL_MEMBERS =
       KeyRange.prefix(new ByteWriter().u8(MEMBERS).u32(0).finish());
 
@@ -34,31 +33,32 @@ public final class ShardKeys {
       new KeyRange(new ByteWriter().u8(MEMBERS).finish(), new ByteWriter().u8(SHARD + 1).finish());
 
   /// The ids of removed members, which are never reused.
-  public static final KeyRange ALL_REMOVED =
-      KeyRange.prefix(new ByteWriter().u8(SHARD).u32(0).raw(Bytes.of("removed/")).finish());
+  public static final KeyRange ALL_REMOVED = KeyRange.prefix(named("removed/").finish());
 
   /// The value of a removed id that is still needed.
   static final Bytes NEEDED = new ByteWriter().u8(0).finish();
 
   public static final Bytes RELEASED = new ByteWriter().u8(1).finish();
 
-  static final KeyRange ALL_ALARMS =
-      KeyRange.prefix(new ByteWriter().u8(SHARD).u32(0).raw(Bytes.of("alarm/")).finish());
+  static final KeyRange ALL_ALARMS = KeyRange.prefix(named("alarm/").finish());
 
-  static final Bytes DOWNGRADE =
-      new ByteWriter().u8(SHARD).u32(0).raw(Bytes.of("downgrade")).finish();
+  static final Bytes DOWNGRADE = named("downgrade").finish();
 
   static final Bytes ALARM_ACTIVE = new ByteWriter().u8(1).finish();
 
   public static final KeyRange SHARD_MAP = KeyRange.prefix(ShardMap.keyPrefix());
 
-  static final KeyRange ALL_LEASE_TIMES =
-      KeyRange.prefix(new ByteWriter().u8(SHARD).u32(0).raw(Bytes.of("lease/")).finish());
+  static final KeyRange ALL_LEASE_TIMES = KeyRange.prefix(named("lease/").finish());
 
   private ShardKeys() {}
 
+  /// The beginning of the keys of a table. No `name` is a prefix of another one.
+  static ByteWriter named(String name) {
+    return new ByteWriter().u8(SHARD).u32(0).raw(Bytes.of(name));
+  }
+
   static Bytes leaseTime(long lease) {
-    return new ByteWriter().u8(SHARD).u32(0).raw(Bytes.of("lease/")).u64(lease).finish();
+    return named("lease/").u64(lease).finish();
   }
 
   static long leaseOfTime(Bytes key) {
@@ -66,13 +66,7 @@ public final class ShardKeys {
   }
 
   static Bytes alarm(Alarm alarm) {
-    return new ByteWriter()
-        .u8(SHARD)
-        .u32(0)
-        .raw(Bytes.of("alarm/"))
-        .u32(alarm.type())
-        .u64(alarm.member())
-        .finish();
+    return named("alarm/").u32(alarm.type()).u64(alarm.member()).finish();
   }
 
   static Alarm alarm(Bytes key) {
@@ -82,7 +76,7 @@ public final class ShardKeys {
   }
 
   static Bytes removed(long id) {
-    return new ByteWriter().u8(SHARD).u32(0).raw(Bytes.of("removed/")).u64(id).finish();
+    return named("removed/").u64(id).finish();
   }
 
   public static long removedId(Bytes key) {

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.node.protocol;
+
+import org.jspecify.annotations.NullMarked;
