@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// Measures transactions over two keyspaces on three nodes, and prints each figure beside its goal.
+/// Measures transactions over two keyspaces on three nodes.
 ///
 /// Environment variables: SECONDS_PER (5 seconds for each figure), PREPARE (15 seconds of load
 /// before, so that the JVM compiles the hot code), BENCH_DIR.
@@ -74,8 +74,7 @@ public final class TransactionsBench {
     var commit = ClosedLoop.joined(commits);
     print(
         "two idle shards",
-        "at most 2.5 times a put",
-        "%.2f times (p50 %.2f ms, a put %.2f ms)"
+        "%.2f times a put (p50 %.2f ms, a put %.2f ms)"
             .formatted(commit.millis(0.5) / put.millis(0.5), commit.millis(0.5), put.millis(0.5)));
   }
 
@@ -84,8 +83,7 @@ public final class TransactionsBench {
     var two = ClosedLoop.run(100, seconds, client -> calls.commit(client, Priority.NORMAL, TWO));
     print(
         "100 clients, no conflicts",
-        "at least 25 % of one shard",
-        "%.0f %% (%,.0f/s, one shard %,.0f/s)"
+        "%.0f %% of one shard (%,.0f/s, one shard %,.0f/s)"
             .formatted(100 * two.rate() / one.rate(), two.rate(), one.rate()));
   }
 
@@ -94,7 +92,6 @@ public final class TransactionsBench {
       var hot = ClosedLoop.run(clients, seconds, calls::increment);
       print(
           "one hot pair, clients: " + clients,
-          "at least 200/s, within 2 s",
           "%,.0f/s, slowest %,.0f ms".formatted(hot.rate(), hot.millis(1)));
     }
   }
@@ -129,7 +126,6 @@ public final class TransactionsBench {
     }
     print(
         "deadlock a, b and b, a",
-        "one ends within 100 ms",
         "slowest of %d %.0f ms".formatted(DEADLOCKS, slowest));
     IO.println("  " + reason);
   }
@@ -156,7 +152,6 @@ public final class TransactionsBench {
     var lows = new ClosedLoop(low.stream().sorted().toList(), all.seconds());
     print(
         "600 clients, p99 of HIGH and LOW",
-        "at most 0.33",
         "%.2f (%,.0f and %,.0f ms; LOW: %,.0f/s of %,.0f/s)"
             .formatted(
                 highs.millis(0.99) / lows.millis(0.99),
@@ -179,7 +174,7 @@ public final class TransactionsBench {
         });
   }
 
-  private static void print(String what, String goal, String text) {
-    System.out.printf(Locale.ROOT, "%-34s %-28s %s%n", what, goal, text);
+  private static void print(String what, String text) {
+    System.out.printf(Locale.ROOT, "%-34s %s%n", what, text);
   }
 }

@@ -5,16 +5,14 @@ import io.concordkv.node.auth.Principal;
 /// A command with every value that is decided before the proposal.
 ///
 /// @param group the group of the shard
-/// @param shardEpoch version of the shard map at the proposer; 0 until keyspaces are sharded
+/// @param shardEpoch reserved, always 0
 /// @param principal the authenticated user; empty: none, or the cluster itself if `authRevision` is
 ///   1
 /// @param authRevision revision of the users and roles at which the identity was proved; 0: no user
 /// @param proposedAtMillis wall clock of the proposer; for diagnosis, never for a decision
 /// @param mainRevision the revision to use; 0: the next one at the time of application
-/// @param authorityTerm term of the authority that assigned `mainRevision`; 0 until keyspaces are
-///   sharded
-/// @param resolvedRevision revision below which no transaction is open; 0 until keyspaces are
-///   sharded
+/// @param authorityTerm reserved, always 0
+/// @param resolvedRevision reserved, always 0
 public record CommandEnvelope(
     long group,
     long shardEpoch,
