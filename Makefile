@@ -108,9 +108,10 @@ clean-data: ## stop the cluster, and delete its data and that of the single node
 ##@ Test
 
 # Failsafe takes the summary of an earlier run as its own if a module has no test to run.
-test: ## run the tests of all features, in less than 15 minutes
+# Two modules are built at a time: one uses the processors while the other one compiles or waits.
+test: ## run the tests of all features, in less than 10 minutes
 	@rm -rf */target/*-reports
-	@$(maven) verify
+	@$(maven) -T 2 verify
 
 # The tests of `stress` are in the packages of the classes that they test.
 folder = $(if $(filter stress,$(MODULE)),**/*Stress,io/concordkv/$(MODULE)/**/)

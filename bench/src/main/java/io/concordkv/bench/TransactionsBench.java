@@ -124,9 +124,7 @@ public final class TransactionsBench {
       reason = String.valueOf(failures.element().getStatus().getDescription());
       calls.release(0, first, second);
     }
-    print(
-        "deadlock a, b and b, a",
-        "slowest of %d %.0f ms".formatted(DEADLOCKS, slowest));
+    print("deadlock a, b and b, a", "slowest of %d %.0f ms".formatted(DEADLOCKS, slowest));
     IO.println("  " + reason);
   }
 

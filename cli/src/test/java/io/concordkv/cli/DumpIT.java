@@ -189,6 +189,7 @@ final class DumpIT {
     return line.replaceFirst("( revision=.*)? state=.*", "");
   }
 
+  @Tag("long")
   @Test
   void revisions_are_known_after_the_log_was_truncated() {
     try (var cluster =

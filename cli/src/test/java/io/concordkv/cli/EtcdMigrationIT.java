@@ -197,6 +197,7 @@ final class EtcdMigrationIT {
     assertThat(into.lease().timeToLive(longLease, false).getTTL()).isBetween(3500L, 3600L);
   }
 
+  @Tag("long")
   @Test
   void a_stopped_run_is_continued_even_if_the_source_has_compacted_its_changes() {
     fill(1_000, 10);
@@ -220,6 +221,7 @@ final class EtcdMigrationIT {
     assertEqual();
   }
 
+  @Tag("long")
   @Test
   void a_target_without_authentication_is_not_called_safe_if_the_source_has_it() {
     var _ = from.kv().put("a/1", "1");

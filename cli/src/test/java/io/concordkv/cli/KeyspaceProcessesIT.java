@@ -97,6 +97,7 @@ final class KeyspaceProcessesIT {
   }
 
   /// The new replica is first empty, and then a learner. Clients of its member notice neither.
+  @Tag("long")
   @Test
   void a_member_serves_a_keyspace_while_its_replica_arrives() {
     create("moved", 2);

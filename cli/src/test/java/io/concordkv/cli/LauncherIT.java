@@ -38,7 +38,7 @@ final class LauncherIT {
 
   @Test
   void concord_lists_its_commands() {
-    var said = run(Map.of("CONCORD_CACHE", "off"), "concord", "--help");
+    var said = run(Map.of(), "concord", "--help");
     assertThat(said.succeeded()).contains("put", "lease", "move-leader", "concord server");
     assertThat(run(Map.of("CONCORD_CACHE", "off"), "concord", "help", "exit-codes").succeeded())
         .contains(" 128  an argument is missing");
@@ -65,8 +65,19 @@ final class LauncherIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "C", "POSIX", "C.UTF-8", "en_US.UTF-8", "de_DE.ISO-8859-1", "none"})
+  @ValueSource(strings = {"", "de_DE.ISO-8859-1"})
   void file_names_need_no_locale(String locale, @TempDir Path directory) {
+    checkFileName(locale, directory);
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @ValueSource(strings = {"C", "POSIX", "C.UTF-8", "en_US.UTF-8", "none"})
+  void file_names_work_in_more_locales(String locale, @TempDir Path directory) {
+    checkFileName(locale, directory);
+  }
+
+  private static void checkFileName(String locale, Path directory) {
     var script =
         """
         file=$1/$(printf 'gr\\303\\266\\303\\237e 1')
@@ -156,6 +167,7 @@ final class LauncherIT {
     assertThat(home).as("a run leaves nothing behind").isEmptyDirectory();
   }
 
+  @Tag("long")
   @Test
   void a_damaged_start_up_cache_is_ignored(@TempDir Path directory) throws IOException {
     var concord = copy(directory);

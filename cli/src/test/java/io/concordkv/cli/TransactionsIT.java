@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -97,6 +98,7 @@ final class TransactionsIT {
         () -> run("transaction list").isEmpty());
   }
 
+  @Tag("long")
   @Test
   void writers_do_not_starve_a_transaction_that_scans_several_ranges() throws InterruptedException {
     var keyspaces = List.of("scanned-1", "scanned-2");

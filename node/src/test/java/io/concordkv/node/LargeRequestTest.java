@@ -51,6 +51,7 @@ final class LargeRequestTest {
             refused -> assertThat(refused.code()).isEqualTo(ErrorCode.REQUEST_TOO_LARGE));
   }
 
+  @Tag("long")
   @Test
   void members_with_smaller_limits_store_the_largest_request_and_read_it_again() {
     restart("n0", LARGE);

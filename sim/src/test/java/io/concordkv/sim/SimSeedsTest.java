@@ -25,7 +25,7 @@ class SimSeedsTest {
   private static final Duration CHAOS = Duration.ofSeconds(20);
 
   /// Simulated time of a run that is not a long test.
-  private static final Duration SHORT = Duration.ofSeconds(10);
+  private static final Duration SHORT = Duration.ofSeconds(3);
 
   /// The runs of three nodes, which several tests look at.
   private static final Map<Long, SimReport> OF_THREE = new ConcurrentHashMap<>();
@@ -106,6 +106,7 @@ class SimSeedsTest {
     assertThat(elections).isGreaterThan(5);
   }
 
+  @Tag("long")
   @Test
   void members_are_removed_in_some_of_the_first_seeds() {
     var marks = new TreeSet<String>();

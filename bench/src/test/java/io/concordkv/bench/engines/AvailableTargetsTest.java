@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -55,6 +56,7 @@ class AvailableTargetsTest {
         .map(TargetFactory::name);
   }
 
+  @Tag("long")
   @ParameterizedTest
   @MethodSource("namesOfThoseThatSync")
   void several_threads_write_with_syncs(String name) throws InterruptedException {

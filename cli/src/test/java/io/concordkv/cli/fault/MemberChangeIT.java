@@ -104,6 +104,7 @@ final class MemberChangeIT {
         });
   }
 
+  @Tag("long")
   @Test
   void a_learner_serves_local_requests_and_is_promoted() {
     try (var cluster = ProcessCluster.start("learner", 1, 2);

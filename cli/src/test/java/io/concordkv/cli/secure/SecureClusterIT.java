@@ -14,8 +14,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// Servers with TLS for clients and between members.
 final class SecureClusterIT {
@@ -58,9 +56,18 @@ final class SecureClusterIT {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"tcp", "grpc"})
-  void a_member_joins_over_tls(String transport) {
+  @Test
+  void a_member_joins_over_tls() {
+    join("tcp");
+  }
+
+  @Tag("long")
+  @Test
+  void a_member_joins_over_grpc_with_tls() {
+    join("grpc");
+  }
+
+  private void join(String transport) {
     try (var cluster = new SecureCluster(directory, 2, "--peer-transport=" + transport)) {
       cluster.start(0, cluster.members(1), "new");
       cluster.server(0).awaitReady(ProcessCluster.READY);

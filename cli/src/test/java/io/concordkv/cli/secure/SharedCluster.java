@@ -54,7 +54,8 @@ final class SharedCluster implements BeforeAllCallback, AfterAllCallback {
       var name = "shared-" + ProcessHandle.current().pid();
       var directory = Path.of("target", "clusters", name).toAbsolutePath();
       ProcessCluster.delete(directory);
-      var cluster = new SecureCluster(Files.createDirectories(directory), SIZE, true);
+      var cluster =
+          new SecureCluster(Files.createDirectories(directory), SIZE, true, "--bcrypt-cost=4");
       for (int i = 0; i < SIZE; i++) {
         cluster.start(i, cluster.members(SIZE), "new");
       }
