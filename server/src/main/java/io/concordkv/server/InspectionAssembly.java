@@ -8,6 +8,7 @@ import io.concordkv.server.inspection.cluster.DescriptionCalls;
 import io.concordkv.server.inspection.cluster.LocalReport;
 import io.concordkv.server.inspection.cluster.OwnCertificates;
 import io.concordkv.server.inspection.cluster.SessionCalls;
+import io.concordkv.server.inspection.keys.BrowseCalls;
 import io.concordkv.server.inspection.load.HotspotCalls;
 import io.concordkv.server.inspection.load.Hotspots;
 import io.concordkv.server.inspection.load.LoadCalls;
@@ -37,6 +38,7 @@ final class InspectionAssembly {
     var survey = new MemberSurvey(node.id(), others.members(), questions, keyspaces::map);
     var subjects = new ArrayList<InspectionCalls>();
     subjects.add(new SessionCalls(node, audit == null ? List.of() : List.of("audit")));
+    subjects.add(new BrowseCalls());
     subjects.add(new DescriptionCalls(node, survey, localReport(node, config, load)));
     subjects.add(new LoadCalls(survey, load));
     subjects.add(new HotspotCalls(survey, hotspots, config.slowCalls()));

@@ -22,7 +22,9 @@ import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.v1.CommitRequest;
+import io.concordkv.proto.v1.KeyHistoryRequest;
 import io.concordkv.proto.v1.KeyRange;
+import io.concordkv.proto.v1.ListKeysRequest;
 import io.concordkv.proto.v1.LockRequest;
 import io.concordkv.proto.v1.MetricsRequest;
 import io.concordkv.proto.v1.ReadRequest;
@@ -146,6 +148,12 @@ final class WorstCalls {
               unread(30, SmallMembers.FITTING.toBuilder()),
               unread(0, everything().setLimit(1).setSortTarget(RangeRequest.SortTarget.VALUE)),
               unread(300, RangeRequest.newBuilder().setKey(SmallMembers.LARGE_KEY)));
+      case "Inspection/ListKeys" ->
+          List.of(
+              unread(300, ListKeysRequest.newBuilder()),
+              unread(300, ListKeysRequest.newBuilder().setSeparator(text("/"))));
+      case "Inspection/KeyHistory" ->
+          List.of(unread(300, KeyHistoryRequest.newBuilder().setKey(SmallMembers.LARGE_KEY)));
       case "KV/Put" -> List.of(unread(100, put("again").setPrevKv(true)));
       case "KV/DeleteRange" ->
           List.of(

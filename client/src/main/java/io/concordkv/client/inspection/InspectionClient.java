@@ -11,6 +11,10 @@ import io.concordkv.proto.v1.EventsResponse;
 import io.concordkv.proto.v1.HotKeysRequest;
 import io.concordkv.proto.v1.HotKeysResponse;
 import io.concordkv.proto.v1.InspectionGrpc;
+import io.concordkv.proto.v1.KeyHistoryRequest;
+import io.concordkv.proto.v1.KeyHistoryResponse;
+import io.concordkv.proto.v1.ListKeysRequest;
+import io.concordkv.proto.v1.ListKeysResponse;
 import io.concordkv.proto.v1.MetricsRequest;
 import io.concordkv.proto.v1.MetricsResponse;
 import io.concordkv.proto.v1.SlowRequestsRequest;
@@ -38,6 +42,17 @@ public final class InspectionClient {
   public DescribeSessionResponse session() {
     return read(
         InspectionGrpc.getDescribeSessionMethod(), DescribeSessionRequest.getDefaultInstance());
+  }
+
+  /// A page of the folders and keys below a prefix. It needs the permission to read all of them,
+  /// and a quorum unless it is serializable.
+  public ListKeysResponse listKeys(ListKeysRequest request) {
+    return read(InspectionGrpc.getListKeysMethod(), request);
+  }
+
+  /// A page of the versions of a key, under the rules of [#listKeys].
+  public KeyHistoryResponse keyHistory(KeyHistoryRequest request) {
+    return read(InspectionGrpc.getKeyHistoryMethod(), request);
   }
 
   /// The members, and a page of the shards. It needs the root of the default keyspace.

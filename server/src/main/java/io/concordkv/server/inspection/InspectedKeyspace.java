@@ -7,6 +7,7 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.sharded.ShardedKvService;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -16,10 +17,15 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param name `default`, the name of another keyspace, or a [ShardName]
 /// @param replica its replica on this member; null for a whole sharded keyspace
+/// @param sharded reads the keys of all shards; null unless it is a whole sharded keyspace
 /// @param memory the accounts for its calls
 /// @param streams its open streams, which end when it stops
 public record InspectedKeyspace(
-    String name, @Nullable HostedShard replica, KeyspaceMemory memory, OpenStreams streams) {
+    String name,
+    @Nullable HostedShard replica,
+    @Nullable ShardedKvService sharded,
+    KeyspaceMemory memory,
+    OpenStreams streams) {
   /// The name of the keyspace, also if the call has selected one of its shards.
   public String keyspace() {
     return ShardName.parse(name).keyspace();

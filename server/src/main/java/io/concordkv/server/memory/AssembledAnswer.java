@@ -11,6 +11,7 @@ import io.concordkv.node.requests.AnswerMemory;
 import io.concordkv.proto.etcdserverpb.DeleteRangeResponse;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
+import io.concordkv.proto.v1.ListKeysResponse;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Attributes;
 import io.grpc.Status;
@@ -135,6 +136,7 @@ public final class AssembledAnswer implements AutoCloseable {
   private static int pairs(Object answer) {
     return switch (answer) {
       case RangeResponse range -> range.getKvsCount();
+      case ListKeysResponse listing -> listing.getRowsCount();
       case DeleteRangeResponse deleted -> deleted.getPrevKvsCount();
       case TxnResponse txn ->
           txn.getResponsesList().stream().mapToInt(each -> pairs(each.getResponseRange())).sum();

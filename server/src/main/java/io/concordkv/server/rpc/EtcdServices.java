@@ -187,7 +187,7 @@ public final class EtcdServices implements KeyspaceStreams {
                 .bind(service(StoreGrpc.SERVICE_NAME)),
             inspection.service(
                 inspections(InspectionGrpc.SERVICE_NAME),
-                new InspectedKeyspace(name, store, memory.ofOperators(), streams)),
+                new InspectedKeyspace(name, store, null, memory.ofOperators(), streams)),
             new HealthService(streams, new StoreHealth(store))
                 .bind(inspections(HealthGrpc.SERVICE_NAME)));
     var own = Stream.of(data, etcd, others.apply(this)).flatMap(List::stream).toList();

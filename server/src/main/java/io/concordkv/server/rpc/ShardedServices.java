@@ -65,10 +65,10 @@ public final class ShardedServices implements KeyspaceStreams {
     this.process = process;
     this.memory = memory;
     this.limits = limits;
+    var keys = new ShardedKvService(rules, calls, limits, streams, memory);
     var own =
         List.of(
-            new ShardedKvService(rules, calls, limits, streams, memory)
-                .bind(service(KVGrpc.SERVICE_NAME)),
+            keys.bind(service(KVGrpc.SERVICE_NAME)),
             service(WatchGrpc.SERVICE_NAME).stream(
                     EtcdMethods.WATCH,
                     (call, headers) ->
@@ -80,7 +80,7 @@ public final class ShardedServices implements KeyspaceStreams {
             new ShardedMaintenance(rules, calls).bind(service(MaintenanceGrpc.SERVICE_NAME)),
             inspection.service(
                 service(InspectionGrpc.SERVICE_NAME, memory.ofOperators()),
-                new InspectedKeyspace(name, null, memory.ofOperators(), streams)),
+                new InspectedKeyspace(name, null, keys, memory.ofOperators(), streams)),
             EtcdServices.named(HealthGrpc.SERVICE_NAME, defaults));
     // The guard adds the logins.
     definitions = ScopedServices.complete(own, defaults).stream().map(guard).toList();

@@ -3,9 +3,11 @@ package io.concordkv.server.sharded;
 import com.google.protobuf.ByteString;
 import io.concordkv.mvcc.browse.BrowseQuery;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
+import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.KeyRow;
 import io.concordkv.proto.v1.ListKeysRequest;
 import io.concordkv.proto.v1.ListKeysResponse;
+import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.wire.BrowseMessages;
 import io.grpc.StatusException;
 import java.util.ArrayList;
@@ -61,6 +63,21 @@ final class MergedListing {
     this.shards = shards;
     this.request = request;
     start = request.getStart();
+  }
+
+  /// Reads the listing. All answers of the shards count in `memory` until the call ends.
+  static ListKeysResponse read(
+      ShardRequests requests, List<Long> shards, ListKeysRequest request, AssembledAnswer memory)
+      throws StatusException {
+    Shards calls =
+        (some, page) -> requests.all(some, InspectionGrpc.getListKeysMethod(), page, memory);
+    while (true) {
+      try {
+        return new MergedListing(calls, shards, request).read();
+      } catch (StatusException e) {
+        memory.awaitRetry(e.getStatus());
+      }
+    }
   }
 
   ListKeysResponse read() throws StatusException {

@@ -8,6 +8,9 @@ import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
+import io.concordkv.proto.v1.KeyHistoryRequest;
+import io.concordkv.proto.v1.ListKeysRequest;
+import io.concordkv.server.wire.BrowseMessages;
 import io.concordkv.server.wire.KvRequests;
 import io.concordkv.server.wire.WatchMessages;
 import java.util.ArrayList;
@@ -31,6 +34,8 @@ public final class RequestSpans {
       case PutRequest put -> add(put.getKey(), ByteString.EMPTY);
       case RangeRequest range -> add(range.getKey(), range.getRangeEnd());
       case DeleteRangeRequest delete -> add(delete.getKey(), delete.getRangeEnd());
+      case ListKeysRequest listing -> spans.add(BrowseMessages.span(listing));
+      case KeyHistoryRequest history -> add(history.getKey(), ByteString.EMPTY);
       case TxnRequest txn -> {
         txn.getCompareList().forEach(each -> add(each.getKey(), each.getRangeEnd()));
         txn.getSuccessList().forEach(this::addOperation);

@@ -14,6 +14,11 @@ import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.etcdserverpb.RangeStreamResponse;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
+import io.concordkv.proto.v1.InspectionGrpc;
+import io.concordkv.proto.v1.KeyHistoryRequest;
+import io.concordkv.proto.v1.KeyHistoryResponse;
+import io.concordkv.proto.v1.ListKeysRequest;
+import io.concordkv.proto.v1.ListKeysResponse;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.PacedCall;
 import io.concordkv.server.call.ReceivedMessage;
@@ -23,6 +28,7 @@ import io.concordkv.server.local.OneAnswer;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.spec.EtcdMethods;
+import io.concordkv.server.wire.BrowseMessages;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.KvRequests;
 import io.concordkv.server.wire.RequestChecks;
@@ -90,6 +96,23 @@ public final class ShardedKvService {
       ShardedRules.check(request);
       work(call, (requests, memory) -> MergedRange.read(requests, shards, request, memory));
     }
+  }
+
+  /// Serves `Inspection/ListKeys`.
+  public void listKeys(ListKeysRequest request, UnaryCall<ListKeysResponse> call) {
+    var shards = rules.shards(BrowseMessages.query(request).span());
+    if (shards.size() == 1) {
+      pass(shards.getFirst(), InspectionGrpc.getListKeysMethod(), request, call);
+    } else {
+      ShardedRules.check(RangeRequest.newBuilder().setRevision(request.getRevision()).build());
+      work(call, (requests, memory) -> MergedListing.read(requests, shards, request, memory));
+    }
+  }
+
+  /// Serves `Inspection/KeyHistory`.
+  public void keyHistory(KeyHistoryRequest request, UnaryCall<KeyHistoryResponse> call) {
+    var shards = rules.shards(BrowseMessages.query(request).span());
+    pass(shards.getFirst(), InspectionGrpc.getKeyHistoryMethod(), request, call);
   }
 
   private void put(PutRequest request, UnaryCall<PutResponse> call) {

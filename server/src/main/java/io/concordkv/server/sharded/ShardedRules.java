@@ -52,7 +52,7 @@ public final class ShardedRules {
     return shards(KvRequests.span(key, end));
   }
 
-  private List<Long> shards(Span span) {
+  List<Long> shards(Span span) {
     var found = router.shards(span);
     return found.isEmpty()
         ? List.of(router.all().getFirst().id())

@@ -1,0 +1,69 @@
+package io.concordkv.server.inspection.keys;
+
+import static io.concordkv.server.auth.CallPermission.CONTENT;
+import static io.concordkv.server.spec.MethodTrait.RESERVES_ANSWER;
+import static io.concordkv.server.spec.ServingMembers.WITH_DATA;
+
+import io.concordkv.mvcc.browse.BrowsePage;
+import io.concordkv.node.EtcdStore;
+import io.concordkv.proto.v1.InspectionGrpc;
+import io.concordkv.proto.v1.KeyHistoryRequest;
+import io.concordkv.proto.v1.KeyHistoryResponse;
+import io.concordkv.proto.v1.ListKeysRequest;
+import io.concordkv.proto.v1.ListKeysResponse;
+import io.concordkv.server.call.ServiceBuilder;
+import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.inspection.InspectedKeyspace;
+import io.concordkv.server.inspection.InspectionCalls;
+import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.wire.AnswerHeaders;
+import io.concordkv.server.wire.BrowseMessages;
+import java.util.Objects;
+
+/// Serves `ListKeys` and `KeyHistory`. The node checks them as it checks the equal range.
+public final class BrowseCalls implements InspectionCalls {
+  private static final MethodSpec<ListKeysRequest, ListKeysResponse> LIST_KEYS =
+      MethodSpec.reads(InspectionGrpc.getListKeysMethod(), CONTENT)
+          .servedBy(WITH_DATA, ListKeysRequest::getSerializable)
+          .that(RESERVES_ANSWER)
+          .audits("prefix", "revision");
+
+  private static final MethodSpec<KeyHistoryRequest, KeyHistoryResponse> KEY_HISTORY =
+      MethodSpec.reads(InspectionGrpc.getKeyHistoryMethod(), CONTENT)
+          .servedBy(WITH_DATA, KeyHistoryRequest::getSerializable)
+          .that(RESERVES_ANSWER)
+          .audits("revision");
+
+  @Override
+  public void bind(ServiceBuilder service, InspectedKeyspace keyspace) {
+    var sharded = keyspace.sharded();
+    if (sharded != null) {
+      service.unary(LIST_KEYS, sharded::listKeys).unary(KEY_HISTORY, sharded::keyHistory);
+      return;
+    }
+    var store = Objects.requireNonNull(keyspace.replica());
+    service
+        .unary(LIST_KEYS, (request, call) -> listKeys(store, request, call))
+        .unary(KEY_HISTORY, (request, call) -> keyHistory(store, request, call));
+  }
+
+  private static void listKeys(
+      EtcdStore store, ListKeysRequest request, UnaryCall<ListKeysResponse> call) {
+    store.browse(
+        BrowseMessages.query(request),
+        request.getSerializable(),
+        call.reply(page ->
+            BrowseMessages.answer(
+                AnswerHeaders.of(page.header()), (BrowsePage.Listing) page.value())));
+  }
+
+  private static void keyHistory(
+      EtcdStore store, KeyHistoryRequest request, UnaryCall<KeyHistoryResponse> call) {
+    store.browse(
+        BrowseMessages.query(request),
+        request.getSerializable(),
+        call.reply(page ->
+            BrowseMessages.answer(
+                AnswerHeaders.of(page.header()), (BrowsePage.Versions) page.value())));
+  }
+}

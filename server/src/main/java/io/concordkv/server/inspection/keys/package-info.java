@@ -1,0 +1,5 @@
+/// The calls of `Inspection` that browse a keyspace: its folders and keys, and their versions.
+@NullMarked
+package io.concordkv.server.inspection.keys;
+
+import org.jspecify.annotations.NullMarked;
