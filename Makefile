@@ -61,8 +61,11 @@ $(jar): $(sources)
 cache := cli/target/concord.aot
 cache: $(cache) ## renew the start-up cache of the JVM after edits
 
-$(cache): $(jar)
+$(cache): $(jar) $(cache).key
 	@bin/start-up-cache
+
+# The cache that the tests make has no key.
+$(cache).key:
 
 dist: $(jar) ## pack the programs into target/concordkv-VERSION.tar.gz, which runs without this checkout
 	@packaging/dist.sh

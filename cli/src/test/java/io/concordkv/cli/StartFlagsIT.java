@@ -137,8 +137,8 @@ final class StartFlagsIT {
       try {
         Eventually.holds("the gateway listens", LIMIT, () -> gateway.output().contains("ready to"));
         var endpoint = "--endpoints=127.0.0.1:" + ports.get(0);
-        assertThat(ServerUnderTest.run("put", "a", "b", endpoint).succeeded()).contains("OK");
-        assertThat(ServerUnderTest.run("get", "a", endpoint).succeeded()).contains("b");
+        assertThat(LocalCommand.run("put", "a", "b", endpoint).succeeded()).contains("OK");
+        assertThat(LocalCommand.run("get", "a", endpoint).succeeded()).contains("b");
       } finally {
         gateway.kill();
       }

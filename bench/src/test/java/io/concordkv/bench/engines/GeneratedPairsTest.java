@@ -50,7 +50,7 @@ class GeneratedPairsTest {
       missing.add(pairs.missing(i).toUtf8());
     }
     assertThat(reshuffled).isEqualTo(shuffled).hasSize(count);
-    assertThat(missing).hasSize(count).doesNotContainAnyElementsOf(shuffled);
+    assertThat(missing).hasSize(count).noneMatch(shuffled::contains);
     assertThat(shuffled.first()).isEqualTo(pairs.ascending(0).toUtf8());
     assertThat(shuffled.last()).isEqualTo(pairs.ascending(count - 1).toUtf8());
   }

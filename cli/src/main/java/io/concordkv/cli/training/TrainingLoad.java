@@ -23,8 +23,9 @@ public final class TrainingLoad {
   /// Connections, each with one call at a time.
   private static final int CLIENTS = 50;
 
-  /// Calls in total. The optimizing compiler takes a method after some 5,000 calls.
-  private static final int CALLS = 60_000;
+  /// Calls in total. The optimizing compiler takes a method after some 5,000 calls. A short
+  /// training records only the classes.
+  private static final int CALLS = System.getenv("CONCORD_TRAIN_SHORT") == null ? 60_000 : 1_000;
 
   private static final int KEYS = 5_000;
   private static final int VALUE_BYTES = 256;

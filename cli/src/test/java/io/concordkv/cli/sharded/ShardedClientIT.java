@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Tag;
@@ -113,9 +114,9 @@ final class ShardedClientIT {
   void a_scan_returns_the_keys_of_all_shards_in_order() {
     try (var client = create("scanned", 0)) {
       var expected = new ArrayList<String>();
-      for (int i = 1000; i < 1700; i++) {
-        client.kv().put("app/" + i, "v");
-        expected.add("app/" + i);
+      IntStream.range(1000, 1700).forEach(i -> expected.add("app/" + i));
+      try (var threads = Executors.newFixedThreadPool(32)) {
+        expected.forEach(key -> threads.execute(() -> client.kv().put(key, "v")));
       }
       client.kv().put("other", "v");
       var scan = client.kv().scanPrefix("app/");

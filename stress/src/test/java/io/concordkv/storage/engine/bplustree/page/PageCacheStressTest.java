@@ -4,6 +4,7 @@ import io.concordkv.stress.Stress;
 import org.jetbrains.lincheck.datastructures.IntGen;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Param;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Each page contains its own unit and generation, so that the test detects a wrong page.
@@ -13,6 +14,7 @@ final class PageCacheStressTest {
       4 * (PAGE_BYTES + PageCache.OVERHEAD_BYTES + PageCache.CHUNK_BYTES);
   private static final int FAR = 100_000;
 
+  @Tag("long")
   @Test
   void the_cache_returns_correct_pages_within_its_limit() {
     Stress.stressTest(
