@@ -13,6 +13,7 @@ import io.concordkv.server.inspection.load.HotspotCalls;
 import io.concordkv.server.inspection.load.Hotspots;
 import io.concordkv.server.inspection.load.LoadCalls;
 import io.concordkv.server.inspection.load.LoadRecorder;
+import io.concordkv.server.inspection.transactions.OpenTransactionCalls;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.MemberQuestions;
 import java.net.InetSocketAddress;
@@ -37,6 +38,7 @@ final class InspectionAssembly {
     var questions = new MemberQuestions(others.channels(), others.clients());
     var survey = new MemberSurvey(node.id(), others.members(), questions, keyspaces::map);
     var subjects = new ArrayList<InspectionCalls>();
+    subjects.add(new OpenTransactionCalls(node.transactions(), keyspaces, survey));
     subjects.add(new SessionCalls(node, audit == null ? List.of() : List.of("audit")));
     subjects.add(new BrowseCalls());
     subjects.add(new DescriptionCalls(node, survey, localReport(node, config, load)));

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// Runs the cases of all subjects on one cluster of three members without authentication. Each
 /// subject is an interface with default test methods. A case uses keys and keyspaces of its own,
 /// and stops no member.
-class InspectionIT implements BrowsingCases, LoadCases, DescriptionCases {
+class InspectionIT implements BrowsingCases, LoadCases, DescriptionCases, TransactionCases {
   @RegisterExtension
   static final RunningCluster RUNNING =
       new RunningCluster("inspection", 3, "--cors=none", "--warning-unary-request-duration=1us");

@@ -228,6 +228,7 @@ final class WorstCalls {
                       .setPerm(Permission.newBuilder().setKey(LARGE))));
       case "Auth/RoleGet" ->
           List.of(unread(300, AuthRoleGetRequest.newBuilder().setRole(SmallMembers.ROLE)));
+      case "Inspection/ListOpenTransactions" -> List.of(unread(300, StatusRequest.newBuilder()));
       case "Auth/RoleList", "Auth/UserList", "Lease/LeaseLeases", "Maintenance/Snapshot" ->
           List.of(unread(300, StatusRequest.newBuilder()));
       case "Inspection/DescribeSession", "Inspection/Describe", "Inspection/Diagnose" ->

@@ -15,6 +15,8 @@ import io.concordkv.proto.v1.KeyHistoryRequest;
 import io.concordkv.proto.v1.KeyHistoryResponse;
 import io.concordkv.proto.v1.ListKeysRequest;
 import io.concordkv.proto.v1.ListKeysResponse;
+import io.concordkv.proto.v1.ListOpenTransactionsRequest;
+import io.concordkv.proto.v1.ListOpenTransactionsResponse;
 import io.concordkv.proto.v1.MetricsRequest;
 import io.concordkv.proto.v1.MetricsResponse;
 import io.concordkv.proto.v1.SlowRequestsRequest;
@@ -53,6 +55,13 @@ public final class InspectionClient {
   /// A page of the versions of a key, under the rules of [#listKeys].
   public KeyHistoryResponse keyHistory(KeyHistoryRequest request) {
     return read(InspectionGrpc.getKeyHistoryMethod(), request);
+  }
+
+  /// The transactions that hold locks in any shard. It needs the root of the default keyspace.
+  public ListOpenTransactionsResponse transactions() {
+    return read(
+        InspectionGrpc.getListOpenTransactionsMethod(),
+        ListOpenTransactionsRequest.getDefaultInstance());
   }
 
   /// The members, and a page of the shards. It needs the root of the default keyspace.

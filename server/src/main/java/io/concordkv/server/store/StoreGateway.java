@@ -290,18 +290,27 @@ public final class StoreGateway {
     transactions.list(
         replies.of(all -> {
           var response = ListTransactionsResponse.newBuilder();
-          for (var each : all) {
-            response.addTransactions(
-                OpenTransaction.newBuilder()
-                    .setId(each.name())
-                    .setRank(RankMessages.message(each.rank()))
-                    .setKeyspace(keyspaces.name(each.keyspace()))
-                    .setShard(each.shard())
-                    .addAllKeys(each.keys().stream().map(ByteStrings::of).toList())
-                    .setCoordinator(each.coordinator())
-                    .setAgeMillis(each.ageMillis()));
-          }
+          all.forEach(
+              each -> response.addTransactions(message(each, keyspaces, Integer.MAX_VALUE)));
           return response.build();
         }));
+  }
+
+  /// @param keyBytes longer keys are cut
+  public static OpenTransaction message(
+      io.concordkv.node.transaction.OpenTransaction open, HostedKeyspaces keyspaces, int keyBytes) {
+    return OpenTransaction.newBuilder()
+        .setId(open.name())
+        .setRank(RankMessages.message(open.rank()))
+        .setKeyspace(keyspaces.name(open.keyspace()))
+        .setShard(open.shard())
+        .addAllKeys(
+            open.keys().stream()
+                .map(ByteStrings::of)
+                .map(key -> key.substring(0, Math.min(key.size(), keyBytes)))
+                .toList())
+        .setCoordinator(open.coordinator())
+        .setAgeMillis(open.ageMillis())
+        .build();
   }
 }
