@@ -30,6 +30,16 @@ export function formatSize(bytes: Amount): string {
   return `${(amount >= 1000 ? grouped : threeDigits).format(amount)} ${units[unit]}`;
 }
 
+/** The bytes of `1000`, `1.5 GiB`, `512Mi` or `2 GB`, in any letter case; otherwise undefined. */
+export function parseSize(text: string): bigint | undefined {
+  const parts = /^(\d{1,18})(?:\.(\d{1,6}))?\s*(?:([kmgtp])(i?))?b?$/i.exec(text.trim());
+  if (!parts) return undefined;
+  const [, whole, fraction = "", letter, binary] = parts;
+  const unit = letter ? (binary ? 1024n : 1000n) ** BigInt("kmgtp".indexOf(letter.toLowerCase()) + 1) : 1n;
+  const bytes = (BigInt(whole + fraction) * unit) / 10n ** BigInt(fraction.length);
+  return bytes < 2n ** 63n && (letter || !fraction) ? bytes : undefined;
+}
+
 /** `250 µs`, `1.5 ms`, `12 s`, `3 min 5 s`, `2 h 10 min`, `4 d 1 h`. */
 export function formatDuration(millis: Amount): string {
   const amount = Number(millis);

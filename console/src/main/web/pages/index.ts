@@ -1,1 +1,3 @@
 // One line for each page: its module calls `registerPage`.
+import "./keyspaces";
+import "./transactions";

@@ -193,7 +193,15 @@ export function CommandLine({ text }: { text: string }) {
 }
 
 /** The `concord` command with these arguments, safely quoted. It adds the address, the user and the keyspace. */
-export function Command({ words, keyspace = selectedKeyspace() }: { words: Word[]; keyspace?: string }) {
+export function Command({
+  words,
+  input,
+  keyspace = selectedKeyspace(),
+}: {
+  words: Word[] /** The lines of its standard input. */;
+  input?: string[];
+  keyspace?: string;
+}) {
   const user = loginFor(keyspace)?.user;
   const usual = /^http:\/\/(127\.0\.0\.1|localhost):2379$/.test(location.origin);
   const text = shellCommand([
@@ -204,5 +212,5 @@ export function Command({ words, keyspace = selectedKeyspace() }: { words: Word[
     ...words,
   ]);
   if (text === undefined) return <p className="faint small">No equal command: a shell cannot pass a zero byte.</p>;
-  return <CommandLine text={text} />;
+  return <CommandLine text={input ? `printf '%s\\n' ${shellCommand(input)} | ${text}` : text} />;
 }
