@@ -4,5 +4,6 @@ export * from "./cluster";
 export type { Input, Method, RequestOf, ResponseOf } from "./codec";
 export * from "./errors";
 export * from "./hooks";
+export * from "./load";
 export * from "./observable";
 export * from "./session";

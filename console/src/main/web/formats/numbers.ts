@@ -13,7 +13,7 @@ export function formatCount(count: Amount): string {
 
 /** A rate or an estimate with three digits: `0.25`, `12.3`, `1.23K`. */
 export function formatCompact(amount: Amount): string {
-  return compact.format(amount);
+  return compact.format(amount >= 0.01 && amount < 1 ? Math.round(Number(amount) * 100) / 100 : amount);
 }
 
 /** A count with its noun: `1 key`, `2,000 keys`. */

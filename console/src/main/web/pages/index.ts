@@ -1,3 +1,4 @@
 // One line for each page: its module calls `registerPage`.
 import "./keyspaces";
 import "./transactions";
+import "./overview/OverviewPage";

@@ -1,14 +1,15 @@
 import { useState } from "react";
-import { asApiError, declinedLogins, logIn, loginFor, loginPrompt } from "../api";
+import { asApiError, declinedLogins, logIn, loginFor, loginPrompt, useSession } from "../api";
 import { escapeText } from "../formats";
 import { Button, Dialog, describeError, Field, Notice, TextInput } from "../ui";
+
+const NO_QUORUM =
+  "A login needs a quorum, and the cluster has none at present. Start the missing members, and try again.";
 
 function explain(cause: unknown): string {
   const error = asApiError(cause);
   if (error.message.startsWith("authentication failed")) return "The user or the password is wrong.";
-  if (error.transient && error.code !== "UNREACHABLE") {
-    return "A login needs a quorum, and the cluster has none at present. Start the missing members, and try again.";
-  }
+  if (error.transient && error.code !== "UNREACHABLE") return NO_QUORUM;
   return describeError(error);
 }
 
@@ -17,6 +18,7 @@ export function LoginDialog({ keyspace }: { keyspace: string }) {
   const [previous] = useState(() => loginFor(keyspace));
   const expired = previous !== undefined && !previous.token;
   const [user, setUser] = useState(expired ? previous.user : "");
+  const session = useSession();
   const [password, setPassword] = useState("");
   const [busy, setBusy] = useState(false);
   const [failure, setFailure] = useState<string>();
@@ -60,6 +62,9 @@ export function LoginDialog({ keyspace }: { keyspace: string }) {
         <Field label="Password">
           <TextInput type="password" value={password} onChange={setPassword} autoComplete="current-password" />
         </Field>
+        {!failure && session?.keyspace === keyspace && !session.has_leader && (
+          <Notice tone="warning">{NO_QUORUM}</Notice>
+        )}
         {failure && <Notice tone="danger">{failure}</Notice>}
         {!window.isSecureContext && (
           <Notice tone="warning">This connection has no TLS, so others on the network can read the password.</Notice>

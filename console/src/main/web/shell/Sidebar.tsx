@@ -1,5 +1,5 @@
 import { Keyboard, Moon, Sun } from "lucide-static";
-import { useMembers, useObserved } from "../api";
+import { useMembers, useObserved, useSession } from "../api";
 import {
   Button,
   darkTheme,
@@ -16,6 +16,7 @@ import logo from "./logo.svg";
 export function Sidebar({ current, onShortcuts }: { current?: PageEntry; onShortcuts(): void }) {
   const dark = useObserved(darkTheme);
   const { self } = useMembers();
+  const version = useSession()?.version;
   return (
     <nav className="sidebar" aria-label="Pages">
       <a className="sidebar-brand" href={href("")} aria-label="ConcordKV">
@@ -48,6 +49,7 @@ export function Sidebar({ current, onShortcuts }: { current?: PageEntry; onShort
       <div className="sidebar-footer">
         <span className="sidebar-member row grow small muted" title="The member that serves this page">
           {self && <MemberName id={self.ID} />}
+          {version && <span className="faint truncate">{version.replace("-SNAPSHOT", "")}</span>}
         </span>
         <Button variant="ghost" icon={Keyboard} label="Keyboard shortcuts" onClick={onShortcuts} />
         <Button

@@ -1,8 +1,7 @@
 import { Check, ChevronsUpDown, CircleUserRound, Database, LogIn, LogOut, Search } from "lucide-static";
 import { useRef, useState } from "react";
-import { DEFAULT_KEYSPACE, loginFor, loginPrompt, logins, logOut, useKeyspaces, useObserved } from "../api";
+import { DEFAULT_KEYSPACE, loginFor, loginPrompt, logins, logOut, useKeyspaces, useObserved, useSession } from "../api";
 import { Badge, Button, goTo, href, Icon, type PageEntry, TextInput, UserText, useKeyspace } from "../ui";
-import { useOpenAccess } from "./banners";
 import { HealthBadge } from "./HealthBadge";
 
 const MAX_LISTED_KEYSPACES = 50;
@@ -81,12 +80,12 @@ function KeyspacePicker({ path }: { path: string }) {
 
 function UserMenu() {
   const keyspace = useKeyspace();
-  const open = useOpenAccess();
+  const open = useSession()?.authentication === false;
   useObserved(logins);
   const login = loginFor(keyspace);
   if (!login?.token)
     return (
-      open === false && (
+      !open && (
         <Button icon={LogIn} onClick={() => loginPrompt.set(keyspace)}>
           Log in
         </Button>

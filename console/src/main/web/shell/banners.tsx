@@ -1,41 +1,30 @@
 // The notices between the top bar and the page.
-import { ShieldOff, Unplug } from "lucide-static";
-import { useEffect } from "react";
-import {
-  asApiError,
-  call,
-  DEFAULT_KEYSPACE,
-  Observable,
-  useKeyspaces,
-  useMembers,
-  useNow,
-  useObserved,
-  useQuery,
-} from "../api";
+import { CircleX, ShieldOff, Unplug } from "lucide-static";
+import { useDiagnosis, useMembers, useNow, useSession } from "../api";
 import { escapeText, formatAge } from "../formats";
-import { href, Icon, registeredPages, useKeyspace } from "../ui";
+import { href, Icon, registeredPages } from "../ui";
 
-const openAccess = new Observable<boolean | undefined>(undefined);
-
-/** Whether the selected keyspace admits clients without a user; undefined while that is unknown. */
-export function useOpenAccess(): boolean | undefined {
-  return useObserved(openAccess);
+/** The verdict of a cluster with a serious finding. It explains the errors of the page below it. */
+export function CriticalNotice() {
+  const { data, error } = useDiagnosis();
+  if (error || data?.health !== "CRITICAL") return null;
+  return (
+    <div className="banner banner-large tone-danger">
+      <Icon of={CircleX} />
+      <strong className="grow wrap" role="alert">
+        {escapeText(data.verdict)}.
+      </strong>
+      <a className="button button-small" href={href("overview")}>
+        Show the remedy
+      </a>
+    </div>
+  );
 }
 
-export function OpenAccessNotice({ hidden }: { hidden: boolean }) {
-  const selected = useKeyspace();
-  const sharded = useKeyspaces()?.find(({ name }) => name === selected)?.partitioning !== undefined;
-  const keyspace = sharded ? DEFAULT_KEYSPACE : selected;
-  const { data: open } = useQuery([keyspace], async (signal) => {
-    try {
-      return !(await call("Auth/AuthStatus", {}, { keyspace, signal, anonymous: true })).enabled;
-    } catch (error) {
-      if (asApiError(error).transient) throw error;
-      return false;
-    }
-  });
-  useEffect(() => openAccess.set(open), [open]);
-  if (!open || hidden) return null;
+export function OpenAccessNotice() {
+  const session = useSession();
+  if (!session || session.authentication) return null;
+  const keyspace = session.users_of || session.keyspace;
   return (
     <p className="banner tone-neutral">
       <Icon of={ShieldOff} />

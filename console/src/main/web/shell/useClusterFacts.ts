@@ -1,10 +1,44 @@
-import { asApiError, call, knownKeyspaces, knownMembers, probeMember, useQuery } from "../api";
+import { useEffect, useLayoutEffect } from "react";
+import {
+  asApiError,
+  call,
+  knownDiagnosis,
+  knownKeyspaces,
+  knownMembers,
+  knownSession,
+  loginFor,
+  probeMember,
+  reportRefusedToken,
+  useObserved,
+  useQuery,
+  userChanges,
+} from "../api";
 import { useKeyspace } from "../ui";
 
-/** Keeps the shared facts current: whether the member answers, the members, and the keyspaces. */
-export function useClusterFacts(): void {
+/** Keeps the shared facts current: whether the member answers, the session, the health, the members and the keyspaces. */
+export function useClusterFacts(showsFindings: boolean): void {
   const keyspace = useKeyspace();
+  const user = useObserved(userChanges);
   useQuery([], probeMember, { everyMillis: 1000 });
+
+  const session = useQuery(
+    [keyspace, user],
+    async (signal) => {
+      const token = loginFor(keyspace)?.token;
+      const answer = await call("Inspection/DescribeSession", {}, { keyspace, signal });
+      if (answer.authentication && !answer.user) reportRefusedToken(keyspace, token);
+      return answer;
+    },
+    { everyMillis: 5000 },
+  );
+  const current = session.error?.needsLogin ? undefined : session.data;
+  useLayoutEffect(() => knownSession.set(current), [current]);
+
+  const { data, error, updatedAt, reload } = useQuery([user], (signal) => call("Inspection/Diagnose", {}, { signal }), {
+    everyMillis: showsFindings ? 1500 : 3000,
+  });
+  useEffect(() => knownDiagnosis.set({ data, error, updatedAt, reload }), [data, error, updatedAt, reload]);
+
   useQuery(
     [keyspace],
     async (signal) => {

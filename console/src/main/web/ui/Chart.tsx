@@ -142,12 +142,13 @@ function Plot(props: PlotProps) {
 function plotOptions(props: () => PlotProps, width: number): uPlot.Options {
   const { series, height, binary } = props();
   const faint = resolveColor("var(--text-faint)");
+  const markColor = resolveColor("var(--border-strong)");
   const axis = { stroke: faint, font: `11px ${getComputedStyle(document.body).fontFamily}`, ticks: { show: false } };
   const drawMarks = (chart: uPlot) => {
     const { ctx, bbox } = chart;
     const unit = devicePixelRatio;
     ctx.save();
-    ctx.fillStyle = faint;
+    ctx.fillStyle = markColor;
     for (const mark of props().marks ?? []) {
       const x = Math.round(chart.valToPos(mark.time, "x", true));
       if (!(x >= bbox.left && x <= bbox.left + bbox.width)) continue;
@@ -187,9 +188,9 @@ function plotOptions(props: () => PlotProps, width: number): uPlot.Options {
       },
       {
         ...axis,
-        size: 62,
+        size: (_, labels) => Math.max(44, 22 + 6.2 * Math.max(0, ...(labels ?? []).map((label) => label.length))),
         gap: 8,
-        space: 26,
+        space: 22,
         incrs: binary ? BINARY_STEPS : undefined,
         grid: { stroke: resolveColor("var(--border-faint)"), width: 1 },
         values: (_, ticks) => ticks.map((value) => (value === 0 ? "0" : props().format(value))),

@@ -9,6 +9,8 @@ import "./display.css";
 
 export type Tone = "neutral" | "accent" | "ok" | "warning" | "danger";
 
+export const HEALTH_TONES = { HEALTHY: "ok", DEGRADED: "warning", CRITICAL: "danger" } as const;
+
 export const TONE_ICONS: Partial<Record<Tone, string>> = { ok: CircleCheck, warning: TriangleAlert, danger: CircleX };
 
 /** A word in a pill. The tones of states bring their icon. */

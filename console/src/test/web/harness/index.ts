@@ -129,3 +129,6 @@ export async function logIn(page: Page, user: string, password: string): Promise
   await dialog.getByRole("button", { name: "Log in" }).click();
   await expect(dialog).toBeHidden();
 }
+
+/** The verdict of a cluster in which all members run. A loaded machine adds warnings, such as a slow disk. */
+export const ALL_RUNNING = /Healthy|Needs attention/;
