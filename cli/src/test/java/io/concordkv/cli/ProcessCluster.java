@@ -50,7 +50,8 @@ public final class ProcessCluster implements AutoCloseable {
     peerPorts.addAll(ports.subList(size, size * 2));
   }
 
-  /// Starts all servers and waits until they are ready.
+  /// Starts all servers and waits until they are ready. In a flag, `{data}` stands for the data
+  /// directory of each server.
   public static ProcessCluster start(String name, int size, String... flags) {
     return start(name, size, size, flags);
   }
@@ -197,7 +198,7 @@ public final class ProcessCluster implements AutoCloseable {
     arguments.add("--listen-client-urls=http://127.0.0.1:" + clientPorts.get(index));
     arguments.add("--listen-peer-urls=http://127.0.0.1:" + peerPorts.get(index));
     arguments.addAll(settings.get(index));
-    arguments.addAll(flags);
+    flags.forEach(flag -> arguments.add(flag.replace("{data}", dataDirectory(index).toString())));
     return ServerUnderTest.start(
         launcher, heapMegabytes, directory.resolve(name(index) + ".log"), arguments);
   }

@@ -33,6 +33,11 @@ public record Span(Bytes key, Bytes end) {
         : candidate.compareTo(key) >= 0 && (end.equals(ZERO) || candidate.compareTo(end) < 0);
   }
 
+  /// Whether a key can be in both spans.
+  public boolean overlaps(Span other) {
+    return !isEmpty() && !other.isEmpty() && (contains(other.key) || other.contains(key));
+  }
+
   /// The first key after the span; null if it is unbounded.
   public @Nullable Bytes upper() {
     return single() ? key.successor() : end.equals(ZERO) ? null : end;

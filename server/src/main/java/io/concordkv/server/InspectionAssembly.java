@@ -9,10 +9,13 @@ import io.concordkv.server.inspection.cluster.LocalReport;
 import io.concordkv.server.inspection.cluster.OwnCertificates;
 import io.concordkv.server.inspection.cluster.SessionCalls;
 import io.concordkv.server.inspection.keys.BrowseCalls;
+import io.concordkv.server.inspection.leases.LeaseCalls;
 import io.concordkv.server.inspection.load.HotspotCalls;
 import io.concordkv.server.inspection.load.Hotspots;
 import io.concordkv.server.inspection.load.LoadCalls;
 import io.concordkv.server.inspection.load.LoadRecorder;
+import io.concordkv.server.inspection.security.AccessCalls;
+import io.concordkv.server.inspection.security.AuditCalls;
 import io.concordkv.server.inspection.transactions.OpenTransactionCalls;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.MemberQuestions;
@@ -44,6 +47,9 @@ final class InspectionAssembly {
     subjects.add(new DescriptionCalls(node, survey, localReport(node, config, load)));
     subjects.add(new LoadCalls(survey, load));
     subjects.add(new HotspotCalls(survey, hotspots, config.slowCalls()));
+    subjects.add(new LeaseCalls(node));
+    subjects.add(new AccessCalls());
+    subjects.add(new AuditCalls(node.id(), survey, audit));
     return (service, keyspace) -> subjects.forEach(each -> each.bind(service, keyspace));
   }
 

@@ -6,10 +6,21 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// Runs the cases of all subjects on one cluster of three members without authentication. Each
 /// subject is an interface with default test methods. A case uses keys and keyspaces of its own,
 /// and stops no member.
-class InspectionIT implements BrowsingCases, LoadCases, DescriptionCases, TransactionCases {
+class InspectionIT
+    implements BrowsingCases,
+        LoadCases,
+        DescriptionCases,
+        TransactionCases,
+        LeaseCases,
+        SecurityCases {
   @RegisterExtension
   static final RunningCluster RUNNING =
-      new RunningCluster("inspection", 3, "--cors=none", "--warning-unary-request-duration=1us");
+      new RunningCluster(
+          "inspection",
+          3,
+          "--cors=none",
+          "--audit-log-dir={data}-audit",
+          "--warning-unary-request-duration=1us");
 
   @Override
   public RunningCluster running() {

@@ -21,12 +21,15 @@ import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.health.HealthCheckRequest;
+import io.concordkv.proto.v1.CheckAccessRequest;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.KeyHistoryRequest;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.ListKeysRequest;
+import io.concordkv.proto.v1.ListLeasesRequest;
 import io.concordkv.proto.v1.LockRequest;
 import io.concordkv.proto.v1.MetricsRequest;
+import io.concordkv.proto.v1.ReadAuditRequest;
 import io.concordkv.proto.v1.ReadRequest;
 import io.concordkv.proto.v1.WatchRangeRequest;
 import io.concordkv.proto.v1.Write;
@@ -237,6 +240,17 @@ final class WorstCalls {
           List.of(unread(300, MetricsRequest.newBuilder().setMethods(true)));
       case "Inspection/Events", "Inspection/SlowRequests", "Inspection/HotKeys" ->
           List.of(unread(300, StatusRequest.newBuilder()));
+      case "Inspection/ListLeases" ->
+          List.of(unread(300, ListLeasesRequest.newBuilder().setKeyLimit(1000)));
+      case "Inspection/CheckAccess" ->
+          List.of(
+              unread(
+                  300,
+                  CheckAccessRequest.newBuilder()
+                      .setUser("root")
+                      .setKey(ByteString.copyFrom(new byte[1 << 20]))));
+      case "Inspection/ReadAudit" ->
+          List.of(unread(300, ReadAuditRequest.newBuilder().setVerify(true)));
       case "Maintenance/Hash", "Maintenance/HashKV", "Maintenance/Defragment" ->
           List.of(unread(0, StatusRequest.newBuilder()));
       default -> List.of();

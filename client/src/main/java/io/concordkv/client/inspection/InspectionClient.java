@@ -1,5 +1,7 @@
 package io.concordkv.client.inspection;
 
+import io.concordkv.proto.v1.CheckAccessRequest;
+import io.concordkv.proto.v1.CheckAccessResponse;
 import io.concordkv.proto.v1.DescribeRequest;
 import io.concordkv.proto.v1.DescribeResponse;
 import io.concordkv.proto.v1.DescribeSessionRequest;
@@ -15,16 +17,20 @@ import io.concordkv.proto.v1.KeyHistoryRequest;
 import io.concordkv.proto.v1.KeyHistoryResponse;
 import io.concordkv.proto.v1.ListKeysRequest;
 import io.concordkv.proto.v1.ListKeysResponse;
+import io.concordkv.proto.v1.ListLeasesRequest;
+import io.concordkv.proto.v1.ListLeasesResponse;
 import io.concordkv.proto.v1.ListOpenTransactionsRequest;
 import io.concordkv.proto.v1.ListOpenTransactionsResponse;
 import io.concordkv.proto.v1.MetricsRequest;
 import io.concordkv.proto.v1.MetricsResponse;
+import io.concordkv.proto.v1.ReadAuditRequest;
+import io.concordkv.proto.v1.ReadAuditResponse;
 import io.concordkv.proto.v1.SlowRequestsRequest;
 import io.concordkv.proto.v1.SlowRequestsResponse;
 import io.grpc.MethodDescriptor;
 
-/// The state of a running cluster. One member asks all others, so the calls need no quorum. A login
-/// with a password does need one. Each answer names the members that were silent.
+/// The state of a running cluster. One member asks all others, so most calls need no quorum. A
+/// login with a password does need one. Each answer names the members that were silent.
 public final class InspectionClient {
   private final LeaderlessCalls calls;
 
@@ -62,6 +68,22 @@ public final class InspectionClient {
     return read(
         InspectionGrpc.getListOpenTransactionsMethod(),
         ListOpenTransactionsRequest.getDefaultInstance());
+  }
+
+  /// A page of the leases. It needs a quorum, and the root of the keyspace.
+  public ListLeasesResponse listLeases(ListLeasesRequest request) {
+    return read(InspectionGrpc.getListLeasesMethod(), request);
+  }
+
+  /// Whether a user may read and write keys, and why. It needs a quorum, and the root of the
+  /// keyspace.
+  public CheckAccessResponse checkAccess(CheckAccessRequest request) {
+    return read(InspectionGrpc.getCheckAccessMethod(), request);
+  }
+
+  /// A page of the audit logs of all members. It needs the root of the default keyspace.
+  public ReadAuditResponse readAudit(ReadAuditRequest request) {
+    return read(InspectionGrpc.getReadAuditMethod(), request);
   }
 
   /// The members, and a page of the shards. It needs the root of the default keyspace.

@@ -4,6 +4,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.InvariantError;
 import io.concordkv.mvcc.Span;
+import io.concordkv.mvcc.lease.LeasePage;
 import io.concordkv.mvcc.lease.StoredLease;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +20,11 @@ final class LeaseTable {
 
   /// The memory for an attached key beyond its length.
   private static final long ATTACHED_BYTES = 72;
+
+  /// A page ends after this many leases and keys were read, or with this many bytes of keys.
+  private static final int PAGE_STEPS = 20_000;
+
+  private static final int PAGE_BYTES = 1 << 20;
 
   private final TreeMap<Long, Granted> leases = new TreeMap<>();
 
@@ -69,6 +75,39 @@ final class LeaseTable {
       all.add(granted.lease);
     }
     return all;
+  }
+
+  LeasePage page(LeasePage.Query query) {
+    var rows = new ArrayList<LeasePage.Row>();
+    int steps = 0;
+    long bytes = 0;
+    for (var granted : (query.fromId() == 0 ? leases : leases.tailMap(query.fromId())).values()) {
+      long id = granted.lease.id();
+      if (rows.size() == query.limit() || ++steps > PAGE_STEPS || bytes >= PAGE_BYTES) {
+        return new LeasePage(rows, id, size());
+      }
+      var suffix = Bytes.of("/" + Long.toString(id, 16));
+      var keys = new ArrayList<Bytes>();
+      var locks = new ArrayList<Bytes>();
+      long own = 0;
+      var rest = granted.keys.iterator();
+      for (int i = 0; i < LeasePage.MAX_KEYS && own < PAGE_BYTES && rest.hasNext(); i++, steps++) {
+        var key = rest.next();
+        if (i < query.keyLimit()) {
+          keys.add(key);
+          own += key.length();
+        }
+        if (key.slice(Math.max(0, key.length() - suffix.length())).equals(suffix)) {
+          locks.add(key);
+          own += key.length();
+        }
+      }
+      if (!query.onlyLocks() || !locks.isEmpty()) {
+        rows.add(new LeasePage.Row(granted.lease, granted.keys.size(), keys, locks));
+        bytes += own;
+      }
+    }
+    return new LeasePage(rows, 0, size());
   }
 
   /// Returns the keys in order.

@@ -17,6 +17,7 @@ import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Revision;
 import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.index.LiveEntry;
+import io.concordkv.mvcc.lease.LeasePage;
 import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.mvcc.store.KeyspaceFormat.HistoryKey;
 import io.concordkv.storage.engine.Engine;
@@ -328,6 +329,10 @@ public final class MvccStore {
   /// All leases in order of id.
   public List<StoredLease> leases() {
     return keyspace.leases.all();
+  }
+
+  public LeasePage leases(LeasePage.Query query) {
+    return keyspace.leases.page(query);
   }
 
   public boolean hasLeases() {

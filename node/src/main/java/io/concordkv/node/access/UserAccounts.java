@@ -2,11 +2,13 @@ package io.concordkv.node.access;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Span;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestStep;
+import io.concordkv.node.auth.AccessReport;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.AuthRole;
 import io.concordkv.node.auth.AuthSizes;
@@ -155,6 +157,14 @@ public final class UserAccounts {
         reply,
         by -> has(by, name) ? null : auth.rootRefusal(by),
         () -> found(auth.role(name), ErrorCode.ROLE_NOT_FOUND));
+  }
+
+  /// Explains whether a user may read and write `span`, which must be able to contain a key.
+  public void explain(String name, Span span, Reply<Answer<AccessReport>> reply) {
+    read(
+        reply,
+        auth::rootRefusal,
+        () -> AccessReport.of(auth, found(auth.user(name), ErrorCode.USER_NOT_FOUND), span));
   }
 
   private boolean has(Principal by, String role) {

@@ -40,6 +40,29 @@ final class KeySet {
         : reaches(below.getValue(), span);
   }
 
+  /// The parts of `span` that the union does not contain, in order.
+  List<Span> gaps(Span span) {
+    if (span.single()) {
+      return contains(span) ? List.of() : List.of(span);
+    }
+    var gaps = new ArrayList<Span>();
+    var from = span.key();
+    for (var own : spans.values()) {
+      if (own.overlaps(span)) {
+        if (from.compareTo(own.key()) < 0) {
+          gaps.add(new Span(from, own.key()));
+        }
+        var upper = own.upper();
+        if (upper == null || reaches(own, span)) {
+          return gaps;
+        }
+        from = upper;
+      }
+    }
+    gaps.add(new Span(from, span.end()));
+    return gaps;
+  }
+
   /// Returns null if there is a gap between `first` and the later `second`.
   private static @Nullable Span join(Span first, Span second) {
     var upper = first.upper();

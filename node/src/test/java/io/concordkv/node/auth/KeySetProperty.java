@@ -47,6 +47,13 @@ final class KeySetProperty {
               assertThat(contained && !contains(spans, asked.key())).isFalse();
             } else {
               assertThat(contained).as("%s of %s", asked, spans).isEqualTo(covered(spans, asked));
+              var gaps = union.gaps(asked);
+              assertThat(gaps.isEmpty()).isEqualTo(contained);
+              assertThat(KEYS.stream().filter(key -> contains(gaps, key)).toList())
+                  .isEqualTo(
+                      KEYS.stream()
+                          .filter(key -> asked.contains(key) && !contains(spans, key))
+                          .toList());
             }
           }
         });

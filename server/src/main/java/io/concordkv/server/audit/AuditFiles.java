@@ -21,7 +21,7 @@ final class AuditFiles implements AutoCloseable {
   private static final String SUFFIX = ".jsonl";
 
   /// Longer than any line.
-  private static final int TAIL_BYTES = 4 << 20;
+  static final int TAIL_BYTES = 4 << 20;
 
   private final AuditRules rules;
   private final HashChain chain;
@@ -46,6 +46,16 @@ final class AuditFiles implements AutoCloseable {
               })
           .sorted()
           .toList();
+    }
+  }
+
+  /// The number in the name of a file of the log; -1 if it has none.
+  static long number(Path file) {
+    var name = file.getFileName().toString();
+    try {
+      return Long.parseLong(name.substring(PREFIX.length(), name.length() - SUFFIX.length()));
+    } catch (NumberFormatException renamed) {
+      return -1;
     }
   }
 

@@ -22,6 +22,7 @@ public final class AuditLog implements AutoCloseable {
 
   private final AuditRules rules;
   private final AuditFiles files;
+  private final AuditReader reader;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final CountDownLatch ended = new CountDownLatch(1);
@@ -37,6 +38,7 @@ public final class AuditLog implements AutoCloseable {
   private AuditLog(AuditRules rules, AuditFiles files) {
     this.rules = rules;
     this.files = files;
+    reader = new AuditReader(rules);
   }
 
   /// Throws [UncheckedIOException] if the log cannot be written.
@@ -62,6 +64,10 @@ public final class AuditLog implements AutoCloseable {
               }
             });
     return log;
+  }
+
+  public AuditReader reader() {
+    return reader;
   }
 
   AuditRules.Scope scope() {

@@ -1,6 +1,5 @@
 package io.concordkv.server.audit;
 
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -39,17 +38,19 @@ public final class AuditVerifier {
   }
 
   private String read(Path file, boolean newest) throws IOException {
-    boolean complete = endsWithNewline(file);
+    // A running server may append more meanwhile.
+    long size = Files.size(file);
+    boolean complete = endsWithNewline(file, size);
     try (var in = Files.newBufferedReader(file, StandardCharsets.ISO_8859_1)) {
       long row = 0;
-      for (var next = line(in); next != null; ) {
-        var line = next;
-        next = line(in);
+      for (var bytes = in.readLine(); bytes != null && size > 0; bytes = in.readLine()) {
+        size -= bytes.length() + 1L;
         row++;
-        if (next == null && !complete) {
+        if (size < 0 && !complete) {
           // The server runs, or was killed while it wrote.
           return newest ? "" : at(file, row) + " is incomplete";
         }
+        var line = new String(bytes.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
         var problem = check(line, at(file, row));
         if (!problem.isEmpty()) {
           return problem;
@@ -59,20 +60,12 @@ public final class AuditVerifier {
     }
   }
 
-  private static boolean endsWithNewline(Path file) throws IOException {
+  private static boolean endsWithNewline(Path file, long size) throws IOException {
     try (var channel = Files.newByteChannel(file)) {
       var end = ByteBuffer.allocate(1);
-      channel.position(Math.max(0, channel.size() - 1));
+      channel.position(Math.max(0, size - 1));
       return channel.read(end) < 1 || end.get(0) == '\n';
     }
-  }
-
-  /// A line in its original encoding.
-  private static @Nullable String line(BufferedReader in) throws IOException {
-    var line = in.readLine();
-    return line == null
-        ? null
-        : new String(line.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
   }
 
   private static String at(Path file, long row) {

@@ -114,10 +114,14 @@ final class TlsIT {
   }
 
   private static String ask(Socket socket) throws IOException {
+    return ask(socket, "GET /health");
+  }
+
+  private static String ask(Socket socket, String request) throws IOException {
     socket
         .getOutputStream()
         .write(
-            "GET /health HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n"
+            (request + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n")
                 .getBytes(StandardCharsets.US_ASCII));
     return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
   }
@@ -158,7 +162,7 @@ final class TlsIT {
 
   /// A proxy that translates HTTP into gRPC marks its calls with this header.
   @Test
-  void the_certificate_of_a_proxy_does_not_identify_its_users() {
+  void the_certificate_of_a_proxy_or_an_http_client_identifies_no_user() throws IOException {
     var channel =
         NettyChannelBuilder.forAddress("127.0.0.1", server.port())
             .sslContext(TlsContext.client(client("user"), "localhost", true, _ -> {}))
@@ -179,6 +183,13 @@ final class TlsIT {
     assertThat(auth.userList(list).getUsersList()).containsExactly("root", "user");
     assertThatThrownBy(() -> proxy.userList(list)).hasMessageContaining("user name is empty");
     channel.shutdownNow();
+
+    // A browser presents its certificate for every page.
+    var sockets =
+        TlsContext.client(client("user"), "localhost", false, _ -> {}).java().getSocketFactory();
+    try (var socket = sockets.createSocket(InetAddress.getLoopbackAddress(), server.port())) {
+      assertThat(ask(socket, "POST /v3/auth/user/list")).contains("user name is empty");
+    }
   }
 
   @Test

@@ -1,0 +1,5 @@
+/// The leases of a keyspace, with their keys and remaining times.
+@NullMarked
+package io.concordkv.server.inspection.leases;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,143 @@
+package io.concordkv.server.inspection.security;
+
+import static io.concordkv.server.auth.CallPermission.ROOT;
+import static io.concordkv.server.spec.MethodScope.CLUSTER;
+import static io.concordkv.server.spec.ServingMembers.WITH_DATA;
+
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.api.Reply;
+import io.concordkv.proto.v1.InspectionGrpc;
+import io.concordkv.proto.v1.MemberAudit;
+import io.concordkv.proto.v1.ReadAuditRequest;
+import io.concordkv.proto.v1.ReadAuditResponse;
+import io.concordkv.server.audit.AuditLog;
+import io.concordkv.server.audit.AuditReader;
+import io.concordkv.server.audit.MergedAudit;
+import io.concordkv.server.call.ServiceBuilder;
+import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.inspection.InspectedKeyspace;
+import io.concordkv.server.inspection.InspectionCalls;
+import io.concordkv.server.inspection.MemberAnswers;
+import io.concordkv.server.inspection.MemberSurvey;
+import io.concordkv.server.spec.MethodSpec;
+import io.grpc.Status;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/// Serves `ReadAudit`. The entries name the keys of all keyspaces. The root of the default keyspace
+/// may see them, because it may also save a snapshot of each keyspace.
+public final class AuditCalls implements InspectionCalls {
+  private static final MethodSpec<ReadAuditRequest, ReadAuditResponse> READ =
+      MethodSpec.reads(InspectionGrpc.getReadAuditMethod(), ROOT).in(CLUSTER).servedBy(WITH_DATA);
+
+  private static final List<String> DECISIONS = List.of("", "permitted", "denied", "failed");
+
+  private static final int MAX_WAITING_SEARCHES = 16;
+
+  /// Estimated memory of a page for each byte of its encoding.
+  private static final int PARSED_BYTES = 4;
+
+  private final long self;
+  private final MemberSurvey survey;
+  private final @Nullable AuditLog log;
+
+  /// One search at a time. The thread exists only while it has work.
+  private final Executor worker =
+      new ThreadPoolExecutor(
+          0,
+          1,
+          10,
+          TimeUnit.SECONDS,
+          new ArrayBlockingQueue<>(MAX_WAITING_SEARCHES),
+          Thread.ofPlatform().name("audit-search").daemon(true).factory());
+
+  /// @param self the id of this member
+  /// @param log null for none
+  public AuditCalls(long self, MemberSurvey survey, @Nullable AuditLog log) {
+    this.self = self;
+    this.survey = survey;
+    this.log = log;
+  }
+
+  @Override
+  public void bind(ServiceBuilder service, InspectedKeyspace keyspace) {
+    service.unary(READ, (request, call) -> read(keyspace, request, call));
+  }
+
+  private void read(
+      InspectedKeyspace keyspace, ReadAuditRequest request, UnaryCall<ReadAuditResponse> call) {
+    if (!DECISIONS.contains(request.getDecision())) {
+      call.fail(
+          Status.INVALID_ARGUMENT.withDescription(
+              "concordkv: the decision must be permitted, denied or failed"));
+      return;
+    }
+    survey.askAll(
+        keyspace,
+        request,
+        call,
+        reply -> readOwn(keyspace, request, reply),
+        all -> merge(request, all));
+  }
+
+  private void readOwn(
+      InspectedKeyspace keyspace, ReadAuditRequest request, Reply<ReadAuditResponse> reply) {
+    var member = MemberAudit.newBuilder().setId(self);
+    if (log == null) {
+      reply.done(ReadAuditResponse.newBuilder().addMembers(member).build());
+      return;
+    }
+    var reader = log.reader();
+    try {
+      worker.execute(() -> {
+        if (reply.cancelled()) {
+          reply.failed(new ConcordException(ErrorCode.CANCELED));
+          return;
+        }
+        var page = search(reader, request, member);
+        long bytes = (long) PARSED_BYTES * page.getSerializedSize();
+        var memory = keyspace.memory().answers().open();
+        reply.whenSent(memory::close);
+        if (memory.tryAdd(bytes)) {
+          reply.done(page);
+        } else {
+          reply.failed(keyspace.memory().answers().refusal(bytes));
+        }
+      });
+    } catch (RejectedExecutionException full) {
+      reply.failed(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));
+    }
+  }
+
+  /// A log that cannot be read must not hide those of the other members.
+  private static ReadAuditResponse search(
+      AuditReader reader, ReadAuditRequest request, MemberAudit.Builder member) {
+    try {
+      return reader.read(request, member);
+    } catch (IOException | RuntimeException failed) {
+      LoggerFactory.getLogger(AuditCalls.class).warn("cannot read the audit log", failed);
+      return ReadAuditResponse.newBuilder().addMembers(member.setError(failed.toString())).build();
+    }
+  }
+
+  private static ReadAuditResponse merge(
+      ReadAuditRequest request, MemberAnswers<ReadAuditResponse> all) {
+    var pages =
+        all.answers().stream()
+            .map(each -> {
+              var page = each.answer().toBuilder();
+              page.getMembersBuilder(0).setName(each.name());
+              return page.build();
+            })
+            .toList();
+    return MergedAudit.of(request, pages).addAllSilent(all.silent()).build();
+  }
+}

@@ -1,0 +1,5 @@
+/// The permissions of users, and the audit logs of the members.
+@NullMarked
+package io.concordkv.server.inspection.security;
+
+import org.jspecify.annotations.NullMarked;
