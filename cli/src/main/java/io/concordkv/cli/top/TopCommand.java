@@ -7,7 +7,6 @@ import io.concordkv.client.inspection.InspectionClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.ZoneId;
-import java.util.List;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -60,7 +59,8 @@ public final class TopCommand extends ClientCommand {
         out().line(reading.json());
       } else {
         out().text(printed == 0 ? "" : "\n");
-        lines(reading).forEach(line -> out().line(line.text()));
+        TopText.of(reading, ZoneId.systemDefault(), Integer.MAX_VALUE)
+            .forEach(line -> out().line(line.text()));
       }
       out().flush();
     }
@@ -69,20 +69,16 @@ public final class TopCommand extends ClientCommand {
   /// Keeps the last reading on the screen while no member answers.
   private static void follow(TopScreen screen, InspectionClient client, TopReading first)
       throws InterruptedException, IOException {
-    var lines = lines(first);
-    screen.show(lines, "");
+    var last = first;
+    screen.show(last, "");
     while (screen.await(PAUSE)) {
       try {
-        lines = lines(TopReading.of(client, first.keyspace()));
-        screen.show(lines, "");
+        last = TopReading.of(client, first.keyspace());
+        screen.show(last, "");
       } catch (ExecutionException e) {
         var cause = e.getCause() == null ? e : e.getCause();
-        screen.show(lines, "These figures are old: " + cause.getMessage());
+        screen.show(last, "These figures are old: " + cause.getMessage());
       }
     }
-  }
-
-  private static List<TopText.Line> lines(TopReading reading) {
-    return TopText.of(reading, ZoneId.systemDefault());
   }
 }

@@ -8,7 +8,6 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.List;
 import org.jline.terminal.Attributes;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
@@ -59,10 +58,10 @@ final class TopScreen implements AutoCloseable {
     return new TopScreen(terminal);
   }
 
-  /// Shows the lines that fit.
+  /// Shows as much of a reading as fits.
   ///
-  /// @param problem why the lines are old; empty: they are new
-  synchronized void show(List<TopText.Line> lines, String problem) {
+  /// @param problem why the reading is old; empty: it is new
+  synchronized void show(TopReading reading, String problem) {
     if (restored) {
       return;
     }
@@ -73,12 +72,13 @@ final class TopScreen implements AutoCloseable {
     all.add(
         new AttributedString(
             ShownText.of(problem), AttributedStyle.BOLD.foreground(AttributedStyle.RED)));
-    var plain = problem.isEmpty() ? AttributedStyle.DEFAULT : AttributedStyle.DEFAULT.faint();
-    lines.forEach(
-        line -> all.add(new AttributedString(line.text(), line.title() ? plain.inverse() : plain)));
     var size = terminal.getSize();
     int columns = size.getColumns() > 0 ? size.getColumns() : DEFAULT_COLUMNS;
     int rows = size.getRows() > 0 ? size.getRows() : DEFAULT_ROWS;
+    var lines = TopText.of(reading, ZoneId.systemDefault(), rows - all.size());
+    var plain = problem.isEmpty() ? AttributedStyle.DEFAULT : AttributedStyle.DEFAULT.faint();
+    lines.forEach(
+        line -> all.add(new AttributedString(line.text(), line.title() ? plain.inverse() : plain)));
     for (int row = 0; row < rows; row++) {
       terminal.puts(Capability.cursor_address, row, 0);
       if (row < all.size()) {

@@ -26,12 +26,25 @@ final class TopText {
   private final List<Line> lines = new ArrayList<>();
   private final DateTimeFormatter time;
 
-  private TopText(ZoneId zone) {
+  private final int maxRows;
+
+  private TopText(ZoneId zone, int maxRows) {
+    this.maxRows = maxRows;
     time = DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT).withZone(zone);
   }
 
-  static List<Line> of(TopReading reading, ZoneId zone) {
-    var text = new TopText(zone);
+  /// Shortens all tables but that of the members, to fit into `height` lines if possible.
+  static List<Line> of(TopReading reading, ZoneId zone, int height) {
+    for (int rows = TopReading.HOT_KEYS.getLimit(); ; rows--) {
+      var lines = withRows(reading, zone, rows);
+      if (lines.size() <= height || rows == 1) {
+        return lines;
+      }
+    }
+  }
+
+  private static List<Line> withRows(TopReading reading, ZoneId zone, int maxRows) {
+    var text = new TopText(zone, maxRows);
     text.members(reading);
     text.methods(reading);
     text.hotKeys(reading);
@@ -40,6 +53,7 @@ final class TopText {
         "<<",
         "TIME|EVENT",
         reading.events().getEventsList().stream()
+            .limit(maxRows)
             .map(event -> List.of(text.time(event.getTimeMillis()), event.getMessage())));
     return text.lines;
   }
@@ -87,7 +101,7 @@ final class TopText {
         "<>>>>",
         "METHOD (LAST MINUTE)|REQ/S|ERRORS|P50|P99",
         reading.metrics().getMethodsList().stream()
-            .limit(MAX_METHODS)
+            .limit(Math.min(maxRows, MAX_METHODS))
             .map(method ->
                 List.of(
                     method(method.getMethod()),
@@ -106,6 +120,7 @@ final class TopText {
         "<>>>",
         "HOT KEY OF " + reading.keyspace() + " (ESTIMATE)|READS/S|WRITES/S|BYTES/S",
         reading.hot().getKeysList().stream()
+            .limit(maxRows)
             .map(spot ->
                 List.of(
                     key(spot.getKey(), spot.getRange()),
@@ -119,6 +134,7 @@ final class TopText {
         "<<><<<<",
         "TIME|SLOW REQUEST|TOOK|MOSTLY|MEMBER|CLIENT|KEY",
         reading.slow().getRequestsList().stream()
+            .limit(maxRows)
             .map(slow ->
                 List.of(
                     time(slow.getTimeMillis()),
