@@ -2,3 +2,4 @@
 import "./keyspaces";
 import "./transactions";
 import "./overview/OverviewPage";
+import "./performance/PerformancePage";
