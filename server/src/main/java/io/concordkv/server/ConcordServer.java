@@ -6,6 +6,7 @@ import io.concordkv.server.arrival.ArrivalMemory;
 import io.concordkv.server.arrival.ArrivingCalls;
 import io.concordkv.server.arrival.ConnectionGate;
 import io.concordkv.server.audit.AuditLog;
+import io.concordkv.server.clients.OpenClients;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.health.StoreHealth;
 import io.concordkv.server.http.HealthChecks;
@@ -87,7 +88,7 @@ public final class ConcordServer implements AutoCloseable {
     var arrivals = ArrivalMemory.of(node.memory());
     var keyspaces = new HostedKeyspaces(node);
     var methods = new KeyspaceMethods();
-    var connections = new ClientConnections(arrivals);
+    var clients = new OpenClients();
     var others = new MemberConnections(node, config, loop);
     var rules = config.httpRules();
     var calls = new CallCounts(rules.extensiveMetrics(), RequestProxy::isPassed);
@@ -103,8 +104,8 @@ public final class ConcordServer implements AutoCloseable {
             config.slowCalls(),
             hotspots,
             audit,
-            InspectionAssembly.of(node, config, keyspaces, others, load, hotspots, audit),
-            connections::close);
+            InspectionAssembly.of(node, config, keyspaces, others, load, hotspots, clients, audit),
+            clients);
     services.closeNewKeyspaces(config.keyspaces().closeNew());
     var gateway =
         config.httpRules().gateway()
@@ -133,7 +134,7 @@ public final class ConcordServer implements AutoCloseable {
     var routes = assembly.routes();
     methods.searchWith(routes);
     try {
-      var gate = new ConnectionGate(node.fileBudget(), node.memory());
+      var gate = new ConnectionGate(node.fileBudget(), node.memory(), clients.connections());
       var httpPorts = new HttpPorts(loop, gate, config.tls());
       httpPorts.add(config.http(), new HttpService(probes, probes.front()::serve), true);
       httpPorts.add(
@@ -143,7 +144,7 @@ public final class ConcordServer implements AutoCloseable {
               config.listen(),
               loop,
               first ->
-                  builder(first, paths, routes, config, services, connections, loop)
+                  builder(first, paths, routes, config, services, loop)
                       .channelFactory(gate.listeners(loop.channel(first), first.secure(), false))
                       .intercept(others.clients())
                       .addStreamTracerFactory(new SelectedKeyspace(calls)));
@@ -175,14 +176,12 @@ public final class ConcordServer implements AutoCloseable {
       KeyspaceRoutes routes,
       ServerConfig config,
       EtcdServices services,
-      ClientConnections connections,
       IoLoop loop) {
     var rules = config.connections();
     var arriving = new ArrivingCalls();
     var http =
         OnePort.credentials(
             new HttpService(paths, exchange -> routes.serve(exchange, listen.keyspace())),
-            connections,
             listen,
             config.tls());
     var builder =

@@ -2,8 +2,11 @@ package io.concordkv.server;
 
 import io.concordkv.node.Node;
 import io.concordkv.server.audit.AuditLog;
+import io.concordkv.server.clients.OpenClients;
 import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.inspection.MemberSurvey;
+import io.concordkv.server.inspection.clients.ConnectionCalls;
+import io.concordkv.server.inspection.clients.WatcherCalls;
 import io.concordkv.server.inspection.cluster.DescriptionCalls;
 import io.concordkv.server.inspection.cluster.LocalReport;
 import io.concordkv.server.inspection.cluster.OwnCertificates;
@@ -37,6 +40,7 @@ final class InspectionAssembly {
       MemberConnections others,
       LoadRecorder load,
       Hotspots hotspots,
+      OpenClients clients,
       @Nullable AuditLog audit) {
     var questions = new MemberQuestions(others.channels(), others.clients());
     var survey = new MemberSurvey(node.id(), others.members(), questions, keyspaces::map);
@@ -44,6 +48,8 @@ final class InspectionAssembly {
     subjects.add(new OpenTransactionCalls(node.transactions(), keyspaces, survey));
     subjects.add(new SessionCalls(node, audit == null ? List.of() : List.of("audit")));
     subjects.add(new BrowseCalls());
+    subjects.add(new WatcherCalls(node, survey, others.members(), clients.watches()));
+    subjects.add(new ConnectionCalls(node.id(), survey, others.members(), clients.connections()));
     subjects.add(new DescriptionCalls(node, survey, localReport(node, config, load)));
     subjects.add(new LoadCalls(survey, load));
     subjects.add(new HotspotCalls(survey, hotspots, config.slowCalls()));

@@ -3,6 +3,7 @@ package io.concordkv.server;
 import io.concordkv.server.arrival.ArrivingCalls;
 import io.concordkv.server.arrival.ConnectionArrivals;
 import io.concordkv.server.arrival.HeaderBlocks;
+import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.http.Http2Requests;
 import io.concordkv.server.http.HttpConnection;
 import io.concordkv.server.http.HttpService;
@@ -57,10 +58,7 @@ final class OnePort {
   /// @param listen tells whether the port has TLS
   /// @param tls certificates of a secure port
   static ServerCredentials credentials(
-      HttpService http,
-      ClientConnections connections,
-      ListenAddress listen,
-      @Nullable ServerTls tls) {
+      HttpService http, ListenAddress listen, @Nullable ServerTls tls) {
     var http2 = InternalProtocolNegotiators.serverPlaintext();
     return InternalNettyServerCredentials.create(
         new InternalProtocolNegotiator.ProtocolNegotiator() {
@@ -76,7 +74,7 @@ final class OnePort {
                   Http2Requests.beside(grpc, http, arrivals);
                   return http2.newHandler(grpc);
                 };
-            return new FirstBytes(new Doors(door, http, connections), listen, tls);
+            return new FirstBytes(new Doors(door, http), listen, tls);
           }
 
           @Override
@@ -103,8 +101,7 @@ final class OnePort {
           pipeline.addLast(Http2Requests.closing(handler));
           return handler;
         };
-    return new FirstBytes(
-        new Doors(door, http, new ClientConnections(http.paths().arrivals())), listen, tls);
+    return new FirstBytes(new Doors(door, http), listen, tls);
   }
 
   /// Creates the handler of an HTTP/2 connection.
@@ -113,7 +110,7 @@ final class OnePort {
   }
 
   /// The handlers of both protocols.
-  private record Doors(Http2Door http2, HttpService http, ClientConnections connections) {}
+  private record Doors(Http2Door http2, HttpService http) {}
 
   /// Detects the protocol, installs its handlers, and removes itself. With TLS, a second one
   /// detects the protocol of the decrypted bytes.
@@ -198,13 +195,16 @@ final class OnePort {
 
     /// Gives the calls of an HTTP/2 connection their memory.
     private ConnectionArrivals limitArrivals(ChannelHandlerContext context) {
-      var arrivals = doors.connections.add(context.channel());
+      var arrivals = doors.http.paths().arrivals().open(context.channel());
       announced.replaceAll(event ->
           event instanceof ProtocolNegotiationEvent negotiated
               ? InternalProtocolNegotiationEvent.withAttributes(
                   negotiated,
                   ArrivingCalls.with(
-                      InternalProtocolNegotiationEvent.getAttributes(negotiated), arrivals))
+                      ClientConnection.addTo(
+                          InternalProtocolNegotiationEvent.getAttributes(negotiated),
+                          context.channel()),
+                      arrivals))
               : event);
       context.pipeline().addAfter(context.name(), "headers", new HeaderBlocks(arrivals));
       return arrivals;

@@ -32,10 +32,13 @@ import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.v1.AlterKeyspaceRequest;
 import io.concordkv.proto.v1.CreateKeyspaceRequest;
+import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.KeyspacesGrpc;
+import io.concordkv.proto.v1.ListConnectionsRequest;
+import io.concordkv.proto.v1.ListWatchersRequest;
 import io.concordkv.proto.v1.LockRequest;
 import io.concordkv.proto.v1.ReadRequest;
 import io.concordkv.proto.v1.StoreGrpc;
@@ -350,6 +353,35 @@ final class TenantAccessIT {
               MetadataUtils.newAttachHeadersInterceptor(headers));
       assertThatThrownBy(() -> put(forged)).hasMessageContaining("the keyspace is closed");
     }
+  }
+
+  @Test
+  void only_the_root_of_a_keyspace_sees_its_watches() {
+    var all = ListWatchersRequest.getDefaultInstance();
+    createOpen("watching");
+    enableUsers(in("watching"), "own");
+    var tenant = with("token", login(in("watching"), "root", "own"), in("watching"));
+    var cluster = with("token", root, channel);
+    var sharded = CreateKeyspaceRequest.newBuilder().setName("spread").setShards(2).build();
+    var _ = KeyspacesGrpc.newBlockingStub(cluster).create(sharded);
+    var _ = watch(tenant, "watching");
+    var _ = watch(cluster, "spread");
+
+    for (var owner : List.of(tenant, with("token", root, in("spread")))) {
+      assertThat(InspectionGrpc.newBlockingStub(owner).listWatchers(all).getWatchersList())
+          .singleElement()
+          .matches(row -> row.getClient().getUser().equals("root"));
+    }
+    assertThat(InspectionGrpc.newBlockingStub(cluster).listWatchers(all).getTotal()).isZero();
+    for (var other : List.of(in("watching"), in("spread"), with("token", root, in("watching")))) {
+      assertThatThrownBy(() -> InspectionGrpc.newBlockingStub(other).listWatchers(all))
+          .hasMessageContaining("etcdserver:");
+    }
+    var connections = ListConnectionsRequest.newBuilder().setContains("root").build();
+    assertThat(InspectionGrpc.newBlockingStub(cluster).listConnections(connections).getTotal())
+        .isPositive();
+    assertThatThrownBy(() -> InspectionGrpc.newBlockingStub(tenant).listConnections(connections))
+        .hasMessageContaining("the whole cluster");
   }
 
   @Test

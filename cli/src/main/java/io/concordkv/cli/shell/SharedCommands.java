@@ -4,6 +4,8 @@ import io.concordkv.cli.access.AuthCommand;
 import io.concordkv.cli.access.RoleCommand;
 import io.concordkv.cli.access.UserCommand;
 import io.concordkv.cli.check.CheckCommand;
+import io.concordkv.cli.clients.ConnectionsCommand;
+import io.concordkv.cli.clients.WatchersCommand;
 import io.concordkv.cli.command.CommandRunner;
 import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.dump.DumpCommand;
@@ -50,6 +52,8 @@ public final class SharedCommands {
                 new NodeCommand(),
                 new ShardCommand(),
                 new TransactionCommand(),
+                new WatchersCommand(),
+                new ConnectionsCommand(),
                 new LockCommand(),
                 new ElectCommand(),
                 new MakeMirrorCommand(),

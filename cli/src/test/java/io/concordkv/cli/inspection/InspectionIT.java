@@ -7,7 +7,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// subject is an interface with default test methods. A case uses keys and keyspaces of its own,
 /// and stops no member.
 class InspectionIT
-    implements BrowsingCases,
+    implements ClientCases,
+        BrowsingCases,
         LoadCases,
         DescriptionCases,
         TransactionCases,

@@ -25,8 +25,10 @@ import io.concordkv.proto.v1.CheckAccessRequest;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.KeyHistoryRequest;
 import io.concordkv.proto.v1.KeyRange;
+import io.concordkv.proto.v1.ListConnectionsRequest;
 import io.concordkv.proto.v1.ListKeysRequest;
 import io.concordkv.proto.v1.ListLeasesRequest;
+import io.concordkv.proto.v1.ListWatchersRequest;
 import io.concordkv.proto.v1.LockRequest;
 import io.concordkv.proto.v1.MetricsRequest;
 import io.concordkv.proto.v1.ReadAuditRequest;
@@ -172,6 +174,9 @@ final class WorstCalls {
               new Call(List.of(watch(ALL, 0)), 2000));
       case "Store/Watch" ->
           List.of(unread(2000, WatchRangeRequest.newBuilder().setRange(all()).setPrevKv(true)));
+      case "Inspection/ListWatchers" -> List.of(unread(300, ListWatchersRequest.newBuilder()));
+      case "Inspection/ListConnections" ->
+          List.of(unread(300, ListConnectionsRequest.newBuilder()));
       case "Health/Watch" -> List.of(unread(10_000, HealthCheckRequest.newBuilder()));
       case "Lease/LeaseKeepAlive" ->
           List.of(

@@ -1,7 +1,9 @@
 package io.concordkv.client.inspection;
 
+import io.concordkv.proto.v1.CancelWatchRequest;
 import io.concordkv.proto.v1.CheckAccessRequest;
 import io.concordkv.proto.v1.CheckAccessResponse;
+import io.concordkv.proto.v1.CloseConnectionRequest;
 import io.concordkv.proto.v1.DescribeRequest;
 import io.concordkv.proto.v1.DescribeResponse;
 import io.concordkv.proto.v1.DescribeSessionRequest;
@@ -15,12 +17,16 @@ import io.concordkv.proto.v1.HotKeysResponse;
 import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.KeyHistoryRequest;
 import io.concordkv.proto.v1.KeyHistoryResponse;
+import io.concordkv.proto.v1.ListConnectionsRequest;
+import io.concordkv.proto.v1.ListConnectionsResponse;
 import io.concordkv.proto.v1.ListKeysRequest;
 import io.concordkv.proto.v1.ListKeysResponse;
 import io.concordkv.proto.v1.ListLeasesRequest;
 import io.concordkv.proto.v1.ListLeasesResponse;
 import io.concordkv.proto.v1.ListOpenTransactionsRequest;
 import io.concordkv.proto.v1.ListOpenTransactionsResponse;
+import io.concordkv.proto.v1.ListWatchersRequest;
+import io.concordkv.proto.v1.ListWatchersResponse;
 import io.concordkv.proto.v1.MetricsRequest;
 import io.concordkv.proto.v1.MetricsResponse;
 import io.concordkv.proto.v1.ReadAuditRequest;
@@ -115,6 +121,32 @@ public final class InspectionClient {
   /// seconds after this call, so repeat it.
   public HotKeysResponse hotKeys(HotKeysRequest request) {
     return read(InspectionGrpc.getHotKeysMethod(), request);
+  }
+
+  /// A page of the watches of this client's keyspace. It needs the root of that keyspace.
+  public ListWatchersResponse watchers(ListWatchersRequest request) {
+    return read(InspectionGrpc.getListWatchersMethod(), request);
+  }
+
+  /// Ends a watch of this client's keyspace. It needs the root of that keyspace.
+  ///
+  /// @param id from [#watchers]
+  public void cancelWatch(String id) {
+    var request = CancelWatchRequest.newBuilder().setId(id).build();
+    var _ = calls.call(InspectionGrpc.getCancelWatchMethod(), request, false);
+  }
+
+  /// A page of the connections of all members. It needs the root of the default keyspace.
+  public ListConnectionsResponse connections(ListConnectionsRequest request) {
+    return read(InspectionGrpc.getListConnectionsMethod(), request);
+  }
+
+  /// Closes a connection with all its calls. It needs the root of the default keyspace.
+  ///
+  /// @param id from [#connections]
+  public void closeConnection(String id) {
+    var request = CloseConnectionRequest.newBuilder().setId(id).build();
+    var _ = calls.call(InspectionGrpc.getCloseConnectionMethod(), request, false);
   }
 
   private <Q, A> A read(MethodDescriptor<Q, A> method, Q request) {

@@ -26,6 +26,10 @@ final class RegisteredWatch {
   private final boolean noPut;
   private final boolean noDelete;
 
+  final long startedMillis;
+
+  long eventsSent;
+
   State state = State.CLOSED;
 
   /// The next revision to send. Earlier ones are never sent.
@@ -47,7 +51,9 @@ final class RegisteredWatch {
   /// The watch's events in the revision that is being published.
   final List<Event> pending = new ArrayList<>(1);
 
-  RegisteredWatch(WatchStream stream, long id, Span span, WatchRequest request) {
+  RegisteredWatch(
+      WatchStream stream, long id, Span span, WatchRequest request, long startedMillis) {
+    this.startedMillis = startedMillis;
     this.stream = stream;
     this.id = id;
     this.span = span;

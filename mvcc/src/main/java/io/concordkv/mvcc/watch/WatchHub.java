@@ -288,6 +288,10 @@ public final class WatchHub {
     return store.revision();
   }
 
+  long wallMillis() {
+    return env.clock().wall().toEpochMilli();
+  }
+
   int maxResponseBytes() {
     return options.maxResponseBytes();
   }

@@ -78,7 +78,7 @@ public final class WatchStream implements AutoCloseable {
     if (lack != null) {
       refuse(lack);
     } else {
-      var watch = new RegisteredWatch(this, id(request), span, request);
+      var watch = new RegisteredWatch(this, id(request), span, request, hub.wallMillis());
       watches.put(watch.id, watch);
       send(watch.id, true, false, "");
       hub.start(watch, request.startRevision());
@@ -92,13 +92,32 @@ public final class WatchStream implements AutoCloseable {
     cancel(watchId, "");
   }
 
-  void cancel(long watchId, String reason) {
+  /// Ends a watch with a reason for its client. Returns false if the stream has no such watch.
+  public boolean cancel(long watchId, String reason) {
     var watch = closed ? null : watches.remove(watchId);
     if (watch != null) {
       hub.stop(watch);
       sink.release(bytes(watch.span));
       send(watchId, false, true, reason);
     }
+    return watch != null;
+  }
+
+  /// Returns at most `limit` watches that get events, in the order of their ids from `fromId` on.
+  public List<WatchStatus> list(long fromId, int limit) {
+    var listed = new ArrayList<WatchStatus>();
+    for (var watch : watches.tailMap(fromId).values()) {
+      if (listed.size() == limit) {
+        break;
+      } else if (watch.state != RegisteredWatch.State.COMPACTED) {
+        long behind =
+            watch.state == RegisteredWatch.State.LAGGING ? hub.revision() + 1 - watch.next : 0;
+        listed.add(
+            new WatchStatus(
+                watch.id, watch.span, watch.startedMillis, watch.eventsSent, Math.max(0, behind)));
+      }
+    }
+    return listed;
   }
 
   /// Sends a progress notification if all watches have received all events; otherwise sends
@@ -157,6 +176,7 @@ public final class WatchStream implements AutoCloseable {
 
   /// Sends all events of one or more complete revisions.
   void send(RegisteredWatch watch, long revision, List<Event> events) {
+    watch.eventsSent += events.size();
     watch.fed = true;
     hub.sent(events.size());
     if (!watch.fragment || events.size() < 2 || bytes(events) < hub.maxResponseBytes()) {

@@ -48,6 +48,10 @@ public abstract class Caller {
   public final void proved(Principal principal) {
     if (!this.principal.equals(principal)) {
       this.principal = principal;
+      identified(principal);
     }
   }
+
+  /// Runs on the loop when the proved user changes.
+  protected void identified(Principal user) {}
 }

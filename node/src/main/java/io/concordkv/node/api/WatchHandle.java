@@ -1,8 +1,10 @@
 package io.concordkv.node.api;
 
 import io.concordkv.mvcc.watch.WatchRequest;
+import io.concordkv.mvcc.watch.WatchStatus;
+import java.util.List;
 
-/// A watch stream as seen by the server. Any thread may call it.
+/// A watch stream as seen by the server. Any thread may call it, except where noted.
 public interface WatchHandle extends AutoCloseable {
   void create(WatchRequest request);
 
@@ -15,6 +17,12 @@ public interface WatchHandle extends AutoCloseable {
 
   /// The sink can accept more events again.
   void drained();
+
+  /// As [io.concordkv.mvcc.watch.WatchStream#list]. Only on the loop.
+  List<WatchStatus> list(long fromId, int limit);
+
+  /// Ends a watch with a reason for its client. Returns false if there is none. Only on the loop.
+  boolean evict(long watchId, String reason);
 
   @Override
   void close();

@@ -5,9 +5,11 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.watch.WatchHub;
 import io.concordkv.mvcc.watch.WatchRequest;
 import io.concordkv.mvcc.watch.WatchSink;
+import io.concordkv.mvcc.watch.WatchStatus;
 import io.concordkv.mvcc.watch.WatchStream;
 import io.concordkv.node.api.WatchHandle;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -81,6 +83,16 @@ public final class WatchStreams implements ShardComponent {
     @Override
     public void cancel(long watchId) {
       post(stream -> stream.cancel(watchId));
+    }
+
+    @Override
+    public List<WatchStatus> list(long fromId, int limit) {
+      return stream == null ? List.of() : stream.list(fromId, limit);
+    }
+
+    @Override
+    public boolean evict(long watchId, String reason) {
+      return stream != null && stream.cancel(watchId, reason);
     }
 
     @Override

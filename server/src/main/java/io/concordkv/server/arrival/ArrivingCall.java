@@ -1,13 +1,15 @@
 package io.concordkv.server.arrival;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/// The memory of one gRPC call while a request arrives.
+/// The memory of one gRPC call while a request arrives. It also counts the call for its connection.
 ///
 /// A unary request is complete when the client has half-closed the call: before that, the server
 /// does not execute it. A message of a stream is complete with its last byte.
@@ -18,13 +20,22 @@ final class ArrivingCall extends ServerStreamTracer {
   /// A part of a message keeps a part of a network buffer in memory.
   private static final int LEAST_PART_BYTES = 2 << 10;
 
+  private static final Metadata.Key<String> USER_AGENT =
+      Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
+
   private final int headerBytes;
+  private final Metadata headers;
   private @Nullable ArrivingRequest arrival;
+
+  /// Null: the call is no open stream.
+  private @Nullable ClientConnection streamOf;
+
   private Runnable refuse = () -> {};
   private boolean unary;
   private boolean refused;
 
-  ArrivingCall(int headerBytes) {
+  ArrivingCall(Metadata headers, int headerBytes) {
+    this.headers = headers;
     this.headerBytes = headerBytes;
   }
 
@@ -36,6 +47,17 @@ final class ArrivingCall extends ServerStreamTracer {
       arrival = connection.begin();
       refused = !arrival.add(CALL_BYTES + headerBytes);
       connection.starting(this);
+      count(ClientConnection.of(call.getAttributes()));
+    }
+  }
+
+  private void count(@Nullable ClientConnection connection) {
+    if (connection != null && connection.countCall()) {
+      connection.describe("gRPC", headers.get(USER_AGENT));
+    }
+    if (connection != null && !unary) {
+      streamOf = connection;
+      connection.countStreams(1);
     }
   }
 
@@ -73,6 +95,10 @@ final class ArrivingCall extends ServerStreamTracer {
   @Override
   public void streamClosed(Status status) {
     complete();
+    if (streamOf != null) {
+      streamOf.countStreams(-1);
+      streamOf = null;
+    }
   }
 
   void complete() {

@@ -41,7 +41,7 @@ public final class ArrivingCalls extends ServerStreamTracer.Factory implements S
     for (var part : InternalMetadata.serialize(headers)) {
       bytes += part.length;
     }
-    return new ArrivingCall(bytes);
+    return new ArrivingCall(headers, bytes);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.concordkv.server.arrival;
 
+import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Status;
 import io.netty.channel.Channel;
@@ -23,9 +24,7 @@ public final class ConnectionArrivals {
 
   /// Registers the connection until `channel` is closed.
   public void attach(Channel channel) {
-    attach(() -> {
-      var _ = channel.close();
-    });
+    attach(() -> ClientConnection.abort(channel));
     var _ = channel.closeFuture().addListener(_ -> memory.remove(this));
   }
 

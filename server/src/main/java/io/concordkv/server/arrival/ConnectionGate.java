@@ -4,6 +4,7 @@ import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.budget.FileUse;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.server.clients.ClientConnections;
 import io.concordkv.tls.RefusalLog;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
@@ -30,9 +31,12 @@ public final class ConnectionGate {
 
   private final FileBudget files;
   private final MemoryBudget memory;
+  private final ClientConnections open;
   private final RefusalLog refusals = new RefusalLog(LOG::warn);
 
-  public ConnectionGate(FileBudget files, MemoryBudget memory) {
+  /// @param open lists the admitted connections
+  public ConnectionGate(FileBudget files, MemoryBudget memory, ClientConnections open) {
+    this.open = open;
     this.files = files;
     this.memory = memory;
   }
@@ -89,6 +93,7 @@ public final class ConnectionGate {
                 files.release(use);
                 memory.release(MemoryUse.CONNECTIONS, bytes);
               });
+      open.add(connection);
       context.fireChannelRead(connection);
     }
 

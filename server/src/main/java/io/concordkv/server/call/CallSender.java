@@ -2,6 +2,8 @@ package io.concordkv.server.call;
 
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.CallerCredentials;
+import io.concordkv.node.auth.Principal;
+import io.concordkv.server.clients.ClientConnection;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 
@@ -14,6 +16,11 @@ public final class CallSender extends Caller {
     this.call = call;
     this.headers = headers;
     AuditedCalls.name(call, this);
+  }
+
+  @Override
+  protected void identified(Principal user) {
+    ClientConnection.usedBy(call.getAttributes(), user.name());
   }
 
   @Override

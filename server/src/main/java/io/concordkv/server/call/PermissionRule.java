@@ -10,6 +10,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /// Refuses calls whose sender lacks the permission for the method. Permissions for keys are checked
 /// by the node.
@@ -69,15 +70,22 @@ public final class PermissionRule {
   /// the session of the client, so that the node can decide about each message at once.
   public <Q, A> ServerCallHandler<Q, A> guard(
       CallPermission permission, ServerCallHandler<Q, A> handler) {
+    return guardFor(permission, _ -> handler);
+  }
+
+  /// As [#guard], with a handler that depends on the proved caller.
+  public <Q, A> ServerCallHandler<Q, A> guardFor(
+      CallPermission permission, Function<Caller, ServerCallHandler<Q, A>> handler) {
     return (call, headers) -> {
       if (!enforced || permission == CallPermission.ANYBODY) {
-        return handler.startCall(call, headers);
+        return handler.apply(Caller.NOBODY).startCall(call, headers);
       }
       var late = new LateListener<Q>();
+      var sender = new CallSender(call, headers);
       admit(
           permission,
-          new StartReply(call, new CallSender(call, headers)),
-          () -> late.start(handler.startCall(call, headers)));
+          new StartReply(call, sender),
+          () -> late.start(handler.apply(sender).startCall(call, headers)));
       return late;
     };
   }

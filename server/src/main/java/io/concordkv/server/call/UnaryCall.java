@@ -7,7 +7,9 @@ import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestDelay;
+import io.concordkv.node.auth.Principal;
 import io.concordkv.node.requests.AnswerMemory;
+import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.spec.MethodSpec;
@@ -70,6 +72,11 @@ public final class UnaryCall<A> extends Caller {
   /// Runs `task` if the client ends the call before its answer.
   public void whenCancelled(Runnable task) {
     end.then(task);
+  }
+
+  @Override
+  protected void identified(Principal user) {
+    ClientConnection.usedBy(call.getAttributes(), user.name());
   }
 
   @Override

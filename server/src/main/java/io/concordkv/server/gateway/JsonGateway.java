@@ -8,13 +8,12 @@ import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.local.LocalAnswers;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.concordkv.server.wire.NetworkLimits;
-import io.grpc.Attributes;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerMethodDefinition;
@@ -180,6 +179,7 @@ public final class JsonGateway {
     var metadata = CallMetadata.of(request);
     var count = counts.newServerStreamTracer(name, metadata);
     var end = new AtomicBoolean();
+    countStreams(request, unary ? 0 : 1);
     try (held;
         var answers = new LocalAnswers()) {
       response.whenGone(answers::close);
@@ -187,7 +187,7 @@ public final class JsonGateway {
       var type = MethodSpec.of(method.getMethodDescriptor()).getMethodDescriptor().getInputType();
       boolean single = method.getMethodDescriptor().getType().clientSendsOneMessage();
       var first = single ? requests.next(type, admit) : null;
-      answers.start(methods, name, metadata, connection(request));
+      answers.start(methods, name, metadata, request.connection());
       if (single) {
         var message = first == null ? DynamicMessage.getDefaultInstance(type) : first;
         received(count, message);
@@ -224,6 +224,7 @@ public final class JsonGateway {
       LOG.error("request failed path={}", request.path(), e);
       end(!json.started(), status, json, response);
     } finally {
+      countStreams(request, unary ? 0 : -1);
       ended(end, count, Status.CANCELLED);
     }
   }
@@ -242,8 +243,11 @@ public final class JsonGateway {
     }
   }
 
-  private static Attributes connection(GatewayRequest request) {
-    return Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, request.client()).build();
+  private static void countStreams(GatewayRequest request, int change) {
+    var connection = ClientConnection.of(request.connection());
+    if (connection != null) {
+      connection.countStreams(change);
+    }
   }
 
   private static void received(ServerStreamTracer count, Message request) {

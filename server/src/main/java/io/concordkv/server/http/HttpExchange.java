@@ -1,7 +1,9 @@
 package io.concordkv.server.http;
 
+import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.gateway.GatewayResponse;
 import io.concordkv.server.gateway.JsonGateway;
+import io.grpc.Attributes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -21,7 +23,6 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
-import java.net.SocketAddress;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.RejectedExecutionException;
@@ -79,14 +80,20 @@ public final class HttpExchange implements GatewayResponse {
     this.memory = memory;
     this.ended = ended;
     keepAlive = request.keepAlive();
+    var connection = ClientConnection.of(context.channel());
+    if (connection != null && connection.countCall()) {
+      connection.describe(
+          WebSocketCall.isRequested(request.headers()) ? "WebSocket" : "HTTP",
+          request.headers().get(HttpHeaderNames.USER_AGENT));
+    }
   }
 
   public HttpMessage request() {
     return request;
   }
 
-  SocketAddress client() {
-    return context.channel().remoteAddress();
+  Attributes connection() {
+    return ClientConnection.addTo(Attributes.EMPTY, context.channel());
   }
 
   /// Whether the connection has TLS.

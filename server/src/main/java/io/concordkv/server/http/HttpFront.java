@@ -116,7 +116,7 @@ public final class HttpFront {
       exchange.upgrade(gateway, path);
     } else {
       gateway.serve(
-          new GatewayRequest(method, path, request.headers().entries(), exchange.client()),
+          new GatewayRequest(method, path, request.headers().entries(), exchange.connection()),
           request.body().sharedArray(),
           exchange);
     }

@@ -112,7 +112,7 @@ final class WebSocketCall extends SimpleChannelInboundHandler<WebSocketFrame>
       headers.add(Map.entry("Authorization", BEARER + " " + protocols[1].strip()));
     }
     // As in etcd, the method of the request does not matter.
-    gateway.serve(new GatewayRequest("POST", path, headers, exchange.client()), requests, this);
+    gateway.serve(new GatewayRequest("POST", path, headers, exchange.connection()), requests, this);
     readOn();
   }
 

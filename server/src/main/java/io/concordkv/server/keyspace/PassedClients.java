@@ -4,6 +4,7 @@ import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.server.call.CallCredentials;
+import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.secure.ClientCertificate;
 import io.concordkv.server.secure.PassedClient;
 import io.grpc.Attributes;
@@ -12,6 +13,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 public final class PassedClients implements ServerInterceptor {
   private static final Metadata.Key<byte[]> HEADER =
       Metadata.Key.of("concord-client-bin", Metadata.BINARY_BYTE_MARSHALLER);
+
+  private static final Metadata.Key<byte[]> AGENT =
+      Metadata.Key.of("concord-client-agent-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
   private static final int SIGNATURE_BYTES = 32;
 
@@ -43,6 +48,8 @@ public final class PassedClients implements ServerInterceptor {
             .text(Objects.requireNonNullElse(ClientCertificate.commonName(call), ""))
             .finish();
     var signature = trust.sign(signed(call, onward, client));
+    onward.discardAll(AGENT);
+    onward.put(AGENT, PassedClient.userAgentOf(call).getBytes(StandardCharsets.UTF_8));
     onward.discardAll(HEADER);
     onward.put(HEADER, new ByteWriter().u64(self).raw(signature).raw(client).finish().toArray());
   }
@@ -91,6 +98,14 @@ public final class PassedClients implements ServerInterceptor {
       return null;
     }
     var fields = new ByteReader(client);
-    return new PassedClient(fields.text(), member).replace(call.getAttributes(), fields.text());
+    var connection = ClientConnection.of(call.getAttributes());
+    if (connection != null) {
+      connection.belongsTo(member);
+    }
+    var sent = headers.get(AGENT);
+    var agent =
+        sent == null ? "" : ClientConnection.shortened(new String(sent, StandardCharsets.UTF_8));
+    return new PassedClient(fields.text(), agent, member)
+        .replace(call.getAttributes(), fields.text());
   }
 }

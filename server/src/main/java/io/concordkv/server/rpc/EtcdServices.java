@@ -39,6 +39,7 @@ import io.concordkv.server.call.SlowCalls;
 import io.concordkv.server.call.TenantAccess;
 import io.concordkv.server.call.UnknownMethods;
 import io.concordkv.server.call.WaitingCalls;
+import io.concordkv.server.clients.OpenClients;
 import io.concordkv.server.health.StoreHealth;
 import io.concordkv.server.inspection.InspectedKeyspace;
 import io.concordkv.server.inspection.InspectionCalls;
@@ -60,9 +61,7 @@ import io.grpc.HandlerRegistry;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-import java.net.SocketAddress;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -96,7 +95,6 @@ public final class EtcdServices implements KeyspaceStreams {
   ///
   /// @param methods the methods of all keyspaces, which are found later
   /// @param audit null for none
-  /// @param disconnect closes the connection of a client that does not read its answers
   public EtcdServices(
       Node node,
       HostedKeyspaces keyspaces,
@@ -107,7 +105,7 @@ public final class EtcdServices implements KeyspaceStreams {
       CallObserver observer,
       @Nullable AuditLog audit,
       InspectionCalls inspection,
-      Consumer<SocketAddress> disconnect) {
+      OpenClients clients) {
     this(
         node,
         node.defaultShard(),
@@ -116,7 +114,7 @@ public final class EtcdServices implements KeyspaceStreams {
         auth,
         audit,
         inspection,
-        ProcessLimits.of(node.memory(), auth, slowCalls, observer, disconnect),
+        ProcessLimits.of(node.memory(), auth, slowCalls, observer, clients),
         services -> services.wholeCluster(node, keyspaces),
         UnaryOperator.identity(),
         "",
@@ -171,8 +169,7 @@ public final class EtcdServices implements KeyspaceStreams {
             service(WatchGrpc.SERVICE_NAME).stream(
                     EtcdMethods.WATCH,
                     (call, headers) ->
-                        WatchCall.start(
-                            call, headers, store, streams, memory, process.unsentEvents()))
+                        WatchCall.start(call, headers, store, streams, memory, process, name))
                 .build(),
             new LeaseService(store, streams).bind(service(LeaseGrpc.SERVICE_NAME)));
     var waits = new WaitingCalls(new LocalMethods(data), streams, memory.watches());

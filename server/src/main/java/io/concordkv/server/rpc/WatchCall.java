@@ -12,8 +12,10 @@ import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.concordkv.server.call.LongCall;
 import io.concordkv.server.call.OpenStreams;
+import io.concordkv.server.call.ProcessLimits;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.UnsentAnswers;
+import io.concordkv.server.clients.OpenWatches;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -42,6 +44,8 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
   private final MemoryAccount account;
   private final MemoryReservation watches;
   private final WatchHandle handle;
+  private final OpenWatches all;
+  private final OpenWatches.Stream listed;
   private final WatchAnswerQueue answers = new WatchAnswerQueue(this::send, this::resume);
 
   private int requests;
@@ -55,26 +59,31 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
       EtcdStore store,
       OpenStreams streams,
       KeyspaceMemory memory,
-      UnsentAnswers unsent) {
+      ProcessLimits process,
+      String place) {
     super(call, headers, streams);
     this.store = store;
-    this.unsent = unsent;
+    unsent = process.unsentEvents();
     keyspace = memory.keyspace();
     account = memory.watches();
     watches = account.open();
     call.setOnReadyThreshold((int) unsent.share(streams.size(), LEAST_READY_BYTES, READY_BYTES));
     open();
     this.handle = store.watch(this, sender());
+    all = process.watches();
+    listed = all.add(place, call, sender(), handle);
   }
 
+  /// @param place the name of the keyspace or shard
   static ServerCall.Listener<ReceivedMessage<WatchRequest>> start(
       ServerCall<ReceivedMessage<WatchRequest>, WatchResponse> call,
       Metadata headers,
       EtcdStore store,
       OpenStreams streams,
       KeyspaceMemory memory,
-      UnsentAnswers unsent) {
-    return new WatchCall(call, headers, store, streams, memory, unsent).begin();
+      ProcessLimits process,
+      String place) {
+    return new WatchCall(call, headers, store, streams, memory, process, place).begin();
   }
 
   @Override
@@ -160,6 +169,7 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
 
   @Override
   protected void ended() {
+    all.remove(listed);
     handle.close();
     watches.close();
   }

@@ -1,15 +1,18 @@
 package io.concordkv.server.secure;
 
+import io.concordkv.server.clients.ClientConnection;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerCall;
+import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /// The client of a call that another member has passed on. That member has proved this statement.
 ///
 /// @param address the address of the client, as the first member saw it
+/// @param userAgent as the client claims it; no signature covers it
 /// @param member the id of the member that sent the call here
-public record PassedClient(String address, long member) {
+public record PassedClient(String address, String userAgent, long member) {
   private static final Attributes.Key<PassedClient> KEY =
       Attributes.Key.create("io.concordkv.passed-client");
 
@@ -24,7 +27,18 @@ public record PassedClient(String address, long member) {
     if (passed != null) {
       return passed.address;
     }
-    var address = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+    return textOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+  }
+
+  /// Returns the user agent of the client of any call; empty: unknown.
+  public static String userAgentOf(ServerCall<?, ?> call) {
+    var passed = of(call);
+    var connection = ClientConnection.of(call.getAttributes());
+    return passed != null ? passed.userAgent : connection == null ? "" : connection.userAgent();
+  }
+
+  /// Returns an address as logs and lists show it.
+  public static String textOf(@Nullable SocketAddress address) {
     var text = address == null ? "" : address.toString();
     return text.startsWith("/") ? text.substring(1) : text;
   }

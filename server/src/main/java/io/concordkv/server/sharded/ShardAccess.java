@@ -1,6 +1,7 @@
 package io.concordkv.server.sharded;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.api.Caller;
 import io.concordkv.node.cluster.ShardRange;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.health.HealthGrpc;
@@ -12,7 +13,10 @@ import io.concordkv.server.call.RefusedCalls;
 import io.concordkv.server.call.ScopedServices;
 import io.concordkv.server.spec.MethodScope;
 import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.spec.MethodTrait;
 import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.Attributes;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -20,6 +24,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import java.util.Objects;
 
 /// The rules for calls to a sharded keyspace and to its shards.
 ///
@@ -28,6 +33,9 @@ import io.grpc.ServerServiceDefinition;
 /// - A shard refuses the keys of other shards. Otherwise a client with an outdated shard map would
 ///   write a key that no other client finds.
 public final class ShardAccess {
+  private static final Attributes.Key<String> USER =
+      Attributes.Key.create("io.concordkv.shard-user");
+
   private final PermissionRule permissions;
   private final ServerServiceDefinition logins;
 
@@ -63,11 +71,35 @@ public final class ShardAccess {
     return guard(ServerInterceptors.intercept(service, new OwnKeysOnly(range)));
   }
 
+  /// The user of a watch stream of a shard, which has no users of its own; empty: none.
+  public static String userOf(ServerCall<?, ?> call) {
+    return Objects.requireNonNullElse(call.getAttributes().get(USER), "");
+  }
+
   private record RootOnly(PermissionRule permissions) implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-      return permissions.guard(CallPermission.ROOT, next).startCall(call, headers);
+      boolean waits = MethodSpec.of(call.getMethodDescriptor()).has(MethodTrait.WAITS);
+      return permissions
+          .<Q, A>guardFor(CallPermission.ROOT, caller -> waits ? named(caller, next) : next)
+          .startCall(call, headers);
+    }
+
+    private static <Q, A> ServerCallHandler<Q, A> named(
+        Caller caller, ServerCallHandler<Q, A> next) {
+      return (call, headers) -> {
+        var attributes =
+            call.getAttributes().toBuilder().set(USER, caller.principal().name()).build();
+        return next.startCall(
+            new SimpleForwardingServerCall<>(call) {
+              @Override
+              public Attributes getAttributes() {
+                return attributes;
+              }
+            },
+            headers);
+      };
     }
   }
 
