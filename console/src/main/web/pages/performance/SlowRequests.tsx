@@ -72,9 +72,10 @@ const COLUMNS: Column<v1.SlowRequest>[] = [
   {
     title: "Key",
     grow: 2,
-    cell: ({ key, status }) => (
+    cell: ({ key, shard, status }) => (
       <span className="performance-spot">
         <KeyText bytes={key} />
+        {shard > 0n && <Badge>shard {shard.toString()}</Badge>}
         {status !== "OK" && <Badge tone="warning">{status}</Badge>}
       </span>
     ),
@@ -150,7 +151,9 @@ function SlowDetails({ request, onClose }: { request?: v1.SlowRequest; onClose()
           {key_count > 0 && (
             <Button onClick={() => location.assign(keyHref(key, range_end.length > 0))}>Open key</Button>
           )}
-          {client && <Button onClick={() => goTo("watchers", { client })}>Open client</Button>}
+          {client && (
+            <Button onClick={() => goTo("watchers", { tab: "connections", filter: client })}>Open client</Button>
+          )}
           <Button onClick={() => goTo("cluster", { member: formatId(member) })}>Open member</Button>
         </>
       }
