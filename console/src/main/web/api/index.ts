@@ -6,4 +6,5 @@ export * from "./errors";
 export * from "./hooks";
 export * from "./load";
 export * from "./observable";
+export * from "./rights";
 export * from "./session";

@@ -3,3 +3,5 @@ import "./keyspaces";
 import "./transactions";
 import "./overview/OverviewPage";
 import "./performance/PerformancePage";
+import "./keys";
+import "./watch";

@@ -1,8 +1,8 @@
 // biome-ignore-all lint/a11y: the field has the focus and the keys for the list, as in a combobox
 import { Database, KeyRound, Search, SunMoon } from "lucide-static";
 import { type KeyboardEvent, useEffect, useId, useState } from "react";
-import { useCall, useKeyspaces } from "../api";
-import { escapeBytes, hasPrefix, parseEscaped, prefixRange } from "../formats";
+import { useCall, useKeyRights, useKeyspaces } from "../api";
+import { escapeBytes, hasPrefix, parseEscaped, prefixRange, rangesWithin } from "../formats";
 import { goTo, Icon, registeredPages, switchTheme, useModal } from "../ui";
 
 interface Entry {
@@ -23,10 +23,12 @@ function useEntries(typed: string): Entry[] {
     const timer = setTimeout(() => setSettled(typed), TYPING_PAUSE_MILLIS);
     return () => clearTimeout(timer);
   }, [typed]);
+  // A limited user may read only a part of the prefix.
+  const [range] = rangesWithin(useKeyRights().data?.readable ?? [], prefixRange(parseEscaped(settled)));
   const keys = useCall(
     "KV/Range",
-    { ...prefixRange(parseEscaped(settled)), limit: MAX_KEYS, keys_only: true, serializable: true },
-    { enabled: settled !== "" && pages.some((page) => page.path === "keys"), keepPrevious: true },
+    { ...range, limit: MAX_KEYS, keys_only: true, serializable: true },
+    { enabled: settled !== "" && !!range, keepPrevious: true },
   );
   const words = typed.toLowerCase().split(/\s+/);
   const matches = (entry: Entry) => words.every((word) => entry.title.toLowerCase().includes(word));

@@ -118,7 +118,8 @@ export function Table<Row>({
         style={style}
         onPointerMove={hold}
         onClick={(event) => {
-          if ((event.target as Element).closest("a, button, input, label, dialog")) return;
+          if (event.currentTarget.contains((event.target as Element).closest("a, button, input, label, dialog")))
+            return;
           setCursor(index);
           onSelect?.(row);
         }}

@@ -12,4 +12,6 @@ export * from "./registry";
 export * from "./states";
 export * from "./Table";
 export * from "./theme";
+export * from "./ValueDiff";
+export * from "./ValueView";
 export * from "./VirtualList";
