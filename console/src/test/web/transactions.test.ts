@@ -21,7 +21,7 @@ const text = async (node: Server, key: string | Uint8Array, keyspace: string, to
   decodeUtf8((await node.get(key, { keyspace, token }))?.value ?? NO_BYTES);
 
 async function fill(page: Page, line: string, keyspace: string, key: string, value: string) {
-  await field(page, `Keyspace of ${line}`).selectOption(keyspace);
+  await page.getByRole("combobox", { name: `Keyspace of ${line}` }).selectOption(keyspace);
   await field(page, `Key of ${line}`).fill(key);
   await field(page, `Value of ${line}`).fill(value);
 }
