@@ -79,6 +79,9 @@ install: ## install the Java client and the embedded store in the local Maven re
 deps: ## download all dependencies
 	@$(maven) -q dependency:go-offline -DexcludeGroupIds=io.concordkv
 
+screenshots: cache ## make the pictures of the web console in docs/images again, from the demo
+	@DOCUMENT_PICTURES=1 console/check.sh
+
 format: ## format the code
 	@$(maven) -q spotless:apply
 

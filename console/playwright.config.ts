@@ -10,6 +10,7 @@ if (!chromium) throw new Error("The browser tests need chromium in the PATH. On 
 // The time limits are for a loaded machine. A test waits for conditions, so it does not use them up.
 export default defineConfig({
   testDir: "src/test/web",
+  testMatch: process.env.DOCUMENT_PICTURES ? "pictures.ts" : "*.test.ts",
   outputDir: "target/test-results",
   workers: 1,
   retries: 0,

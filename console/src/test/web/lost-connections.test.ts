@@ -1,4 +1,4 @@
-import { ALL_RUNNING, expect, expectAccessible, screenshot, test } from "./harness";
+import { ALL_RUNNING, Cluster, expect, expectAccessible, logIn, screenshot, test } from "./harness";
 
 test("the overview names a dead leader, explains a lost quorum, and recovers", async ({ page, cluster }) => {
   const leader = await cluster.leader();
@@ -46,4 +46,27 @@ test("a page whose member dies dims its data, links to the others, and recovers"
   await own.start();
   await expect(page.getByRole("banner")).toContainText(ALL_RUNNING);
   await expect(page.getByRole("main")).toHaveCSS("filter", "none");
+});
+
+test("without a quorum, a token still shows the findings, and the login says why it fails", async ({ page }) => {
+  const pair = await Cluster.of(2);
+  try {
+    await pair.start();
+    const [own, other] = pair.members;
+    await own.enableAuth("secret");
+    await page.goto(own.page("keyspaces"));
+    await logIn(page, "root", "secret");
+
+    await other.kill();
+    await expect(page.getByRole("banner").getByRole("alert")).toHaveText("Unavailable: no quorum, because n2 is down.");
+    await page.getByRole("button", { name: "User root" }).click();
+    await page.getByRole("button", { name: "Log out" }).click();
+    await expect(page.getByRole("dialog", { name: "Log in" })).toContainText("A login needs a quorum");
+
+    await other.start();
+    await expect(page.getByRole("banner")).toContainText("Available");
+    await logIn(page, "root", "secret");
+  } finally {
+    await pair.remove();
+  }
 });

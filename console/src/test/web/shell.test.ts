@@ -1,4 +1,4 @@
-import { expect, expectAccessible, HOSTILE, HOSTILE_SHOWN, logIn, screenshot, test } from "./harness";
+import { ALL_RUNNING, expect, expectAccessible, HOSTILE, HOSTILE_SHOWN, logIn, screenshot, test } from "./harness";
 
 test("the keyboard alone changes the keyspace and the theme", async ({ page, node }) => {
   await node.call("Keyspaces/Create", { name: "shell-team" });
@@ -58,4 +58,34 @@ test("a login keeps a token in the tab, and nothing else", async ({ page, contex
   await page.getByRole("button", { name: "Log out" }).click();
   await expect(dialog).toBeVisible();
   expect(await page.evaluate(() => JSON.stringify(sessionStorage))).not.toContain("token");
+});
+
+test("a keyspace with users has its own login, and the others admit the root of default", async ({ page, startNode }) => {
+  const node = await startNode();
+  await node.call("Keyspaces/Create", { name: "team" });
+  await node.call("Keyspaces/Create", { name: "closed", settings: { closed: true } });
+  await node.call("Keyspaces/Create", { name: "sharded", shards: 2 });
+  await node.enableAuth("of-team", "team");
+  await node.enableAuth("of-default");
+  const choose = async (from: string, to: string) => {
+    await page.getByRole("button", { name: `Keyspace ${from}` }).click();
+    await page.getByLabel("Name of a keyspace").fill(to);
+    await page.keyboard.press("Enter");
+  };
+
+  for (const keyspace of ["closed", "sharded"]) {
+    await page.goto(node.page(`overview?keyspace=${keyspace}`));
+    await logIn(page, "root", "of-default");
+    await expect(page.getByRole("heading", { name: ALL_RUNNING })).toBeVisible();
+    if (keyspace === "sharded") break;
+    await page.getByRole("button", { name: "User root" }).click();
+    await page.getByRole("button", { name: "Log out" }).click();
+  }
+  await choose("sharded", "team");
+  await expect(page.getByRole("dialog", { name: "Log in" })).toContainText("The keyspace team needs a user.");
+  await logIn(page, "root", "of-team");
+  await choose("team", "default");
+  await page.reload();
+  await expect(page.getByRole("heading", { name: ALL_RUNNING })).toBeVisible();
+  await expect(page.locator("dialog")).toHaveCount(0);
 });

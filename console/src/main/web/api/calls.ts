@@ -27,6 +27,22 @@ export interface CallOptions {
 const TIMEOUT_MILLIS = 15_000;
 const PROBE_TIMEOUT_MILLIS = 4000;
 
+/** A browser opens six connections to a host. Calls that wait for a quorum must leave one for `probeMember`. */
+const MAX_OPEN_CALLS = 5;
+let openCalls = 0;
+const queuedCalls: (() => void)[] = [];
+
+async function admitCall(): Promise<void> {
+  if (openCalls < MAX_OPEN_CALLS) openCalls++;
+  else await new Promise<void>((start) => queuedCalls.push(start));
+}
+
+function endCall(): void {
+  const next = queuedCalls.shift();
+  if (next) next();
+  else openCalls--;
+}
+
 function keyspaceOf(method: Method, options: CallOptions): string {
   return options.keyspace ?? (isAboutCluster(method) ? DEFAULT_KEYSPACE : selectedKeyspace());
 }
@@ -48,10 +64,11 @@ export async function call<M extends Method>(
   if (token) headers.set("Authorization", token);
   if (keyspace !== DEFAULT_KEYSPACE) headers.set("Grpc-Metadata-Concord-Keyspace", encodeURIComponent(keyspace));
   for (const [name, value] of Object.entries(options.metadata ?? {})) headers.set(`Grpc-Metadata-${name}`, value);
+    const url = urlOf(pathOf(method));
+  const body = encodeRequest(request);
+  await admitCall();
   const timeout = AbortSignal.timeout(options.timeoutMillis ?? TIMEOUT_MILLIS);
   const signal = options.signal ? AbortSignal.any([options.signal, timeout]) : timeout;
-  const url = urlOf(pathOf(method));
-  const body = encodeRequest(request);
   let response: Response;
   let text: string;
   try {
@@ -62,6 +79,8 @@ export async function call<M extends Method>(
     if (timeout.aborted) throw new ApiError("DEADLINE_EXCEEDED", "request timed out", keyspace);
     void probeMember();
     throw new ApiError("UNREACHABLE", "the member does not answer", keyspace);
+  } finally {
+    endCall();
   }
   if (response.ok) return decodeResponse(method, JSON.parse(text));
   const error = parseError(response.status, text, keyspace);

@@ -79,13 +79,12 @@ export function Chart(props: ChartProps) {
                 })),
               ]}
             />
-          ) : (
+          ) : series.every((line) => line.values.every((value) => value === null)) ? (
+<p className="chart-empty">No samples in this time</p>
+) : (
             <Plot {...props} format={format} height={height} onCursor={setCursor} />
           )}
         </ErrorBoundary>
-        {!asTable && series.every((line) => line.values.every((value) => value === null)) && (
-          <p className="chart-empty">No samples in this time</p>
-        )}
       </div>
       <ul className="chart-legend">
         {series.map((line, index) => (

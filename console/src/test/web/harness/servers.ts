@@ -49,6 +49,15 @@ export async function freePort(): Promise<number> {
   }
 }
 
+/** The first of `count` free ports in a row. */
+export async function freePorts(count: number): Promise<number> {
+  const ports: number[] = [];
+  while (ports.length < count || ports[0] + count - 1 !== ports.at(-1)) {
+    if (ports.push(await freePort()) > count) ports.shift();
+  }
+  return ports[0];
+}
+
 export interface Caller {
   keyspace?: string;
   token?: string;

@@ -13,7 +13,7 @@ const SEVERITIES = {
 const MAX_MEMBERS = 7;
 
 /** The verdict, the members, and the findings with their remedies. */
-export function Health({ diagnosis }: { diagnosis: v1.DiagnoseResponse }) {
+export function Health({ diagnosis, stale }: { diagnosis: v1.DiagnoseResponse; stale: boolean }) {
   const { health, verdict, findings, cluster } = diagnosis;
   const members = cluster?.members ?? [];
   const running = members.filter(isRunning);
@@ -29,7 +29,8 @@ export function Health({ diagnosis }: { diagnosis: v1.DiagnoseResponse }) {
         </span>
         <div className="grow">
           <h2 className="wrap" aria-live="polite">
-            {escapeText(verdict)}
+            {stale && <span className="faint">Last known state · </span>}
+{escapeText(verdict)}
           </h2>
           <p className="muted">
             {running.length} of {plural(members.length, "member")} running ·{" "}

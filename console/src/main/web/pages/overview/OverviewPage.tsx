@@ -44,7 +44,7 @@ function ClusterOverview() {
     >
       <Panel flush>
         <Loaded query={diagnosis} skeleton={<Skeleton height={36} />}>
-          {(data) => <Health diagnosis={data} />}
+          {(data) => <Health diagnosis={data} stale={diagnosis.error !== undefined} />}
         </Loaded>
       </Panel>
       <Loaded query={load} skeleton={<LoadSkeleton />}>

@@ -1,6 +1,6 @@
 // The figures and the charts of the load.
 import type { LoadHistory, Samples, v1 } from "../../api";
-import { formatCompact, formatCount, formatDuration, formatPercent, formatSize, plural } from "../../formats";
+import { formatAge, formatCompact, formatCount, formatDuration, formatPercent, formatSize, plural } from "../../formats";
 import { Chart, Meter, memberColor, type Series, Skeleton, Stat, Stats, seriesColor } from "../../ui";
 
 /** Gets a sample, and those of the last seconds up to it. */
@@ -71,13 +71,13 @@ export function LoadStats({ history }: { history: LoadHistory }) {
         label="Requests"
         value={perSecond(requests)}
         unit="/s"
-        detail={`mean of ${formatDuration(Math.round(seconds) * 1000)}`}
+        detail={last ? `mean of ${formatAge(Math.round(seconds) * 1000)}` : "no samples yet"}
       />
       <Stat
         label="Errors"
         value={perSecond(errors)}
         unit="/s"
-        detail={`${formatPercent(requests > 0 ? errors / requests : 0)} of requests`}
+        detail={last && `${formatPercent(requests > 0 ? errors / requests : 0)} of requests`}
       />
       {latency("Read p99", "reads")}
       {latency("Write p99", "writes")}
