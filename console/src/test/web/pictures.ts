@@ -18,7 +18,10 @@ test("the pictures of the documents", async ({ page }) => {
   test.setTimeout(LOAD_MILLIS + 300_000);
   const port = await freePorts(6);
   const flags = [`--client-port-base=${port}`, `--peer-port-base=${port + 3}`];
-  const demo = spawn(join(CHECKOUT, "bin/concord"), ["demo", ...flags], { env: ENVIRONMENT, stdio: ["ignore", "pipe", "inherit"] });
+  const demo = spawn(join(CHECKOUT, "bin/concord"), ["demo", ...flags], {
+    env: ENVIRONMENT,
+    stdio: ["ignore", "pipe", "inherit"],
+  });
   const ended = once(demo, "exit");
   let output = "";
   demo.stdout.on("data", (text) => {

@@ -60,7 +60,10 @@ test("a login keeps a token in the tab, and nothing else", async ({ page, contex
   expect(await page.evaluate(() => JSON.stringify(sessionStorage))).not.toContain("token");
 });
 
-test("a keyspace with users has its own login, and the others admit the root of default", async ({ page, startNode }) => {
+test("a keyspace with users has its own login, and the others admit the root of default", async ({
+  page,
+  startNode,
+}) => {
   const node = await startNode();
   await node.call("Keyspaces/Create", { name: "team" });
   await node.call("Keyspaces/Create", { name: "closed", settings: { closed: true } });
@@ -80,6 +83,7 @@ test("a keyspace with users has its own login, and the others admit the root of 
     if (keyspace === "sharded") break;
     await page.getByRole("button", { name: "User root" }).click();
     await page.getByRole("button", { name: "Log out" }).click();
+    await page.goto("about:blank");
   }
   await choose("sharded", "team");
   await expect(page.getByRole("dialog", { name: "Log in" })).toContainText("The keyspace team needs a user.");

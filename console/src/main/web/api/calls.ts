@@ -64,7 +64,7 @@ export async function call<M extends Method>(
   if (token) headers.set("Authorization", token);
   if (keyspace !== DEFAULT_KEYSPACE) headers.set("Grpc-Metadata-Concord-Keyspace", encodeURIComponent(keyspace));
   for (const [name, value] of Object.entries(options.metadata ?? {})) headers.set(`Grpc-Metadata-${name}`, value);
-    const url = urlOf(pathOf(method));
+  const url = urlOf(pathOf(method));
   const body = encodeRequest(request);
   await admitCall();
   const timeout = AbortSignal.timeout(options.timeoutMillis ?? TIMEOUT_MILLIS);
@@ -180,7 +180,9 @@ export async function probeMember(): Promise<void> {
 export async function logIn(keyspace: string, user: string, password: string): Promise<void> {
   try {
     const { token } = await call("Auth/Authenticate", { name: user, password }, { keyspace, anonymous: true });
-    setLogin(keyspace, { user, token });
+    // A closed or sharded keyspace passes the login on to `default`.
+    const session = await call("Inspection/DescribeSession", {}, { keyspace, anonymous: true, metadata: { token } });
+    setLogin(session.users_of === DEFAULT_KEYSPACE ? DEFAULT_KEYSPACE : keyspace, { user, token });
     refreshAll();
   } catch (error) {
     const withoutUsers = error instanceof ApiError && ["FAILED_PRECONDITION", "UNIMPLEMENTED"].includes(error.code);

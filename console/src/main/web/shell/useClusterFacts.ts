@@ -25,13 +25,19 @@ export function useClusterFacts(showsFindings: boolean): void {
     [keyspace, user],
     async (signal) => {
       const token = loginFor(keyspace)?.token;
-      const answer = await call("Inspection/DescribeSession", {}, { keyspace, signal });
-      if (answer.authentication && !answer.user) reportRefusedToken(keyspace, token);
-      return answer;
+      try {
+        const answer = await call("Inspection/DescribeSession", {}, { keyspace, signal });
+        if (answer.authentication && !answer.user) reportRefusedToken(keyspace, token);
+        return answer;
+      } catch (error) {
+        // A closed or sharded keyspace refuses all callers but the root of `default`.
+        if (asApiError(error).code === "PERMISSION_DENIED") reportRefusedToken(keyspace, token);
+        throw error;
+      }
     },
     { everyMillis: 5000 },
   );
-  const current = session.error?.needsLogin ? undefined : session.data;
+  const current = session.error && !session.error.transient ? undefined : session.data;
   useLayoutEffect(() => knownSession.set(current), [current]);
 
   const { data, error, updatedAt, reload } = useQuery([user], (signal) => call("Inspection/Diagnose", {}, { signal }), {

@@ -80,8 +80,8 @@ export function Chart(props: ChartProps) {
               ]}
             />
           ) : series.every((line) => line.values.every((value) => value === null)) ? (
-<p className="chart-empty">No samples in this time</p>
-) : (
+            <p className="chart-empty">No samples in this time</p>
+          ) : (
             <Plot {...props} format={format} height={height} onCursor={setCursor} />
           )}
         </ErrorBoundary>

@@ -50,16 +50,16 @@ export function Dialog({ title, wide, footer, onSubmit, onClose, children }: Dia
           onSubmit?.();
         }}
       >
-        <header>
+        <div className="dialog-header">
           <h2 id={id} className="grow wrap">
             {escapeText(title)}
           </h2>
           <Button variant="ghost" icon={X} label="Close" onClick={onClose} />
-        </header>
+        </div>
         <div className="dialog-body">
           <ErrorBoundary>{children}</ErrorBoundary>
         </div>
-        {footer && <footer>{footer}</footer>}
+        {footer && <div className="dialog-footer">{footer}</div>}
       </form>
     </dialog>
   );

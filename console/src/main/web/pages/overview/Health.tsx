@@ -30,7 +30,7 @@ export function Health({ diagnosis, stale }: { diagnosis: v1.DiagnoseResponse; s
         <div className="grow">
           <h2 className="wrap" aria-live="polite">
             {stale && <span className="faint">Last known state · </span>}
-{escapeText(verdict)}
+            {escapeText(verdict)}
           </h2>
           <p className="muted">
             {running.length} of {plural(members.length, "member")} running ·{" "}

@@ -1,6 +1,14 @@
 // The figures and the charts of the load.
 import type { LoadHistory, Samples, v1 } from "../../api";
-import { formatAge, formatCompact, formatCount, formatDuration, formatPercent, formatSize, plural } from "../../formats";
+import {
+  formatAge,
+  formatCompact,
+  formatCount,
+  formatDuration,
+  formatPercent,
+  formatSize,
+  plural,
+} from "../../formats";
 import { Chart, Meter, memberColor, type Series, Skeleton, Stat, Stats, seriesColor } from "../../ui";
 
 /** Gets a sample, and those of the last seconds up to it. */
