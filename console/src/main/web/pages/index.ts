@@ -5,3 +5,6 @@ import "./overview/OverviewPage";
 import "./performance/PerformancePage";
 import "./keys";
 import "./watch";
+import "./access/AccessPage";
+import "./audit/AuditPage";
+import "./leases/LeasesPage";
