@@ -163,6 +163,10 @@ public final class AuditedCall {
 
   /// The client ended the call. Requests without an answer may have been executed.
   public synchronized void cancelled() {
+    if (answered && call.getMethodDescriptor().getType().serverSendsOneMessage()) {
+      // A local caller may release the call between its only answer and its status.
+      closed(Status.OK);
+    }
     for (var request = open.poll(); request != null; request = open.poll()) {
       write(request, "failed", "the client ended the call; the outcome is unknown");
     }
