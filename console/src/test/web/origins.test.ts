@@ -42,6 +42,7 @@ async function tryToWrite(page: Page, target: string) {
       [url, PUT],
     ),
   );
+  await page.waitForURL(url);
   return { socket, fetched, form };
 }
 
@@ -54,10 +55,10 @@ async function revision(node: Server) {
 test("a page of another origin or of an unknown host cannot write", async ({
   playwright,
   launchOptions,
-  node: open,
+
   startNode,
 }) => {
-  const node = await startNode("--cors=none");
+  const [node, open] = await Promise.all([startNode("--cors=none"), startNode("--cors=*")]);
   const port = await freePort();
   const other = createServer((_, response) =>
     response.setHeader("Content-Type", "text/html").end("<!doctype html><title>Other</title>"),

@@ -126,7 +126,7 @@ function Entries({
       columns={[
         {
           title: "Time",
-          width: 156,
+          width: 164,
           cell: (entry) => <span className="number muted">{formatDateTime(entry.time_millis)}</span>,
         },
         !selected && {
@@ -144,7 +144,11 @@ function Entries({
           title: "Call",
           grow: 1.7,
           cell: (entry) =>
-            entry.event === "opened" ? <span className="faint">New log file</span> : <UserText text={entry.rpc} />,
+            entry.event === "opened" ? (
+              <span className="faint">New log file</span>
+            ) : (
+              <UserText text={entry.rpc.replace(/^v1\./, "")} />
+            ),
         },
         !selected && { title: "Keys", grow: 2.5, cell: (entry) => <EntryKeys entry={entry} /> },
         { title: "Decision", width: 124, cell: (entry) => <Decision entry={entry} /> },

@@ -20,6 +20,7 @@ export function Integrity() {
   });
   const { data } = query;
   useEffect(() => setRunning(!!data?.members.some((member) => member.checking)), [data]);
+  const unkeyed = data?.members.some((member) => member.scope && !member.keyed);
   const start = () => {
     setFailure(undefined);
     readAudit({ limit: 1, verify: true }).then(query.reload, setFailure);
@@ -27,7 +28,11 @@ export function Integrity() {
   return (
     <Panel
       title="Hash check"
-      detail="Finds changed and missing lines"
+      detail={
+        unkeyed
+          ? "Without --audit-log-key-file, a person who can write the files can forge the hashes"
+          : "Finds changed and missing lines"
+      }
       actions={
         <Button small icon={ShieldCheck} disabledReason={running && "The check is running."} onClick={start}>
           Check now
@@ -65,11 +70,6 @@ export function Integrity() {
                 )
               );
             })}
-            {members.some((member) => member.check && !member.check.problem && !member.keyed) && (
-              <p className="faint small">
-                Without <code>--audit-log-key-file</code>, a person who can write the files can also compute new hashes.
-              </p>
-            )}
           </div>
         )}
       </Loaded>
