@@ -16,9 +16,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -28,7 +33,8 @@ import picocli.CommandLine;
 /// setting in `names.txt` is accepted. The key of a server setting is also its flag, its
 /// environment variable and its key in a configuration file.
 ///
-/// A line is `command: options` or `engine NAME: setting=value`. Each release adds its new names.
+/// A line is `command: options` or `engine NAME: setting=value`. Before a release, `-Dgolden=write`
+/// adds the new commands, options and server settings.
 class ReleasedNamesTest {
   private static final String SERVER = "concord server";
 
@@ -57,6 +63,35 @@ class ReleasedNamesTest {
         }
       }
       assertThat(missing).isEmpty();
+      if (System.getProperty("golden", "check").equals("write")) {
+        record(program);
+      }
+    }
+  }
+
+  /// Adds today's commands, options and server settings to the file.
+  private static void record(CommandLine program) throws IOException {
+    var names = new TreeMap<String, Set<String>>();
+    collect("concord", program, names);
+    Stream.of(ServerSetting.values())
+        .forEach(
+            each -> names.computeIfAbsent(SERVER, _ -> new TreeSet<>()).add("--" + each.key()));
+    for (var line : lines("concord")) {
+      var parts = line.split(": ", 2);
+      var options = names.computeIfAbsent(parts[0], _ -> new TreeSet<>());
+      options.addAll(parts.length == 1 ? List.of() : List.of(parts[1].split(" ")));
+    }
+    var all = new ArrayList<String>();
+    names.forEach((command, options) ->
+        all.add(options.isEmpty() ? command : command + ": " + String.join(" ", options)));
+    all.addAll(lines("engine"));
+    Files.write(Path.of("src", "test", "resources", "released", "names.txt"), all);
+  }
+
+  private static void collect(String name, CommandLine command, Map<String, Set<String>> names) {
+    if (!name.equals(SERVER)) {
+      names.put(name, new TreeSet<>(command.getCommandSpec().optionsMap().keySet()));
+      command.getSubcommands().forEach((word, sub) -> collect(name + " " + word, sub, names));
     }
   }
 
