@@ -58,7 +58,7 @@ function AuditPage() {
       {found && <Integrity />}
       {found?.silent.map((member) => (
         <Notice key={member.id} tone="warning" title={`The entries of ${escapeText(member.name)} are missing:`}>
-          {escapeText(member.message)}.
+          {member.reason === "UNREACHABLE" ? "it cannot be reached" : escapeText(member.message)}.
         </Notice>
       ))}
       <Panel flush fill>

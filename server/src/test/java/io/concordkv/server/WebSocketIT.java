@@ -145,11 +145,27 @@ final class WebSocketIT {
   }
 
   @Test
-  void own_page_names_a_keyspace_in_the_query() throws InterruptedException {
+  void own_page_names_a_keyspace_in_the_query_and_its_token_as_a_protocol()
+      throws InterruptedException {
+    call("/v3/concordkv/keyspaces/create", "{\"name\":\"team\"}");
+    var root = "{\"name\":\"root\",\"password\":\"secret\"}";
+    call("/v3/auth/user/add?keyspace=team", root);
+    call("/v3/auth/user/grant?keyspace=team", "{\"user\":\"root\",\"role\":\"root\"}");
+    call("/v3/auth/enable?keyspace=team", "{}");
+    var login = call("/v3/auth/authenticate?keyspace=team", root);
+    var users = "/v3/auth/user/list?keyspace=team";
+    assertThat(call(users, "{}")).contains("user name is empty");
+
     var messages = new Messages();
-    var own = "http://127.0.0.1:" + server.port();
-    connect("/v3/kv/range?keyspace=none", messages, own).sendText("{}", true).join();
-    assertThat(messages.next()).contains("keyspace");
+    client
+        .newWebSocketBuilder()
+        .header("Origin", "http://127.0.0.1:" + server.port())
+        .subprotocols("Bearer", login.replaceAll(".*\"token\":\"([^\"]+)\".*", "$1"))
+        .buildAsync(URI.create("ws://127.0.0.1:" + server.port() + users), messages)
+        .join()
+        .sendText("{}", true)
+        .join();
+    assertThat(messages.next()).contains("\"users\":[\"root\"]");
   }
 
   @Test

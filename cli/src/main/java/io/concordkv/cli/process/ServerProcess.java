@@ -68,6 +68,13 @@ final class ServerProcess {
     LogConfigurator.use(options.logging());
     notes.forEach(LOG::info);
     var server = RunningServer.start(options, ServerProcess::die, ServerProcess::expelled);
+    if (options.server().httpRules().console()) {
+      // It works without a quorum, so its address does not wait for one.
+      options.advertiseClient().stream()
+          .filter(url -> url.startsWith("http"))
+          .findFirst()
+          .ifPresent(url -> LOG.info("web console url={}/console/", url));
+    }
     server.whenReady(() -> {
       LOG.info(
           "{} name={} member={} cluster={} client-urls={}",

@@ -18,7 +18,7 @@ import io.concordkv.proto.v1.RoleGrant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// `CheckAccess` and `ReadAudit`.
+/// `CheckAccess`, `ReadAudit`, and the access to the console.
 interface SecurityCases extends InspectedCluster {
   private ConcordClient guardedAs(String user) {
     return ConcordClient.open(
@@ -26,6 +26,13 @@ interface SecurityCases extends InspectedCluster {
             .withKeyspace("guarded")
             .withUser(user, "secret")
             .withCallTimeout(ProcessCluster.READY));
+  }
+
+  @Test
+  default void the_log_names_the_address_of_the_console() {
+    var cluster = running().cluster();
+    assertThat(cluster.server(0).output())
+        .contains("web console url=http://127.0.0.1:" + cluster.endpoint(0).port() + "/console/");
   }
 
   @Test
