@@ -81,7 +81,9 @@ public final class HttpExchange implements GatewayResponse {
     this.ended = ended;
     keepAlive = request.keepAlive();
     var connection = ClientConnection.of(context.channel());
-    if (connection != null && connection.countCall()) {
+    if (connection != null) {
+      // Clients of HTTP share a pool of connections, so the latest request describes it.
+      var _ = connection.countCall();
       connection.describe(
           WebSocketCall.isRequested(request.headers()) ? "WebSocket" : "HTTP",
           request.headers().get(HttpHeaderNames.USER_AGENT));
