@@ -8,3 +8,4 @@ import "./watch";
 import "./access/AccessPage";
 import "./audit/AuditPage";
 import "./leases/LeasesPage";
+import "./watchers/WatchersPage";

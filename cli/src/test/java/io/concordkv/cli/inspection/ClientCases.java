@@ -95,10 +95,22 @@ interface ClientCases extends InspectedCluster {
               () -> concord("watchers", "cancel", id),
               ran -> !ran.err().contains("does not answer"));
       assertThat(elsewhere.err()).contains("another keyspace");
+      // A shard that moves gives its watch a new id.
       var _ =
           until(
-              () -> concord("--keyspace=watched", "watchers", "cancel", id),
-              ran -> !ran.err().contains("does not answer"));
+              () -> {
+                var list = inside.inspection().watchers(ListWatchersRequest.getDefaultInstance());
+                return list.getTotal() == 0
+                    ? list.getSilentCount() == 0
+                    : concord(
+                                "--keyspace=watched",
+                                "watchers",
+                                "cancel",
+                                list.getWatchersList().getLast().getId())
+                            .exit()
+                        == 0;
+              },
+              cancelled -> cancelled);
       assertThatThrownBy(() -> watch.poll(Duration.ofSeconds(60)))
           .hasMessageContaining("an operator has cancelled the watch");
       var _ = watchers(inside, ListWatchersRequest.newBuilder(), 0);
