@@ -28,11 +28,15 @@ export async function readAll(
   let [revision, limit, bytes] = [at, 16, 0];
   for (const { key: first, range_end } of ranges) {
     for (let key: Uint8Array | undefined = first; key; ) {
-      const page: etcd.RangeResponse = await call(
-        "KV/Range",
-        { key, range_end, revision, limit: BigInt(limit) },
-        { signal },
-      );
+      let page: etcd.RangeResponse;
+      try {
+        page = await call("KV/Range", { key, range_end, revision, limit: BigInt(limit) }, { signal });
+      } catch (error) {
+        // Large values may follow small ones.
+        if (limit === 1 || asApiError(error).code !== "RESOURCE_EXHAUSTED") throw error;
+        limit = Math.ceil(limit / 16);
+        continue;
+      }
       const pageBytes = page.kvs.reduce((sum, pair) => sum + pair.key.length + pair.value.length, 0);
       if (!sharded && revision === 0n) revision = page.header?.revision ?? 0n;
       for (const pair of page.kvs) pairs.push(pair);

@@ -98,23 +98,25 @@ export function EventPanel({ range, start }: { range: KeyRange; start?: bigint }
       <Empty icon={Activity} title={paused ? "The watch is paused" : "No change yet"}>
         {paused
           ? "It continues without a gap when you resume it."
-          : "Each put and deletion of these keys appears here."}
+          : `Each put and deletion of these keys appears here. The list keeps the last ${formatCount(MAX_EVENTS)}.`}
       </Empty>
     );
   const { cursor } = log;
   return (
     <>
       <StreamProblem stream={stream} log={log} />
-      <Stats>
-        <Stat label="Events" value={formatCount(received)} />
-        <Stat label="Rate" value={stream.live ? formatCompact(log.rate(now)) : undefined} unit="/s" />
-        <Stat label={`Dropped, beyond the last ${formatCount(MAX_EVENTS)}`} value={formatCount(log.dropped)} />
-        {cursor.length > 1 ? (
-          <Stat label="Shards" value={cursor.length} />
-        ) : (
-          <Stat label="Revision" value={cursor[0] && String(cursor[0].revision)} />
-        )}
-      </Stats>
+      <div className="watch-stats">
+        <Stats>
+          <Stat label="Events" value={formatCount(received)} />
+          <Stat label="Rate" value={stream.live ? formatCompact(log.rate(now)) : undefined} unit="/s" />
+          <Stat label="Dropped" value={formatCount(log.dropped)} />
+          {cursor.length > 1 ? (
+            <Stat label="Shards" value={cursor.length} />
+          ) : (
+            <Stat label="Revision" value={cursor[0] && String(cursor[0].revision)} />
+          )}
+        </Stats>
+      </div>
       <Panel fill flush>
         <Toolbar>
           <FilterInput label="Filter by key or value" className="watch-filter" value={filter} onChange={setFilter} />

@@ -90,7 +90,7 @@ function TargetForm({
     (revision !== "" && !REVISION.test(revision) && "A revision is a whole number from 1 on.");
   return (
     <form
-      className="toolbar grow"
+      className="toolbar watch-form"
       onSubmit={(event) => {
         event.preventDefault();
         if (!invalid)
@@ -112,13 +112,14 @@ function TargetForm({
         value={typed}
         onChange={setTyped}
       />
+      <span className="muted">from</span>
       <TextInput
         mono
         className="watch-start"
         inputMode="numeric"
         aria-label="Start at revision"
         aria-invalid={revision !== "" && !REVISION.test(revision)}
-        placeholder="Start at revision"
+        placeholder="now, or a revision"
         disabled={sharded}
         title={sharded ? "The shards of this keyspace have no common revision." : undefined}
         value={typedStart}
