@@ -111,6 +111,7 @@ test("the keyboard alone finds, edits and restores a key, and the lease stays", 
   const { ID } = await node.call("Lease/LeaseGrant", { TTL: 3600n });
   await node.call("KV/Put", { key: utf8("board/app/config"), value: utf8(original), lease: ID });
   await node.put("board/other", "x");
+  await node.put("boarding", "without the prefix");
   const tabTo = async (target: ReturnType<Page["locator"]>) => {
     await expect(target).toBeVisible();
     for (let presses = 0; presses < 80 && !(await target.evaluate((element) => element.matches(":focus"))); presses++)
@@ -147,6 +148,7 @@ test("the keyboard alone finds, edits and restores a key, and the lease stays", 
   await tabTo(page.getByRole("tab", { name: "Value" }));
   await press("ArrowRight");
   await expect(page.getByRole("deletion")).toHaveText('"name": "checkout",');
+  await expect(page.getByRole("row", { name: "Changed" })).toContainText("current");
   await screenshot(page, "keys-history");
   await expectAccessible(page);
   await tabTo(page.getByRole("grid", { name: "Versions" }));
@@ -185,6 +187,7 @@ test("the second of two tabs sees the conflict and loses nothing", async ({ page
   await second.confirm("Overwrite the other change");
   expect(await textOf(node, "tabs/k")).toBe("one\r\ntwo\r\nsecond");
 
+  await expect(page.locator(".key-facts")).toContainText("Version3");
   await second.click("Delete");
   await second.confirm("Delete");
   await expect(page.getByText("This key does not exist")).toBeVisible();
@@ -252,7 +255,7 @@ test("an export goes into a sharded keyspace after a preview, where a key can be
     Array.from({ length: 20 }, (_, at) => `source/${10 + at}`),
   );
   await page.goto(node.page("keys?folder=source/"));
-  await expect(page.getByText("20 keys", { exact: true })).toBeVisible();
+  await expect(page.getByRole("region", { name: "source/" }).getByText("20 keys")).toBeVisible();
   await keys.click("Export");
   const [file] = await Promise.all([page.waitForEvent("download"), keys.confirm("Export 20 keys")]);
 

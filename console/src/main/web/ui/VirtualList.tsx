@@ -61,14 +61,26 @@ export function VirtualList({
   const first = Math.max(0, Math.floor(offset / ROW_HEIGHT) - EXTRA_ROWS);
   const end = Math.min(count, Math.ceil((offset + viewHeight) / ROW_HEIGHT) + EXTRA_ROWS);
 
-  // Only a new active row scrolls the list.
+  // A new scale would move the rows, as when a large folder opens.
+  const shown = useRef({ scale, offset });
+  useLayoutEffect(() => {
+    const element = scroller.current;
+    const rescaled = element && shown.current.scale !== scale;
+    shown.current = { scale, offset: rescaled ? shown.current.offset : offset };
+    if (!rescaled) return;
+    element.scrollTop = Math.round(shown.current.offset / scale);
+    setScrollTop(element.scrollTop);
+  });
+
+  // Only a new active row scrolls the list. A distant one comes to the middle.
   useLayoutEffect(() => {
     const element = scroller.current;
     if (!element || activeIndex === undefined || activeIndex < 0 || viewHeight === 0) return;
     const rowTop = activeIndex * ROW_HEIGHT;
-    if (rowTop < offset) element.scrollTop = Math.floor(rowTop / scale);
-    else if (rowTop + ROW_HEIGHT > offset + viewHeight)
-      element.scrollTop = Math.ceil((rowTop + ROW_HEIGHT - viewHeight) / scale);
+    const below = rowTop - shown.current.offset;
+    if (below < -viewHeight || below > 2 * viewHeight) element.scrollTop = (rowTop - viewHeight / 2) / scale;
+    else if (below < 0) element.scrollTop = Math.floor(rowTop / scale);
+    else if (below + ROW_HEIGHT > viewHeight) element.scrollTop = Math.ceil((rowTop + ROW_HEIGHT - viewHeight) / scale);
     setScrollTop(element.scrollTop);
   }, [activeIndex, viewHeight === 0]);
 

@@ -75,7 +75,7 @@ export function HistoryTab(props: HistoryTabProps) {
   );
   const [to] = useParam("to");
   const setParams = useSetParams();
-  const columns: Column<v1.KeyVersion>[] = [
+  const columns: (Column<v1.KeyVersion> | false)[] = [
     { title: "Revision", width: 92, numeric: true, cell: (row) => String(row.mod_revision) },
     {
       title: "Change",
@@ -86,7 +86,7 @@ export function HistoryTab(props: HistoryTabProps) {
         </>
       ),
     },
-    {
+    !!history.data?.versions.some((row) => row.lease) && {
       title: "Lease",
       width: 140,
       cell: (row) => <span className="mono muted">{row.lease === 0n ? "" : formatId(row.lease)}</span>,

@@ -47,14 +47,15 @@ export function useKeyTree(options: TreeOptions): LoadedTree {
     return result;
   };
   const refresh = async () => {
-    const asked = state.refreshCount !== refreshes.get();
+    const refreshCount = refreshes.get();
+    const asked = state.refreshCount !== refreshCount;
     const periodic = options.revision === 0n && !held.current && Date.now() >= state.dueAt;
     const begun = Date.now();
     if (state.refreshCount < 0) await tree.start();
     else if (asked || periodic || failure?.tree === tree || query.error) await tree.refresh(state.first, state.end);
     else return;
     await tree.load(state.first, state.end);
-    state.refreshCount = refreshes.get();
+    state.refreshCount = refreshCount;
     state.dueAt = Date.now() + PAUSE_FACTOR * (Date.now() - begun);
     setFailure(undefined);
   };

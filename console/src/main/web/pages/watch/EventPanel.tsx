@@ -119,7 +119,13 @@ export function EventPanel({ range, start }: { range: KeyRange; start?: bigint }
       </div>
       <Panel fill flush>
         <Toolbar>
-          <FilterInput label="Filter by key or value" className="watch-filter" value={filter} onChange={setFilter} />
+          <FilterInput
+            label="Filter by key or value"
+            className="watch-filter"
+            placeholder={selected ? "Filter" : "Filter by key or value"}
+            value={filter}
+            onChange={setFilter}
+          />
           <Segmented label="Type" options={TYPES} value={type} onChange={setType} />
           <span className="grow" />
           <span role="status">
