@@ -9,3 +9,4 @@ import "./access/AccessPage";
 import "./audit/AuditPage";
 import "./leases/LeasesPage";
 import "./watchers/WatchersPage";
+import "./cluster/ClusterPage";

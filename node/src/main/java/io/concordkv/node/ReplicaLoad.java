@@ -23,9 +23,10 @@ public final class ReplicaLoad {
     return voters;
   }
 
-  /// The size of the files of the state.
+  /// The size of the state: its files, and the memtables that the log backs.
   public static long diskBytes(HostedShard shard) {
-    return shard.stateMachine().engine().sizes().disk();
+    var sizes = shard.stateMachine().engine().sizes();
+    return sizes.disk() + sizes.memory();
   }
 
   static LoadReport.Replica of(HostedShard shard, long commits) {

@@ -8,6 +8,7 @@ import io.concordkv.server.inspection.MemberSurvey;
 import io.concordkv.server.inspection.clients.ConnectionCalls;
 import io.concordkv.server.inspection.clients.WatcherCalls;
 import io.concordkv.server.inspection.cluster.DescriptionCalls;
+import io.concordkv.server.inspection.cluster.LeadershipCalls;
 import io.concordkv.server.inspection.cluster.LocalReport;
 import io.concordkv.server.inspection.cluster.OwnCertificates;
 import io.concordkv.server.inspection.cluster.SessionCalls;
@@ -50,6 +51,7 @@ final class InspectionAssembly {
     subjects.add(new BrowseCalls());
     subjects.add(new WatcherCalls(node, survey, others.members(), clients.watches()));
     subjects.add(new ConnectionCalls(node.id(), survey, others.members(), clients.connections()));
+    subjects.add(new LeadershipCalls(node, survey));
     subjects.add(new DescriptionCalls(node, survey, localReport(node, config, load)));
     subjects.add(new LoadCalls(survey, load));
     subjects.add(new HotspotCalls(survey, hotspots, config.slowCalls()));

@@ -4,9 +4,12 @@ import static io.concordkv.cli.inspection.InspectedCluster.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.client.ClientException;
+import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.v1.DescribeRequest;
 import io.concordkv.proto.v1.DescribeResponse;
 import io.concordkv.proto.v1.MemberDescription;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
 /// `Describe`, `Diagnose` and `DescribeSession` in a healthy cluster.
@@ -59,6 +62,38 @@ interface DescriptionCases extends InspectedCluster {
       assertThat(session.getRoot()).isTrue();
       assertThatThrownBy(inside.inspection()::diagnose)
           .hasMessageContaining("send it to the default keyspace");
+    }
+  }
+
+  @Test
+  default void any_member_passes_a_transfer_of_leadership_to_the_leader() {
+    assertThat(concord("keyspace", "create", "transferred").exit()).isZero();
+    var request = DescribeRequest.newBuilder().setKeyspace("transferred");
+    var cluster = until(() -> describe(request), answer -> answer.getShardsCount() == 1);
+    long shard = cluster.getShards(0).getId();
+    LongSupplier leader =
+        () ->
+            until(() -> describe(request), answer -> answer.getShardsCount() == 1)
+                .getShards(0)
+                .getLeader();
+    try (var first = clientAt(0, "default")) {
+      assertThatThrownBy(() -> first.inspection().transferLeader(999_999, 0, 1))
+          .hasMessageContaining("shard");
+      for (var member : cluster.getMembersList()) {
+        until(
+            () -> transfer(first, shard, leader.getAsLong(), member.getId()),
+            outcome -> outcome.equals("done") && leader.getAsLong() == member.getId());
+      }
+    }
+  }
+
+  /// Returns `done`, or the error. On a loaded machine, an election can come first.
+  private static String transfer(ConcordClient client, long shard, long from, long to) {
+    try {
+      client.inspection().transferLeader(shard, from, to);
+      return "done";
+    } catch (ClientException failed) {
+      return failed.toString();
     }
   }
 

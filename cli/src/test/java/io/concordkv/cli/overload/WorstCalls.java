@@ -239,7 +239,10 @@ final class WorstCalls {
       case "Inspection/ListOpenTransactions" -> List.of(unread(300, StatusRequest.newBuilder()));
       case "Auth/RoleList", "Auth/UserList", "Lease/LeaseLeases", "Maintenance/Snapshot" ->
           List.of(unread(300, StatusRequest.newBuilder()));
-      case "Inspection/DescribeSession", "Inspection/Describe", "Inspection/Diagnose" ->
+      case "Inspection/DescribeSession",
+          "Inspection/Describe",
+          "Inspection/Diagnose",
+          "Inspection/TransferLeader" ->
           List.of(unread(300, StatusRequest.newBuilder()));
       case "Inspection/Metrics" ->
           List.of(unread(300, MetricsRequest.newBuilder().setMethods(true)));

@@ -33,6 +33,7 @@ import io.concordkv.proto.v1.ReadAuditRequest;
 import io.concordkv.proto.v1.ReadAuditResponse;
 import io.concordkv.proto.v1.SlowRequestsRequest;
 import io.concordkv.proto.v1.SlowRequestsResponse;
+import io.concordkv.proto.v1.TransferLeaderRequest;
 import io.grpc.MethodDescriptor;
 
 /// The state of a running cluster. One member asks all others, so most calls need no quorum. A
@@ -100,6 +101,13 @@ public final class InspectionClient {
   /// The problems of the cluster, with remedies. It needs the root of the default keyspace.
   public DiagnoseResponse diagnose() {
     return read(InspectionGrpc.getDiagnoseMethod(), DiagnoseRequest.getDefaultInstance());
+  }
+
+  /// Lets the member `to` lead a shard that `from` leads. It needs the root of the default
+  /// keyspace.
+  public void transferLeader(long shard, long from, long to) {
+    var request = TransferLeaderRequest.newBuilder().setShard(shard).setFrom(from).setTo(to);
+    var _ = calls.call(InspectionGrpc.getTransferLeaderMethod(), request.build(), false);
   }
 
   /// The recent load of the members. It needs the root of the default keyspace.
