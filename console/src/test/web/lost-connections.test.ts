@@ -19,7 +19,7 @@ test("the overview names a dead leader, explains a lost quorum, and recovers", a
   // The console also loads without a quorum.
   await page.reload();
   await expect(page.getByRole("list", { name: "Findings" })).toContainText("Start the missing members");
-  await expect(page.getByRole("figure", { name: "Requests per second" })).toBeVisible();
+  await expect(page.getByRole("figure", { name: "Requests a second" })).toBeVisible();
   await screenshot(page, "overview-no-quorum");
   await expectAccessible(page);
 
@@ -29,7 +29,7 @@ test("the overview names a dead leader, explains a lost quorum, and recovers", a
 
 test("a page whose member dies dims its data, links to the others, and recovers", async ({ page, cluster }) => {
   const [own, other] = cluster.members;
-  await page.goto(own.page("overview?window=3600"));
+  await page.goto(own.page("overview?window=1h"));
   await expect(page.getByRole("figure", { name: "Data size" })).toBeVisible();
   await expect(page.getByRole("navigation")).toContainText("n1");
 
@@ -37,7 +37,7 @@ test("a page whose member dies dims its data, links to the others, and recovers"
   await expect(page.getByRole("banner")).toContainText("Member n1 does not answer.");
   await expect(page.getByRole("link", { name: "Open on n2" })).toHaveAttribute(
     "href",
-    other.page("overview?window=3600"),
+    other.page("overview?window=1h"),
   );
   await expect(page.getByRole("main")).toHaveCSS("filter", /grayscale/);
   await expect(page.getByRole("figure", { name: "Data size" })).toBeVisible();

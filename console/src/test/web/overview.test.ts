@@ -25,7 +25,7 @@ test("the overview shows the verdict, the load and the events", async ({ page, c
   await screenshot(page, "overview");
 
   await page.getByRole("button", { name: "1 h" }).click();
-  await expect(page).toHaveURL(/window=3600/);
+  await expect(page).toHaveURL(/window=1h/);
 });
 
 test("a finding has its remedy, and only root sees it", async ({ page, startNode }) => {

@@ -8,7 +8,7 @@ import { type Query, useQuery } from "./hooks";
 export type Samples = (v1.LoadSample | undefined)[];
 
 export interface LoadHistory {
-  /** Each step of the window, in Unix milliseconds. The last one has a sample, if any has. */
+  /** Each step from the oldest sample on, in Unix milliseconds. The last one has a sample, if any has. */
   times: number[];
   cluster: Samples;
   /** A dead member keeps the samples that it has sent before. */
@@ -27,7 +27,12 @@ function extendHistory(
   const step = answer.step_seconds * 1000;
   const newest = answer.cluster.at(-1)?.time_millis ?? previous?.times.at(-1) ?? Math.floor(Date.now() / step) * step;
   const count = Math.floor((windowSeconds * 1000) / step);
-  const times = Array.from({ length: count }, (_, index) => Number(newest) - (count - 1 - index) * step);
+  const oldest = Math.min(
+    ...[previous?.cluster.find(Boolean), answer.cluster.at(0)].map((sample) => Number(sample?.time_millis ?? newest)),
+  );
+  // A young cluster fills the charts with the samples that it has, from a fifth of the window on.
+  const length = Math.min(count, Math.max(Math.ceil(count / 5), Math.floor((Number(newest) - oldest) / step) + 1));
+  const times = Array.from({ length }, (_, index) => Number(newest) - (length - 1 - index) * step);
   const merge = (old: Samples = [], fresh: v1.LoadSample[] = []) => {
     const byTime = new Map([...old, ...fresh].map((sample) => [Number(sample?.time_millis), sample]));
     return times.map((time) => byTime.get(time));

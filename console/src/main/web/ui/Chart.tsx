@@ -181,7 +181,7 @@ function plotOptions(props: () => PlotProps, width: number): uPlot.Options {
         ...axis,
         size: 24,
         gap: 6,
-        space: 72,
+        space: 54,
         grid: { show: false },
         values: (_, ticks, __, ___, step) => ticks.map((time) => formatTime(time).slice(0, step < 60_000 ? 8 : 5)),
       },
@@ -203,7 +203,7 @@ function plotOptions(props: () => PlotProps, width: number): uPlot.Options {
           stroke: color,
           width: 1.5,
           dash: line.dashed ? [4 * devicePixelRatio, 3 * devicePixelRatio] : undefined,
-          fill: series.length <= 3 && !line.dashed ? color.replace("rgb(", "rgba(").replace(")", ", 0.07)") : undefined,
+          fill: series.length <= 2 && !line.dashed ? color.replace("rgb(", "rgba(").replace(")", ", 0.07)") : undefined,
           points: { show: false, size: 3, fill: color, filter: (chart, at) => isolatedSamples(chart.data[at]) },
         };
       }),

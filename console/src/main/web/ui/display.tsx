@@ -113,7 +113,7 @@ export function Stats({ children }: { children: ReactNode }) {
   return <dl className="stats">{children}</dl>;
 }
 
-/** One figure. An undefined value shows a dash. */
+/** One figure. An undefined value shows a dash. The unit of a value such as `1.5 KiB` is set apart. */
 export function Stat({
   label,
   value,
@@ -125,12 +125,14 @@ export function Stat({
   unit?: string;
   detail?: ReactNode;
 }) {
+  const parts = typeof value === "string" && !unit ? /^([\d.,]+)( [^\d ]+)$/.exec(value) : null;
   return (
     <div className="stat">
       <dt>{label}</dt>
       <dd className="stat-value">
-        {value ?? "–"}
-        {unit && value !== undefined && <span>{unit}</span>}
+        {parts?.[1] ?? value ?? "–"}
+        {parts && <span className="stat-unit">{parts[2]}</span>}
+        {unit && value !== undefined && <span className="stat-unit">{unit}</span>}
       </dd>
       {detail && <dd className="stat-detail">{detail}</dd>}
     </div>

@@ -12,6 +12,7 @@ export * from "./registry";
 export * from "./states";
 export * from "./Table";
 export * from "./theme";
+export * from "./timeSpan";
 export * from "./ValueDiff";
 export * from "./ValueView";
 export * from "./VirtualList";

@@ -1,7 +1,18 @@
 import { LayoutDashboard, Lock } from "lucide-static";
 import { loginPrompt, useCall, useDiagnosis, useLoad } from "../../api";
 import { escapeText, formatId, plural } from "../../formats";
-import { Button, Empty, href, Loaded, Page, Panel, registerPage, Segmented, Skeleton, useParam } from "../../ui";
+import {
+  Button,
+  Empty,
+  href,
+  Loaded,
+  Page,
+  Panel,
+  registerPage,
+  Skeleton,
+  TimeSpanChoice,
+  useTimeSpan,
+} from "../../ui";
 import { Health } from "./Health";
 import { LoadCharts, LoadSkeleton, LoadStats } from "./load";
 import { RecentEvents } from "./RecentEvents";
@@ -9,11 +20,6 @@ import "./overview.css";
 
 registerPage({ path: "overview", title: "Overview", order: 0, icon: LayoutDashboard, component: OverviewPage });
 
-const WINDOWS = [
-  { value: "300", label: "5 min" },
-  { value: "3600", label: "1 h" },
-  { value: "21600", label: "6 h" },
-];
 const MAX_EVENTS = 200;
 
 function OverviewPage() {
@@ -25,9 +31,7 @@ function OverviewPage() {
 
 function ClusterOverview() {
   const diagnosis = useDiagnosis();
-  const [chosen, setWindow] = useParam("window", WINDOWS[0].value);
-  const window = WINDOWS.find(({ value }) => value === chosen) ?? WINDOWS[0];
-  const load = useLoad(Number(window.value));
+  const load = useLoad(useTimeSpan());
   const events = useCall("Inspection/Events", { limit: MAX_EVENTS }, { everyMillis: 3000 });
   const cluster = diagnosis.data?.cluster;
   const summary = cluster && [
@@ -40,7 +44,7 @@ function ClusterOverview() {
     <Page
       title="Overview"
       description={summary?.join(" · ") ?? "The health and the load of the cluster."}
-      actions={<Segmented label="Time span" options={WINDOWS} value={window.value} onChange={setWindow} />}
+      actions={<TimeSpanChoice />}
     >
       <Panel flush>
         <Loaded query={diagnosis} skeleton={<Skeleton height={36} />}>

@@ -60,17 +60,14 @@ export function LoadStats({ history }: { history: LoadHistory }) {
   const latency = (label: string, timed: Timed) => {
     // Percentiles have no average, so this is the newest sample with calls.
     const newest = recent.findLast((sample) => sample[timed]?.count)?.[timed];
-    const [value, unit] = newest ? formatDuration(Number(newest.p99_micros) / 1000).split(" ") : [];
     return (
       <Stat
         label={label}
-        value={value}
-        unit={unit}
+        value={newest && formatDuration(Number(newest.p99_micros) / 1000)}
         detail={newest ? `p50 ${formatDuration(Number(newest.p50_micros) / 1000)}` : `no recent ${timed}`}
       />
     );
   };
-  const [size, sizeUnit] = last ? formatSize(last.default_used_bytes).split(" ") : [];
   const quota = Number(last?.default_quota_bytes ?? 0);
   const used = Number(last?.default_used_bytes) / quota;
   return (
@@ -96,8 +93,7 @@ export function LoadStats({ history }: { history: LoadHistory }) {
       />
       <Stat
         label="Size of default"
-        value={size}
-        unit={sizeUnit}
+        value={last && formatSize(last.default_used_bytes)}
         detail={
           quota > 0 ? (
             <>
@@ -114,21 +110,17 @@ export function LoadStats({ history }: { history: LoadHistory }) {
 }
 
 export function LoadCharts({ history, events }: { history: LoadHistory; events: v1.ClusterEvent[] }) {
-  // A young cluster fills the charts with the samples that it has, from one minute on.
-  const minimum = Math.ceil(history.times.length / 5);
-  const start = Math.max(0, Math.min(history.cluster.findIndex(Boolean), history.times.length - minimum));
-  const times = history.times.slice(start);
   const marks = events.map((event) => ({ time: Number(event.time_millis), label: event.message }));
   const line = (label: string, measure: Measure, style: Partial<Series> = {}): Series => ({
     label,
-    values: valuesOf(history.cluster.slice(start), measure),
+    values: valuesOf(history.cluster, measure),
     ...style,
   });
   const byMember = (measure: Measure): Series[] =>
     history.members.map(({ id, name, samples }) => ({
       label: name,
       color: memberColor(id),
-      values: valuesOf(samples.slice(start), measure),
+      values: valuesOf(samples, measure),
     }));
   const latency = (timed: Timed) => [
     line("p99", percentile(timed, "p99_micros")),
@@ -161,10 +153,10 @@ export function LoadCharts({ history, events }: { history: LoadHistory; events: 
       { color: history.cluster.some((sample) => sample?.errors) ? "var(--danger-solid)" : seriesColor(3) },
     ),
   ];
-  const common = { times, marks };
+  const common = { times: history.times, marks };
   return (
     <div className="overview-charts">
-      <Chart {...common} title="Requests per second" series={requests} />
+      <Chart {...common} title="Requests a second" series={requests} />
       <Chart {...common} title="Read latency" series={latency("reads")} format={formatDuration} />
       <Chart {...common} title="Write latency" series={latency("writes")} format={formatDuration} />
       <Chart {...common} title="Requests by member" series={byMember(rate((sample) => sample.requests))} />

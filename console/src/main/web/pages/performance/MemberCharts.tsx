@@ -1,29 +1,12 @@
-import type { v1 } from "proto-schema";
-import { useLoad } from "../../api";
+import { useLoad, type v1 } from "../../api";
 import { formatDuration } from "../../formats";
-import { Chart, Columns, Loaded, memberColor, Panel, Segmented, Skeleton, useParam } from "../../ui";
-
-const WINDOWS = [
-  { value: "5m", label: "5 min", seconds: 300 },
-  { value: "1h", label: "1 h", seconds: 3600 },
-  { value: "6h", label: "6 h", seconds: 21_600 },
-];
-
-function useWindow() {
-  const [chosen, choose] = useParam("window", WINDOWS[0].value);
-  return [WINDOWS.find(({ value }) => value === chosen) ?? WINDOWS[0], choose] as const;
-}
-
-export function WindowChoice() {
-  const [shown, choose] = useWindow();
-  return <Segmented label="Time span of the charts" options={WINDOWS} value={shown.value} onChange={choose} />;
-}
+import { Chart, Columns, Loaded, memberColor, Panel, Skeleton, useTimeSpan } from "../../ui";
 
 const p99 = (latency?: v1.Latency) => (latency?.count ? Number(latency.p99_micros) / 1000 : null);
 
 /** The load and the latency of each member, over all keyspaces. */
 export function MemberCharts() {
-  const load = useLoad(useWindow()[0].seconds);
+  const load = useLoad(useTimeSpan());
   const charts = (
     <Loaded query={load} skeleton={<Skeleton height={176} />}>
       {({ times, members }) => {

@@ -1,10 +1,10 @@
 import { Gauge } from "lucide-static";
 import { useCall } from "../../api";
 import { escapeText, formatId } from "../../formats";
-import { Columns, Notice, Page, registerPage, useParam } from "../../ui";
+import { Columns, Notice, Page, registerPage, TimeSpanChoice, useParam } from "../../ui";
 import { HeatMap } from "./HeatMap";
 import { HotKeys, HotPrefixes } from "./HotSpots";
-import { MemberCharts, WindowChoice } from "./MemberCharts";
+import { MemberCharts } from "./MemberCharts";
 import { MethodLatency } from "./MethodLatency";
 import { SlowRequests } from "./SlowRequests";
 import { ORDERS, POLL_MILLIS } from "./spots";
@@ -32,7 +32,7 @@ function PerformancePage() {
     <Page
       title="Performance"
       description="Find the method, key, client or member behind load and delay."
-      actions={<WindowChoice />}
+      actions={<TimeSpanChoice />}
     >
       {silent.length > 0 && (
         <Notice tone="warning" title="The figures are incomplete.">
