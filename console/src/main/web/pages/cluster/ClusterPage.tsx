@@ -6,7 +6,7 @@ import { Button, Loaded, Notice, Page, registerPage, Skeleton, useParam, useSetP
 import { MemberCards } from "./MemberCards";
 import { MemberPanel } from "./MemberPanel";
 import { AddDialog, type Joining, StartDialog } from "./membership";
-import { type Cluster, runs, useCluster, whyFrozen } from "./model";
+import { type Cluster, isUp, useCluster, whyFrozen } from "./model";
 import { BalanceDialog } from "./placement";
 import { ShardMatrix } from "./ShardMatrix";
 import { ShardPanel } from "./ShardPanel";
@@ -35,7 +35,7 @@ function ClusterPage() {
       title="Cluster"
       description={
         cluster
-          ? `${cluster.members.filter(runs).length} of ${plural(cluster.members.length, "member")} up. Cluster ${formatId(cluster.cluster_id)}.`
+          ? `${cluster.members.filter(isUp).length} of ${plural(cluster.members.length, "member")} up. Cluster ${formatId(cluster.cluster_id)}.`
           : "The members, and the replicas on each."
       }
       actions={

@@ -4,7 +4,7 @@ import type { ReactNode } from "react";
 import { escapeText, formatAge, formatCount, formatId, formatSize, plural } from "../../formats";
 import { Badge, Icon, MemberName, Meter, UserText } from "../../ui";
 import { MemberRole, MemberState } from "./badges";
-import { type Cluster, groupBy, type Member, runs } from "./model";
+import { type Cluster, groupBy, isUp, type Member } from "./model";
 
 interface CardsProps {
   cluster: Cluster;
@@ -51,7 +51,7 @@ function Sites({
         <section
           key={value}
           className={`cluster-site cluster-${label}`}
-          style={{ flexGrow: inside.length, flexBasis: inside.length * 240 }}
+          style={{ flexGrow: inside.length, flexBasis: inside.length * (label === "zone" ? 224 : 250) }}
           aria-label={value ? `${label} ${escapeText(value)}` : `no ${label}`}
         >
           <header className="row small">
@@ -59,7 +59,7 @@ function Sites({
             <span className="faint">{value ? label : `no ${label}`}</span>
             <strong className="row grow">{value && <UserText text={value} />}</strong>
             <span className="faint number">
-              {inside.filter(runs).length} of {inside.length} up
+              {inside.filter(isUp).length} of {inside.length} up
             </span>
           </header>
           {children(inside)}
@@ -83,7 +83,6 @@ function MemberCard({ cluster, member, selected, onSelect }: CardsProps & { memb
         <strong className="row grow cluster-card-name">
           <MemberName id={member.id} name={member.name} />
         </strong>
-        <MemberRole cluster={cluster} member={member} />
         <MemberState member={member} />
       </span>
       <span className="row small faint">
@@ -91,7 +90,7 @@ function MemberCard({ cluster, member, selected, onSelect }: CardsProps & { memb
           <UserText text={address.replace(/^http:\/\//, "")} />
         </span>
         {member.draining && <Badge tone="warning">Draining</Badge>}
-        {member.id === cluster.member_id && !member.draining && <span className="cluster-extra">serves this page</span>}
+        <MemberRole cluster={cluster} member={member} />
       </span>
       {report ? (
         <>

@@ -37,7 +37,7 @@ interface ShardProps {
 }
 
 const successors = (cluster: Cluster, shard: Shard) =>
-  cluster.members.filter((member) => replicaRole(shard, member) === "follower");
+  cluster.members.filter((member) => ["follower", "silent"].includes(replicaRole(shard, member) ?? ""));
 
 const destinations = (cluster: Cluster, shard: Shard) =>
   cluster.members.filter(

@@ -9,6 +9,7 @@ import {
   GraduationCap,
   Link2,
   MoveRight,
+  TriangleAlert,
 } from "lucide-static";
 import { Badge, Icon, type Tone } from "../../ui";
 import type { Cluster, Member, ReplicaRole, ShardState } from "./model";
@@ -20,6 +21,12 @@ const REPLICA_ROLES: Record<ReplicaRole, { word: string; icon: string; tone: Ton
   witness: { word: "Witness", icon: Eye, tone: "neutral", hint: "Has a vote, but no data" },
   arriving: { word: "Arriving", icon: ArrowDownToLine, tone: "warning", hint: "Gets its copy, and does not vote yet" },
   leaving: { word: "Leaving", icon: ArrowUpFromLine, tone: "warning", hint: "Votes until its successor has arrived" },
+  silent: {
+    word: "Silent",
+    icon: TriangleAlert,
+    tone: "warning",
+    hint: "Its member is connected, but sends no report",
+  },
   missing: { word: "Missing", icon: CircleX, tone: "danger", hint: "Its member does not run" },
 };
 

@@ -39,6 +39,11 @@ export function runs(member: Member | undefined): boolean {
   return member?.state === "UP" || member?.state === "CONNECTED";
 }
 
+/** Whether a member shows that it works. A stopped process keeps its connections, so `runs` is true for it. */
+export function isUp(member: Member): boolean {
+  return member.state === "UP" || (member.type === "WITNESS" && runs(member));
+}
+
 export function labelOf(member: Member, name: string): string {
   return member.labels.find((label) => label.name === name)?.value ?? "";
 }
@@ -61,7 +66,7 @@ export function whyFrozen(cluster: Cluster): string | false {
   );
 }
 
-export type ReplicaRole = "leader" | "follower" | "learner" | "witness" | "arriving" | "leaving" | "missing";
+export type ReplicaRole = "leader" | "follower" | "learner" | "witness" | "arriving" | "leaving" | "silent" | "missing";
 
 /** The part of a member in a shard; undefined if it has none. */
 export function replicaRole(shard: Shard, member: Member): ReplicaRole | undefined {
@@ -73,7 +78,8 @@ export function replicaRole(shard: Shard, member: Member): ReplicaRole | undefin
   if (member.type === "LEARNER") return "learner";
   if (!votes) return "arriving";
   if (!placed) return "leaving";
-  return shard.leader === member.id ? "leader" : "follower";
+  if (shard.leader === member.id) return "leader";
+  return isUp(member) ? "follower" : "silent";
 }
 
 export type ShardState = "No quorum" | "No leader" | "Alarm" | "Few copies" | "Moving" | "Healthy";

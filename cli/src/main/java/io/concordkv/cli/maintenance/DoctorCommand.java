@@ -10,6 +10,7 @@ import io.concordkv.client.Credentials;
 import io.concordkv.client.inspection.InspectionClient;
 import io.concordkv.proto.v1.DiagnoseResponse;
 import io.concordkv.proto.v1.DiagnoseResponse.Health;
+import io.concordkv.proto.v1.SilentMember;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -29,7 +30,13 @@ public final class DoctorCommand extends ClientCommand {
   @Override
   public void run() {
     refuse(OutputFormat.FIELDS);
-    var diagnosis = diagnose(options().client(session()).withKeyspace("default"));
+    var given = options().client(session()).withKeyspace("default");
+    var diagnosis = diagnose(given);
+    // The first call between two members also opens their connection, which can exceed the limit.
+    if (diagnosis.getCluster().getSilentList().stream()
+        .anyMatch(silent -> silent.getReason() == SilentMember.Reason.TIMEOUT)) {
+      diagnosis = diagnose(given);
+    }
     new DiagnosisPrinter(out(), format()).print(diagnosis);
     if (diagnosis.getHealth() == Health.CRITICAL
         || (strict && diagnosis.getHealth() == Health.DEGRADED)) {

@@ -125,7 +125,7 @@ final class ClusterDiagnosis {
   /// The summary with a small first letter, unless it begins with the name of its member.
   private static String inSentence(ClusterFacts facts, Finding finding) {
     var summary = finding.getSummary();
-    return finding.getMember() != 0 && summary.startsWith(facts.name(finding.getMember()) + " ")
+    return finding.getMember() != 0 && summary.startsWith(facts.nameOf(finding.getMember()) + " ")
         ? summary
         : Character.toLowerCase(summary.charAt(0)) + summary.substring(1);
   }

@@ -56,16 +56,21 @@ record ClusterFacts(DescribeResponse description) {
   }
 
   /// The name of a member, or its id if it has none.
-  String name(long id) {
-    return member(id)
-        .map(MemberDescription::getName)
-        .filter(name -> !name.isEmpty())
-        .orElse(Long.toHexString(id));
+  static String name(MemberDescription member) {
+    return member.getName().isEmpty() ? Long.toHexString(member.getId()) : member.getName();
+  }
+
+  String nameOf(long id) {
+    return member(id).map(ClusterFacts::name).orElse(Long.toHexString(id));
   }
 
   /// The names of the voters of a shard that do not run.
   List<String> lostVoters(ShardDescription shard) {
-    return shard.getVotersList().stream().filter(id -> !runs(id)).map(this::name).sorted().toList();
+    return shard.getVotersList().stream()
+        .filter(id -> !runs(id))
+        .map(this::nameOf)
+        .sorted()
+        .toList();
   }
 
   static Finding.Builder finding(String kind, Severity severity, String summary) {

@@ -65,7 +65,7 @@ final class DataChecks {
                   member == 0
                       ? "The data of the members differs, and no majority agrees."
                       : "The data of %s differs from that of the other members."
-                          .formatted(facts.name(member)))
+                          .formatted(facts.nameOf(member)))
               .setRemedy(
                   (member == 0
                           ? "Restore a snapshot, or replace the wrong members"
@@ -85,7 +85,7 @@ final class DataChecks {
                             "damaged-data",
                             SERIOUS,
                             "%s has damaged data of the keyspace %s"
-                                .formatted(facts.name(replica.getMember()), shard.getKeyspace()))
+                                .formatted(facts.nameOf(replica.getMember()), shard.getKeyspace()))
                         .setMember(replica.getMember())
                         .setKeyspace(shard.getKeyspace())
                         .setCause(String.join("; ", replica.getDamagesList()))

@@ -6,6 +6,7 @@ import static io.concordkv.proto.v1.Finding.Severity.WARNING;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.counted;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.finding;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.listed;
+import static io.concordkv.server.inspection.cluster.ClusterFacts.name;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.size;
 
 import io.concordkv.proto.v1.CertificateExpiry;
@@ -54,7 +55,7 @@ final class MemberChecks {
                     String.format(
                         Locale.ROOT,
                         "%s is %,d log entries behind",
-                        member.getName(),
+                        name(member),
                         member.getLagEntries()))
                 .setMember(member.getId())
                 .setCause("Its reads are slow or stale, and its watches are late.")
@@ -73,7 +74,7 @@ final class MemberChecks {
                     ? SLOW_SYNC_MICROS
                     : STALLED_SYNC_MICROS))
         .map(member ->
-            finding("slow-disk", WARNING, "The disk of %s is slow".formatted(member.getName()))
+            finding("slow-disk", WARNING, "The disk of %s is slow".formatted(name(member)))
                 .setMember(member.getId())
                 .setCause(
                     "The 99th percentile of its recent log syncs is %d ms. Writes wait for such syncs."
@@ -97,7 +98,7 @@ final class MemberChecks {
                     "low-disk",
                     WARNING,
                     "The disk of %s has only %s free"
-                        .formatted(member.getName(), size(member.getReport().getDiskFreeBytes())))
+                        .formatted(name(member), size(member.getReport().getDiskFreeBytes())))
                 .setMember(member.getId())
                 .setCause(
                     "A member refuses new data when its log and its compactions need the remaining space.")
@@ -127,7 +128,7 @@ final class MemberChecks {
     return finding(
             "certificate-expiry",
             left.isNegative() ? SERIOUS : WARNING,
-            "A certificate of %s %s".formatted(member.getName(), when))
+            "A certificate of %s %s".formatted(name(member), when))
         .setMember(member.getId())
         .setCause(
             "The certificate in --%s is valid until %s. New connections fail after that."
@@ -144,7 +145,7 @@ final class MemberChecks {
         .forEach(member ->
             names
                 .computeIfAbsent(member.getReport().getVersion(), _ -> new ArrayList<>())
-                .add(member.getName()));
+                .add(name(member)));
     facts.description().getSilentList().stream()
         .filter(silent -> silent.getReason() == SilentMember.Reason.OLDER_RELEASE)
         .forEach(silent ->
@@ -172,7 +173,7 @@ final class MemberChecks {
                     NOTICE,
                     "%s has %s"
                         .formatted(
-                            member.getName(),
+                            name(member),
                             counted(member.getReport().getLaggingWatchers(), "lagging watcher")))
                 .setMember(member.getId())
                 .setCause(
@@ -188,7 +189,7 @@ final class MemberChecks {
         facts
             .reporting()
             .filter(member -> member.getReport().getOpenToWebPages())
-            .map(MemberDescription::getName)
+            .map(ClusterFacts::name)
             .toList();
     if (open.isEmpty() || facts.description().getAuthentication()) {
       return Stream.empty();

@@ -6,6 +6,7 @@ import static io.concordkv.proto.v1.Finding.Severity.WARNING;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.counted;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.finding;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.listed;
+import static io.concordkv.server.inspection.cluster.ClusterFacts.name;
 
 import io.concordkv.proto.v1.Finding;
 import io.concordkv.proto.v1.MemberDescription;
@@ -38,7 +39,7 @@ final class QuorumChecks {
             .setCause(
                 "%s cannot reach %s. Writes, linearizable reads and logins need %d voters."
                     .formatted(
-                        facts.name(facts.description().getMemberId()),
+                        facts.nameOf(facts.description().getMemberId()),
                         listed(lost),
                         voters / 2 + 1))
             .setRemedy(
@@ -69,7 +70,7 @@ final class QuorumChecks {
     return facts.members().stream()
         .filter(member -> member.getState() == State.DOWN)
         .map(member ->
-            finding("member-down", WARNING, member.getName() + " is down")
+            finding("member-down", WARNING, name(member) + " is down")
                 .setMember(member.getId())
                 .setCause(
                     "No member has a connection to it at %s."
@@ -98,7 +99,8 @@ final class QuorumChecks {
                             member.getType() == MemberDescription.Type.LEARNER
                                 ? ""
                                 : " It counts for the quorum already."))
-                .setRemedy("Start it, or remove it with this command.")
+                .setRemedy(
+                    "Start it, or remove it with this command while the cluster has a quorum.")
                 .setCommand("concord member remove %x".formatted(member.getId())));
   }
 
@@ -112,7 +114,7 @@ final class QuorumChecks {
           return finding(
                   "member-silent",
                   late ? WARNING : NOTICE,
-                  facts.name(silent.getId()) + " is connected, but has sent no report")
+                  facts.nameOf(silent.getId()) + " is connected, but has sent no report")
               .setMember(silent.getId())
               .setCause(
                   "The call to its client URL has failed (%s). Its own problems are unknown."
@@ -140,7 +142,7 @@ final class QuorumChecks {
                   .map(MemberDescription::getId)
                   .filter(id ->
                       id != member.getId() && !member.getReport().getConnectedList().contains(id))
-                  .map(facts::name)
+                  .map(facts::nameOf)
                   .toList();
           return apart.isEmpty()
               ? Stream.empty()
@@ -148,8 +150,7 @@ final class QuorumChecks {
                   finding(
                           "peers-apart",
                           WARNING,
-                          "%s has no peer connection to %s"
-                              .formatted(member.getName(), listed(apart)))
+                          "%s has no peer connection to %s".formatted(name(member), listed(apart)))
                       .setMember(member.getId())
                       .setCause(
                           "These members run, but the replication between them is interrupted.")

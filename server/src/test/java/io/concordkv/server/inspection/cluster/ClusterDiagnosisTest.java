@@ -95,6 +95,12 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  void a_running_member_without_a_name_is_named_by_its_id() {
+    three.withoutName(2).report(2, report -> report.setOpenToWebPages(true));
+    assertThat(only(three, "open-to-web-pages", WARNING).getCause()).contains("is * on 2.");
+  }
+
+  @Test
   void a_connected_member_without_a_report_still_counts_for_the_quorum() {
     only(three.silence(2, Reason.TIMEOUT), "member-silent", WARNING);
     assertThat(three.diagnose().getToleratedFailures()).isOne();

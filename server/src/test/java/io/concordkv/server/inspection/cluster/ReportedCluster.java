@@ -115,6 +115,12 @@ final class ReportedCluster {
     return this;
   }
 
+  /// A member publishes its name only when the cluster has a quorum.
+  ReportedCluster withoutName(long id) {
+    members.put(id, Member.unstarted(id, List.of(), MemberType.VOTER));
+    return this;
+  }
+
   ReportedCluster unstartedLearner(long id) {
     members.put(id, Member.unstarted(id, List.of("http://new:2380"), MemberType.LEARNER));
     return this;
