@@ -93,7 +93,7 @@ public final class ConcordServer implements AutoCloseable {
     var rules = config.httpRules();
     var calls = new CallCounts(rules.extensiveMetrics(), RequestProxy::isPassed);
     var load = new LoadRecorder(node, rules.metrics(), calls, loop::schedule);
-    var hotspots = new Hotspots(keyspaces);
+    var hotspots = new Hotspots(keyspaces, node.memory());
     var services =
         new EtcdServices(
             node,

@@ -2,6 +2,7 @@ package io.concordkv.server.inspection.load;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
 import io.concordkv.proto.v1.CommitRequest;
 import io.concordkv.proto.v1.HotKeysRequest;
@@ -16,21 +17,28 @@ import java.util.function.LongSupplier;
 final class HotKeys {
   private static final long WATCH_NANOS = 10_000_000_000L;
 
-  /// A further keyspace replaces the one that was asked for least recently.
   private static final int MAX_KEYSPACES = 8;
+
+  /// The sketches are outside the memory budget, so a small heap has fewer of them.
+  private static final long BUDGET_BYTES_PER_SKETCH = 24 << 20;
 
   private record Watched(long id, long askedNanos, HotKeySketch sketch) {}
 
   private final Map<String, Watched> keyspaces = new ConcurrentHashMap<>();
   private final LongSupplier clock;
+
+  /// A further keyspace replaces the one that was asked for least recently.
+  private final int maxKeyspaces;
+
   private volatile boolean counting;
 
   /// The time of the next search for sketches that no client asks for.
   private volatile long expiryNanos;
 
   /// @param clock in nanoseconds
-  HotKeys(LongSupplier clock) {
+  HotKeys(LongSupplier clock, MemoryBudget memory) {
     this.clock = clock;
+    maxKeyspaces = Math.clamp(memory.totalBytes() / BUDGET_BYTES_PER_SKETCH, 2, MAX_KEYSPACES);
   }
 
   boolean isCounting() {
@@ -78,7 +86,7 @@ final class HotKeys {
     long now = clock.getAsLong();
     expire(now);
     var known = keyspaces.get(keyspace);
-    if (known == null && keyspaces.size() == MAX_KEYSPACES) {
+    if (known == null && keyspaces.size() == maxKeyspaces) {
       keyspaces.values().stream()
           .min(Comparator.comparingLong(each -> each.askedNanos() - now))
           .ifPresent(keyspaces.values()::remove);

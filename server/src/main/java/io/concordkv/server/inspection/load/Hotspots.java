@@ -3,6 +3,7 @@ package io.concordkv.server.inspection.load;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.proto.v1.HotKeysRequest;
 import io.concordkv.proto.v1.HotKeysResponse;
 import io.concordkv.proto.v1.SlowRequest;
@@ -16,10 +17,11 @@ import org.jspecify.annotations.Nullable;
 public final class Hotspots implements CallObserver {
   private final HostedKeyspaces keyspaces;
   private final SlowRequestRing slow = new SlowRequestRing();
-  private final HotKeys hot = new HotKeys(System::nanoTime);
+  private final HotKeys hot;
 
-  public Hotspots(HostedKeyspaces keyspaces) {
+  public Hotspots(HostedKeyspaces keyspaces, MemoryBudget memory) {
     this.keyspaces = keyspaces;
+    hot = new HotKeys(System::nanoTime, memory);
   }
 
   @Override

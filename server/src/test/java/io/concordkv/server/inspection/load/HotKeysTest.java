@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.PutResponse;
 import io.concordkv.proto.v1.HotKeysRequest;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /// The estimate of hot keys, and the limits of the records about keys.
 final class HotKeysTest {
   private long nanos;
-  private final HotKeys hot = new HotKeys(() -> nanos);
+  private final HotKeys hot = new HotKeys(() -> nanos, MemoryBudget.ofHeap(100 << 20));
 
   private static PutRequest request(String key) {
     return PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
@@ -40,6 +41,17 @@ final class HotKeysTest {
     assertThat(answer.getKeys(0).getWritesPerSecond()).isCloseTo(2500, withinPercentage(30));
     assertThat(answer.getPrefixes(0).getKey().toStringUtf8()).isEqualTo("cold/");
     assertThat(answer.getPrefixes(0).getWritesPerSecond()).isCloseTo(7500, withinPercentage(30));
+  }
+
+  @Test
+  void a_small_heap_counts_for_two_keyspaces() {
+    var _ = read(1);
+    put("a");
+    for (var other : new String[] {"second", "third"}) {
+      nanos++;
+      var _ = hot.read(other, 2, HotKeysRequest.getDefaultInstance());
+    }
+    assertThat(read(1).getKeysList()).isEmpty();
   }
 
   @Test
