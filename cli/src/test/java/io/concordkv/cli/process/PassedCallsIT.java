@@ -187,6 +187,14 @@ final class PassedCallsIT {
     assertThat(run("app", "--keyspace=one snapshot save " + directory.resolve("c.db")).exit())
         .isNotZero();
 
+    // Member 0 asks member 1, where the certificate must prove the cluster's root, too.
+    run("root", "keyspace create shut").succeeded();
+    Eventually.holds(
+        "both members list their watches",
+        PATIENCE,
+        () -> run("root", "--keyspace=shut watchers").exit() == 0);
+    assertThat(run("app", "--keyspace=shut watchers").err()).contains("the keyspace is closed");
+
     run("root", "keyspace create two --transactions --root-password=second").succeeded();
     assertThat(run("root", "keyspace create open --closed=false").err()).contains("is open");
     try (var client =

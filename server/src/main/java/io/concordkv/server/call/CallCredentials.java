@@ -35,6 +35,12 @@ public final class CallCredentials {
     return ServerInterceptors.intercept(service, new WithoutCertificate());
   }
 
+  /// Takes back the change of [#withoutCertificates], for a call that reaches the same service at
+  /// another member. The marks of a proxy and of an unproved member stay.
+  public static void undoWithoutCertificates(Metadata headers) {
+    var _ = headers.remove(PROXY, "");
+  }
+
   /// Changes `headers` so that the certificate of the connection proves no user.
   public static void ignoreCertificate(Metadata headers) {
     headers.put(PROXY, "");

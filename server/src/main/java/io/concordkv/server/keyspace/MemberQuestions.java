@@ -1,5 +1,6 @@
 package io.concordkv.server.keyspace;
 
+import io.concordkv.server.call.CallCredentials;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -52,6 +53,10 @@ public final class MemberQuestions {
   /// @param keyspace the name of a keyspace or shard
   public Metadata headers(long member, ServerCall<?, ?> call, Metadata received, String keyspace) {
     var headers = RequestProxy.selecting(received, keyspace);
+    if (!ShardName.parse(keyspace).keyspace().equals(KeyspaceSelector.DEFAULT)) {
+      // The asked member needs the certificate to admit the cluster's root to a closed keyspace.
+      CallCredentials.undoWithoutCertificates(headers);
+    }
     headers.put(RequestProxy.PASSED, "");
     headers.put(RequestProxy.PASSED_TWICE, "");
     headers.put(ASKED, Long.toUnsignedString(member));
