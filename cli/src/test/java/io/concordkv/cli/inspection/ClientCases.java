@@ -79,6 +79,24 @@ interface ClientCases extends InspectedCluster {
   }
 
   @Test
+  default void a_short_page_of_groups_counts_the_watches_of_all_members() throws Exception {
+    var channels = List.of(channel(0, "short"), channel(1, "short"));
+    try {
+      for (int member = 0; member < 2; member++) {
+        var stream = WatchGrpc.newBlockingV2Stub(channels.get(member)).watch();
+        for (int i = 0; i < 5; i++) {
+          assertThat(stream.write(watch("short/" + (i < 2 ? "both" : member)))).isTrue();
+        }
+      }
+      var request = ListWatchersRequest.newBuilder().setContains("short/").setLimit(1);
+      var page = watchers(client(), request.setGroupBy(ListWatchersRequest.Grouping.RANGE), 10);
+      assertThat(page.getGroupsList()).singleElement().matches(group -> group.getWatchers() == 4);
+    } finally {
+      channels.forEach(ManagedChannel::shutdownNow);
+    }
+  }
+
+  @Test
   default void a_watch_over_shards_names_its_client_and_ends_as_a_whole() throws Exception {
     assertThat(concord("keyspace", "create", "watched", "--shards=3", "--replicas=1").exit())
         .isZero();

@@ -3,6 +3,7 @@ package io.concordkv.server.call;
 import com.google.protobuf.MessageLite;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.Node;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.api.Reply;
@@ -22,16 +23,23 @@ import io.grpc.Status;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /// A pending unary call. Call exactly one of `answer` and `fail`, once. Nothing is sent if the
 /// client has cancelled the call or its deadline has passed.
 public final class UnaryCall<A> extends Caller {
+  private static final Status FAULT =
+      Status.INTERNAL.withDescription("concordkv: the call failed: see the log of the member");
+
   private final ServerCall<?, A> call;
   private final Metadata headers;
   private final int requestBytes;
   private final CallEnd end;
   private final KeyspaceMemory memory;
   private final SlowCalls.Measured measured;
+
+  /// Set by [#fault]. Steps that the handler has begun may still try to complete the call.
+  private volatile boolean faulted;
 
   UnaryCall(
       ServerCall<?, A> call,
@@ -143,7 +151,7 @@ public final class UnaryCall<A> extends Caller {
   }
 
   public void answer(A message) {
-    if (!hold((MessageLite) message)) {
+    if (faulted || !hold((MessageLite) message)) {
       return;
     }
     measured.answered((MessageLite) message);
@@ -161,10 +169,49 @@ public final class UnaryCall<A> extends Caller {
   }
 
   public void fail(Status status) {
+    if (faulted) {
+      return;
+    }
     measured.end(call, status);
     if (!call.isCancelled()) {
       call.close(status, new Metadata());
     }
+  }
+
+  /// Ends the call with an exception of its handler. An exception that escapes on the node's loop
+  /// or on a virtual thread would stop the member.
+  public void fault(RuntimeException thrown) {
+    if (thrown instanceof ConcordException refused) {
+      fail(ErrorStatuses.of(refused));
+      return;
+    }
+    var log = LoggerFactory.getLogger(UnaryCall.class);
+    log.error("call failed method={}", call.getMethodDescriptor().getFullMethodName(), thrown);
+    try {
+      fail(FAULT);
+    } catch (IllegalStateException completed) {
+      log.debug("the failed call has ended before", completed);
+    }
+    faulted = true;
+  }
+
+  /// Runs a step of the handler, and passes its exception to [#fault].
+  public void attempt(Runnable step) {
+    try {
+      step.run();
+    } catch (RuntimeException thrown) {
+      fault(thrown);
+    }
+  }
+
+  /// As [#attempt], on a virtual thread: for a step that is too long for an event loop.
+  public void attemptAside(Runnable step) {
+    var _ = Thread.startVirtualThread(() -> attempt(step));
+  }
+
+  /// As [#attempt], on the loop of `node`: for a short step that reads its state.
+  public void attemptOnLoop(Node node, Runnable step) {
+    node.inspect(() -> step, handle(this::attempt));
   }
 
   /// Returns a reply that answers the call with the mapped result of the node.

@@ -172,16 +172,16 @@ public final class UnaryMethod<Q extends Message, A>
         } else {
           method.run(value, unary);
         }
-      } catch (ConcordException e) {
-        unary.fail(ErrorStatuses.of(e));
+      } catch (RuntimeException e) {
+        unary.fault(e);
       }
     }
 
     private void execute(Q value, UnaryCall<A> unary) {
       try {
         method.run(value, unary);
-      } catch (ConcordException e) {
-        unary.fail(ErrorStatuses.of(e));
+      } catch (RuntimeException e) {
+        unary.fault(e);
       }
     }
 

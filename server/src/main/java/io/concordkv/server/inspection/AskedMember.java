@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// The question of a [MemberSurvey] to one other member, and its outcome.
 final class AskedMember<A> extends ClientCall.Listener<A> {
   /// Estimated memory of a parsed answer for each byte on the wire.
-  private static final int PARSED_BYTES = 8;
+  static final int PARSED_BYTES = 8;
 
   private static final int MAX_MESSAGE_CHARS = 500;
 

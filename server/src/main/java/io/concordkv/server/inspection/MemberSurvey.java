@@ -1,7 +1,6 @@
 package io.concordkv.server.inspection;
 
 import com.google.protobuf.MessageLite;
-import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
@@ -18,7 +17,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.slf4j.LoggerFactory;
 
 /// Answers a call of `Inspection` with the help of the other members. Any thread may call it.
 ///
@@ -37,6 +35,9 @@ public final class MemberSurvey {
 
   /// Limit of the answer of one member.
   public static final int MAX_ANSWER_BYTES = 4 << 20;
+
+  /// The memory of the call itself covers an own answer of this size, which passes an overload.
+  private static final int SMALL_ANSWER_BYTES = 4 << 10;
 
   private static final Status OTHER_MEMBER =
       Status.FAILED_PRECONDITION.withDescription(
@@ -66,8 +67,8 @@ public final class MemberSurvey {
   /// default keyspace and for a sharded one. An error of `local` fails the call.
   ///
   /// @param request the request for the other members
-  /// @param merge runs on any thread, and must not block
-  public <A> void askAll(
+  /// @param merge runs on a virtual thread
+  public <A extends MessageLite> void askAll(
       InspectedKeyspace keyspace,
       MessageLite request,
       UnaryCall<A> call,
@@ -82,8 +83,11 @@ public final class MemberSurvey {
         CompletableFuture.allOf(
             asked.stream().map(AskedMember::ended).toArray(CompletableFuture<?>[]::new));
     local.give(
-        call.handle(
-            own -> whenDone(all, call, () -> call.answer(merge.apply(collect(own, asked))))));
+        call.handle(own -> {
+          if (hold(own, keyspace, call)) {
+            whenDone(all, call, () -> call.answer(merge.apply(collect(own, asked))));
+          }
+        }));
   }
 
   /// Answers `call` with the answer or the error of one member.
@@ -175,21 +179,23 @@ public final class MemberSurvey {
     return new MemberAnswers<>(answers, silent);
   }
 
-  /// A future would swallow an exception of `finish`, and the call would never end.
+  /// Counts the answer of this member until the call ends. Returns false if it has refused the
+  /// call.
+  private static boolean hold(MessageLite own, InspectedKeyspace keyspace, UnaryCall<?> call) {
+    long bytes = (long) AskedMember.PARSED_BYTES * own.getSerializedSize();
+    if (own.getSerializedSize() <= SMALL_ANSWER_BYTES) {
+      return true;
+    }
+    var memory = keyspace.memory().answers().open();
+    call.whenSent(memory::close);
+    boolean held = memory.tryAdd(bytes);
+    if (!held) {
+      call.fail(ErrorStatuses.of(keyspace.memory().answers().refusal(bytes)));
+    }
+    return held;
+  }
+
   private static void whenDone(CompletableFuture<?> future, UnaryCall<?> call, Runnable finish) {
-    var _ =
-        future.thenRun(() -> {
-          try {
-            finish.run();
-          } catch (ConcordException e) {
-            call.fail(ErrorStatuses.of(e));
-          } catch (RuntimeException e) {
-            LoggerFactory.getLogger(MemberSurvey.class)
-                .error("cannot merge the answers of members", e);
-            call.fail(
-                Status.INTERNAL.withDescription(
-                    "concordkv: cannot merge the answers of the members"));
-          }
-        });
+    var _ = future.thenRun(() -> call.attemptAside(finish));
   }
 }

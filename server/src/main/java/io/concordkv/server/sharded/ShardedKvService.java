@@ -146,16 +146,15 @@ public final class ShardedKvService {
   private <A> void work(UnaryCall<A> call, Work<A> work) {
     var requests = calls.of(call);
     var memory = call.assemble();
-    var _ =
-        Thread.startVirtualThread(() -> {
-          try {
-            var answer = work.run(requests, memory);
-            memory.trim();
-            call.answer(answer);
-          } catch (StatusException e) {
-            call.fail(e.getStatus());
-          }
-        });
+    call.attemptAside(() -> {
+      try {
+        var answer = work.run(requests, memory);
+        memory.trim();
+        call.answer(answer);
+      } catch (StatusException e) {
+        call.fail(e.getStatus());
+      }
+    });
   }
 
   private final class RangeStream extends PacedCall<RangeRequest, RangeStreamResponse> {

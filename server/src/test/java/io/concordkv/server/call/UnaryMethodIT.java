@@ -75,6 +75,15 @@ final class UnaryMethodIT {
   }
 
   @Test
+  void a_fault_of_a_handler_ends_only_its_call() {
+    var faulty = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("fault")).build();
+    refused(
+        "INTERNAL: concordkv: the call failed: see the log of the member",
+        () -> stub().put(faulty));
+    assertThat(stub().put(value(1))).isNotNull();
+  }
+
+  @Test
   void a_message_above_the_limit_is_refused_with_its_size() {
     assertThat(stub().put(value(LIMIT - 6))).isNotNull();
     refused(
@@ -218,6 +227,8 @@ final class UnaryMethodIT {
   private void put(PutRequest request, UnaryCall<PutResponse> call) {
     if (request.getKey().isEmpty()) {
       throw new ConcordException(ErrorCode.KEY_EMPTY, "a detail");
+    } else if (request.getKey().toStringUtf8().equals("fault")) {
+      throw new IllegalStateException("a fault of the handler");
     }
     if (request.equals(WAITING)) {
       waiting.add(call.reply(answer -> answer));

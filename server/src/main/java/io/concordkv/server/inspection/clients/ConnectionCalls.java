@@ -85,9 +85,7 @@ public final class ConnectionCalls implements InspectionCalls {
         keyspace,
         request,
         call,
-        reply -> {
-          var _ = Thread.startVirtualThread(() -> reply.done(listHere(request)));
-        },
+        reply -> call.attemptAside(() -> reply.done(listHere(request))),
         all -> {
           var page = page(request);
           var answer = ListConnectionsResponse.newBuilder().addAllSilent(all.silent());

@@ -62,14 +62,19 @@ public final class WatcherCalls implements InspectionCalls {
       InspectedKeyspace keyspace,
       ListWatchersRequest request,
       UnaryCall<ListWatchersResponse> call) {
+    // A group that is small on each member may be the largest of all.
+    var whole =
+        request.getGroupBy() == ListWatchersRequest.Grouping.NONE
+            ? request
+            : request.toBuilder().clearLimit().build();
     survey.askAll(
         keyspace,
-        request,
+        whole,
         call,
         reply -> {
           var memory = keyspace.memory().answers().open();
           call.whenSent(memory::close);
-          var list = new WatcherList(request);
+          var list = new WatcherList(whole);
           var walk = new WatcherWalk(open, keyspace, node.id(), members, list, memory);
           walk(walk, call, () -> reply.done(list.answer().build()));
         },
@@ -82,15 +87,15 @@ public final class WatcherCalls implements InspectionCalls {
 
   /// `finish` runs on a virtual thread, because it sorts all groups.
   private void walk(WatcherWalk walk, UnaryCall<?> call, Runnable finish) {
-    node.inspect(
-        walk::step,
-        call.handle(done -> {
-          if (done) {
-            var _ = Thread.startVirtualThread(finish);
+    call.attemptOnLoop(
+        node,
+        () -> {
+          if (walk.step()) {
+            call.attemptAside(finish);
           } else if (!call.ended()) {
             walk(walk, call, finish);
           }
-        }));
+        });
   }
 
   private void cancel(
@@ -106,19 +111,17 @@ public final class WatcherCalls implements InspectionCalls {
         request,
         call,
         reply ->
-            node.inspect(
+            call.attemptOnLoop(
+                node,
                 () -> {
                   var stream = open.find(id[1]);
-                  return stream != null
+                  if (stream != null
                       && WatcherWalk.isIn(stream, keyspace)
-                      && stream.handle().evict(id[2], REASON);
-                },
-                call.handle(found -> {
-                  if (found) {
+                      && stream.handle().evict(id[2], REASON)) {
                     reply.done(CancelWatchResponse.getDefaultInstance());
                   } else {
                     call.fail(NO_WATCH);
                   }
-                })));
+                }));
   }
 }

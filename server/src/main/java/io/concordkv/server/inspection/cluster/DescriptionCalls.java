@@ -5,7 +5,6 @@ import static io.concordkv.server.spec.MethodScope.CLUSTER;
 import static io.concordkv.server.spec.ServingMembers.WITH_DATA;
 
 import io.concordkv.node.Node;
-import io.concordkv.node.api.Reply;
 import io.concordkv.proto.v1.DescribeRequest;
 import io.concordkv.proto.v1.DescribeResponse;
 import io.concordkv.proto.v1.DiagnoseRequest;
@@ -54,7 +53,7 @@ public final class DescriptionCalls implements InspectionCalls {
   }
 
   private void withCluster(UnaryCall<?> call, Consumer<KnownCluster> next) {
-    node.inspect(() -> KnownCluster.of(node), call.handle(next));
+    call.attemptOnLoop(node, () -> next.accept(KnownCluster.of(node)));
   }
 
   private void describe(
@@ -66,7 +65,7 @@ public final class DescriptionCalls implements InspectionCalls {
         keyspace,
         DescribeRequest.newBuilder().setSettingsOf(request.getSettingsOf()).build(),
         call,
-        reply -> local.read(request.getSettingsOf() == node.id(), reply),
+        reply -> local.read(request.getSettingsOf() == node.id(), call, reply::done),
         all -> page(merge(known, all, part -> part), request));
   }
 
@@ -82,9 +81,8 @@ public final class DescriptionCalls implements InspectionCalls {
         reply ->
             local.read(
                 false,
-                Reply.from(
-                    part -> reply.done(DiagnoseResponse.newBuilder().setCluster(part).build()),
-                    reply::failed)),
+                call,
+                part -> reply.done(DiagnoseResponse.newBuilder().setCluster(part).build())),
         all -> ClusterDiagnosis.of(merge(known, all, DiagnoseResponse::getCluster)));
   }
 

@@ -6,7 +6,6 @@ import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.ReplicaLoad;
 import io.concordkv.node.api.HistoryRetention;
-import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.table.Member;
 import io.concordkv.proto.v1.DescribeResponse;
@@ -16,6 +15,7 @@ import io.concordkv.proto.v1.MemberSetting;
 import io.concordkv.proto.v1.ReplicaDescription;
 import io.concordkv.proto.v1.ShardAlarm;
 import io.concordkv.proto.v1.ShardDescription;
+import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.wire.SettingValue;
 import java.util.Comparator;
 import java.util.List;
@@ -66,13 +66,14 @@ public final class LocalReport {
     this.server = server;
   }
 
-  /// Replies with this member as the only member, and with the shards of its replicas.
-  void read(boolean withSettings, Reply<DescribeResponse> reply) {
+  /// Gives `next` this member as the only member, and the shards of its replicas.
+  void read(boolean withSettings, UnaryCall<?> call, Consumer<DescribeResponse> next) {
     var _ =
         sampleDisk()
             .copy()
             .completeOnTimeout(null, DISK_PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
-            .whenComplete((_, _) -> node.inspect(() -> read(withSettings), reply));
+            .whenComplete(
+                (_, _) -> call.attemptOnLoop(node, () -> next.accept(read(withSettings))));
   }
 
   private synchronized CompletableFuture<Void> sampleDisk() {

@@ -50,9 +50,7 @@ public final class SessionCalls implements InspectionCalls {
   public void bind(ServiceBuilder service, InspectedKeyspace keyspace) {
     service.unary(
         DESCRIBE_SESSION,
-        (_, call) ->
-            node.inspect(
-                () -> usersOf(keyspace), call.handle(users -> prove(keyspace, users, call))));
+        (_, call) -> call.attemptOnLoop(node, () -> prove(keyspace, usersOf(keyspace), call)));
   }
 
   private KeyspaceDescriptor descriptor(InspectedKeyspace keyspace) {
@@ -81,8 +79,8 @@ public final class SessionCalls implements InspectionCalls {
       InspectedKeyspace keyspace, HostedShard users, UnaryCall<DescribeSessionResponse> call) {
     Runnable answer =
         () ->
-            node.inspect(
-                () -> describe(keyspace, users, call.principal()), call.handle(call::answer));
+            call.attemptOnLoop(
+                node, () -> call.answer(describe(keyspace, users, call.principal())));
     if (call.credentials() instanceof CallerCredentials.None) {
       answer.run();
     } else {

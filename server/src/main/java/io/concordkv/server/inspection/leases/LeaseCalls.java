@@ -61,12 +61,11 @@ public final class LeaseCalls implements InspectionCalls {
             request.getKeyLimit() < 0 ? LeasePage.MAX_KEYS : request.getKeyLimit(),
             request.getOnlyLocks());
     // The check of the permission has waited for all acknowledged changes.
-    node.inspect(
+    call.attemptOnLoop(
+        node,
         () -> {
           var state = store.stateMachine().store();
-          return new Answer<>(store.header(state.revision()), state.leases(query));
-        },
-        call.handle(page -> {
+          var page = new Answer<>(store.header(state.revision()), state.leases(query));
           long bytes = 0;
           for (var row : page.value().rows()) {
             bytes += ROW_BYTES + (long) KEY_BYTES * (row.keys().size() + row.lockKeys().size());
@@ -78,7 +77,7 @@ public final class LeaseCalls implements InspectionCalls {
           } else {
             call.fail(ErrorStatuses.of(keyspace.memory().answers().refusal(bytes)));
           }
-        }));
+        });
   }
 
   /// Asks for the remaining time of each row, and then answers the call. On the loop.

@@ -40,7 +40,7 @@ public final class LoadCalls implements InspectionCalls {
                 keyspace,
                 request,
                 call,
-                reply -> reply.done(recorder.read(request)),
+                reply -> call.attemptAside(() -> reply.done(recorder.read(request))),
                 LoadCalls::metrics));
     service.unary(
         EVENTS,

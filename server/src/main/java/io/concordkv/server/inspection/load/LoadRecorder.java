@@ -1,7 +1,6 @@
 package io.concordkv.server.inspection.load;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.ConcordException;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
@@ -19,6 +18,7 @@ import java.util.HashSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import org.slf4j.LoggerFactory;
 
 /// Reads the counters and the replicas of a member at each full second of the clock, and keeps its
 /// samples and events. It needs no quorum. Any thread may call it.
@@ -117,18 +117,18 @@ public final class LoadRecorder {
     if (stopped) {
       return;
     }
-    node.inspect(
-        this::sample,
-        new Reply<>() {
-          @Override
-          public void done(LoadSample sample) {
-            history.add(sample);
-            start();
-          }
+    node.inspect(this::record, Reply.from(_ -> start(), _ -> {}));
+  }
 
-          @Override
-          public void failed(ConcordException stoppedNode) {}
-        });
+  /// Returns false for a gap in the history. An exception on the loop would stop the member.
+  private boolean record() {
+    try {
+      history.add(sample());
+      return true;
+    } catch (RuntimeException e) {
+      LoggerFactory.getLogger(LoadRecorder.class).error("cannot take a sample of the load", e);
+      return false;
+    }
   }
 
   /// On the loop of the node.
