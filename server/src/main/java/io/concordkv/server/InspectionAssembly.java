@@ -57,7 +57,7 @@ final class InspectionAssembly {
     subjects.add(new HotspotCalls(survey, hotspots, config.slowCalls()));
     subjects.add(new LeaseCalls(node));
     subjects.add(new AccessCalls());
-    subjects.add(new AuditCalls(node.id(), survey, audit));
+    subjects.add(new AuditCalls(node, survey, audit));
     return (service, keyspace) -> subjects.forEach(each -> each.bind(service, keyspace));
   }
 

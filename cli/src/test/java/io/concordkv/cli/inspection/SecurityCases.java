@@ -9,12 +9,14 @@ import io.concordkv.cli.ProcessCluster;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.authpb.Permission;
+import io.concordkv.proto.v1.AuditEntry;
 import io.concordkv.proto.v1.CheckAccessRequest;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.ListLeasesRequest;
 import io.concordkv.proto.v1.MemberAudit;
 import io.concordkv.proto.v1.ReadAuditRequest;
 import io.concordkv.proto.v1.RoleGrant;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -33,6 +35,18 @@ interface SecurityCases extends InspectedCluster {
     var cluster = running().cluster();
     assertThat(cluster.server(0).output())
         .contains("web console url=http://127.0.0.1:" + cluster.endpoint(0).port() + "/console/");
+  }
+
+  /// The entries of all pages.
+  private List<AuditEntry> auditOf(String prefix) {
+    var entries = new ArrayList<AuditEntry>();
+    var request = ReadAuditRequest.newBuilder().setKeyPrefix(copyFromUtf8(prefix));
+    do {
+      var page = client().inspection().readAudit(request.build());
+      entries.addAll(page.getEntriesList());
+      request.clearFrom().addAllFrom(page.getNextList());
+    } while (request.getFromCount() > 0);
+    return entries;
   }
 
   @Test
@@ -78,6 +92,18 @@ interface SecurityCases extends InspectedCluster {
           .hasMessageContaining("permission denied");
       assertThatThrownBy(() -> root.inspection().readAudit(ReadAuditRequest.getDefaultInstance()))
           .hasMessageContaining("send it to the default keyspace");
+      root.kv().put("private", "value");
+    }
+    // The default keyspace has no users, so its callers are not the root of the cluster.
+    assertThat(concord("keyspace", "create", "unguarded").exit()).isZero();
+    try (var open = clientAt(1, "unguarded")) {
+      open.kv().put("private", "value");
+
+      var entries =
+          until(
+              () -> auditOf("private"),
+              all -> all.stream().anyMatch(entry -> entry.getKeyspace().equals("unguarded")));
+      assertThat(entries).noneMatch(entry -> entry.getKeyspace().equals("guarded"));
     }
   }
 

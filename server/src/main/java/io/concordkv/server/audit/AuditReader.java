@@ -1,6 +1,7 @@
 package io.concordkv.server.audit;
 
 import io.concordkv.proto.v1.AuditCheck;
+import io.concordkv.proto.v1.AuditEntryOrBuilder;
 import io.concordkv.proto.v1.MemberAudit;
 import io.concordkv.proto.v1.ReadAuditRequest;
 import io.concordkv.proto.v1.ReadAuditResponse;
@@ -8,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Searches and checks the audit log of this member while it is written. Any thread may call it.
@@ -23,7 +25,9 @@ public final class AuditReader {
   /// Returns one page of this log. Blocks, and needs at most 8 MiB of memory meanwhile.
   ///
   /// @param member has the id of this member
-  public ReadAuditResponse read(ReadAuditRequest request, MemberAudit.Builder member)
+  /// @param visible whether the caller may see an entry
+  public ReadAuditResponse read(
+      ReadAuditRequest request, MemberAudit.Builder member, Predicate<AuditEntryOrBuilder> visible)
       throws IOException {
     if (request.getVerify() && checking.compareAndSet(false, true)) {
       // A gigabyte takes many seconds. A virtual thread would occupy a carrier for that time.
@@ -31,7 +35,8 @@ public final class AuditReader {
     }
     var page = ReadAuditResponse.newBuilder();
     member
-        .setSearchedMillis(new AuditSearch(request, member.getId(), page).run(rules.directory()))
+        .setSearchedMillis(
+            new AuditSearch(request, member.getId(), visible, page).run(rules.directory()))
         .setScope(rules.scope().name().toLowerCase(Locale.ROOT))
         .setKeyed(rules.key() != null)
         .setChecking(checking.get());

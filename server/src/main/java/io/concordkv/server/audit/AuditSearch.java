@@ -2,6 +2,7 @@ package io.concordkv.server.audit;
 
 import io.concordkv.mvcc.Span;
 import io.concordkv.proto.v1.AuditEntry;
+import io.concordkv.proto.v1.AuditEntryOrBuilder;
 import io.concordkv.proto.v1.AuditPosition;
 import io.concordkv.proto.v1.ReadAuditRequest;
 import io.concordkv.proto.v1.ReadAuditResponse;
@@ -11,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.function.Predicate;
 
 /// Reads one page of the audit log of this member, from the newest line backwards.
 ///
@@ -32,6 +34,7 @@ final class AuditSearch {
 
   private final ReadAuditRequest request;
   private final long member;
+  private final Predicate<AuditEntryOrBuilder> visible;
   private final ReadAuditResponse.Builder page;
   private final long begunNanos = System.nanoTime();
   private long pageBytes;
@@ -39,7 +42,12 @@ final class AuditSearch {
   private long searchedMillis = Long.MAX_VALUE;
 
   /// @param page gets the entries, and the position of the next page
-  AuditSearch(ReadAuditRequest request, long member, ReadAuditResponse.Builder page) {
+  AuditSearch(
+      ReadAuditRequest request,
+      long member,
+      Predicate<AuditEntryOrBuilder> visible,
+      ReadAuditResponse.Builder page) {
+    this.visible = visible;
     this.request = request;
     this.member = member;
     this.page = page;
@@ -146,7 +154,7 @@ final class AuditSearch {
       // An unreadable line stays beside its neighbour when logs are merged.
       entry.setTimeMillis(Math.min(searchedMillis, System.currentTimeMillis()));
     }
-    if (matches(entry)) {
+    if (visible.test(entry) && matches(entry)) {
       var built = entry.build();
       pageBytes += built.getSerializedSize();
       page.addEntries(built);

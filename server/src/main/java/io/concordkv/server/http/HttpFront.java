@@ -25,6 +25,10 @@ public final class HttpFront {
 
   private static final Pattern BAD_ESCAPE = Pattern.compile("%(?![0-9A-Fa-f]{2})");
 
+  /// The path of a gRPC method. A browser sends such a call only after a permitting preflight, and
+  /// its certificate would then prove a user.
+  private static final Pattern GRPC_METHOD = Pattern.compile("/\\w+\\.[\\w.]+/\\w+");
+
   /// Serves the paths outside the gateway.
   public interface Paths {
     void answer(HttpMessage request, Consumer<HttpAnswer> then);
@@ -73,9 +77,12 @@ public final class HttpFront {
     if (path.startsWith(OLD_GATEWAY)) {
       path = GATEWAY + path.substring(OLD_GATEWAY.length());
     }
-    boolean ofEtcd = !JsonGateway.isOwn(path) && !path.startsWith(ConsoleFiles.PATH);
+    boolean ofEtcd =
+        !JsonGateway.isOwn(path)
+            && !path.startsWith(ConsoleFiles.PATH)
+            && request.parameter("keyspace").isEmpty();
     var origin = rules.allowedOrigin(request.headers().get(HttpHeaderNames.ORIGIN, ""), ofEtcd);
-    if (!origin.isEmpty()) {
+    if (!origin.isEmpty() && !GRPC_METHOD.matcher(path).matches()) {
       exchange.header("Access-Control-Allow-Origin", origin);
       exchange.header("Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE");
       exchange.header("Access-Control-Allow-Headers", "accept, content-type, authorization");

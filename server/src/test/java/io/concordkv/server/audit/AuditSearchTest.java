@@ -66,7 +66,7 @@ final class AuditSearchTest {
       var pages = new ArrayList<ReadAuditResponse>();
       for (int id = 1; id <= 2; id++) {
         var member = MemberAudit.newBuilder().setId(id);
-        pages.add(new AuditReader(rules(id)).read(request.build(), member));
+        pages.add(new AuditReader(rules(id)).read(request.build(), member, _ -> true));
       }
       var page = MergedAudit.of(request.build(), pages);
       entries.addAll(page.getEntriesList());

@@ -6,7 +6,9 @@ import static io.concordkv.server.spec.ServingMembers.WITH_DATA;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
+import io.concordkv.proto.v1.AuditEntryOrBuilder;
 import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.MemberAudit;
 import io.concordkv.proto.v1.ReadAuditRequest;
@@ -20,20 +22,25 @@ import io.concordkv.server.inspection.InspectedKeyspace;
 import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.inspection.MemberAnswers;
 import io.concordkv.server.inspection.MemberSurvey;
+import io.concordkv.server.keyspace.KeyspaceSelector;
+import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.spec.MethodSpec;
 import io.grpc.Status;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /// Serves `ReadAudit`. The entries name the keys of all keyspaces. The root of the default keyspace
-/// may see them, because it may also save a snapshot of each keyspace.
+/// may see them, because it may also save a snapshot of each keyspace. Without users in the default
+/// keyspace, no caller has that right.
 public final class AuditCalls implements InspectionCalls {
   private static final MethodSpec<ReadAuditRequest, ReadAuditResponse> READ =
       MethodSpec.reads(InspectionGrpc.getReadAuditMethod(), ROOT).in(CLUSTER).servedBy(WITH_DATA);
@@ -42,10 +49,7 @@ public final class AuditCalls implements InspectionCalls {
 
   private static final int MAX_WAITING_SEARCHES = 16;
 
-  /// Estimated memory of a page for each byte of its encoding.
-  private static final int PARSED_BYTES = 4;
-
-  private final long self;
+  private final Node node;
   private final MemberSurvey survey;
   private final @Nullable AuditLog log;
 
@@ -59,10 +63,9 @@ public final class AuditCalls implements InspectionCalls {
           new ArrayBlockingQueue<>(MAX_WAITING_SEARCHES),
           Thread.ofPlatform().name("audit-search").daemon(true).factory());
 
-  /// @param self the id of this member
   /// @param log null for none
-  public AuditCalls(long self, MemberSurvey survey, @Nullable AuditLog log) {
-    this.self = self;
+  public AuditCalls(Node node, MemberSurvey survey, @Nullable AuditLog log) {
+    this.node = node;
     this.survey = survey;
     this.log = log;
   }
@@ -84,13 +87,39 @@ public final class AuditCalls implements InspectionCalls {
         keyspace,
         request,
         call,
-        reply -> readOwn(keyspace, request, reply),
+        reply -> call.attemptOnLoop(node, () -> readOwn(request, visibleTo(call), reply)),
         all -> merge(request, all));
   }
 
+  /// A caller without a name sees only the keyspaces that this member knows to be without users of
+  /// their own. An entry with a user may stem from an earlier keyspace of that name. On the loop.
+  private Predicate<AuditEntryOrBuilder> visibleTo(UnaryCall<?> call) {
+    if (!call.principal().name().isEmpty()) {
+      return _ -> true;
+    }
+    var map = node.defaultShard().stateMachine().shardMap();
+    var open = new HashSet<String>();
+    for (var keyspace : map.keyspaces()) {
+      if (!keyspace.isTenant()
+          || map.shardsOf(keyspace.id()).stream()
+              .map(shard -> node.hosted(shard.id()))
+              .anyMatch(replica -> replica != null && !replica.stateMachine().auth().enabled())) {
+        open.add(keyspace.name());
+      }
+    }
+    return entry -> {
+      var name = ShardName.parse(entry.getKeyspace()).keyspace();
+      return name.isEmpty()
+          || name.equals(KeyspaceSelector.DEFAULT)
+          || (open.contains(name) && entry.getUser().isEmpty());
+    };
+  }
+
   private void readOwn(
-      InspectedKeyspace keyspace, ReadAuditRequest request, Reply<ReadAuditResponse> reply) {
-    var member = MemberAudit.newBuilder().setId(self);
+      ReadAuditRequest request,
+      Predicate<AuditEntryOrBuilder> visible,
+      Reply<ReadAuditResponse> reply) {
+    var member = MemberAudit.newBuilder().setId(node.id());
     if (log == null) {
       reply.done(ReadAuditResponse.newBuilder().addMembers(member).build());
       return;
@@ -102,15 +131,7 @@ public final class AuditCalls implements InspectionCalls {
           reply.failed(new ConcordException(ErrorCode.CANCELED));
           return;
         }
-        var page = search(reader, request, member);
-        long bytes = (long) PARSED_BYTES * page.getSerializedSize();
-        var memory = keyspace.memory().answers().open();
-        reply.whenSent(memory::close);
-        if (memory.tryAdd(bytes)) {
-          reply.done(page);
-        } else {
-          reply.failed(keyspace.memory().answers().refusal(bytes));
-        }
+        reply.done(search(reader, request, member, visible));
       });
     } catch (RejectedExecutionException full) {
       reply.failed(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));
@@ -119,9 +140,12 @@ public final class AuditCalls implements InspectionCalls {
 
   /// A log that cannot be read must not hide those of the other members.
   private static ReadAuditResponse search(
-      AuditReader reader, ReadAuditRequest request, MemberAudit.Builder member) {
+      AuditReader reader,
+      ReadAuditRequest request,
+      MemberAudit.Builder member,
+      Predicate<AuditEntryOrBuilder> visible) {
     try {
-      return reader.read(request, member);
+      return reader.read(request, member, visible);
     } catch (IOException | RuntimeException failed) {
       LoggerFactory.getLogger(AuditCalls.class).warn("cannot read the audit log", failed);
       return ReadAuditResponse.newBuilder().addMembers(member.setError(failed.toString())).build();
