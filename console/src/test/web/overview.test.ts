@@ -20,7 +20,7 @@ test("the overview shows the verdict, the load and the events", async ({ page, c
   await writes.getByRole("button", { name: "Show Write latency as a chart" }).click();
 
   // The cursor of one chart selects the same time in the others.
-  await page.getByRole("img", { name: "Chart of Read latency" }).hover();
+  await page.getByRole("img", { name: "Chart of Requests a second" }).hover();
   await expect(writes).toContainText(/\d\d:\d\d:\d\d/);
   await screenshot(page, "overview");
 
