@@ -75,6 +75,7 @@ const SHARD_TONES: Record<ShardState, Tone> = {
   "No leader": "warning",
   Alarm: "danger",
   "Few copies": "warning",
+  "Voter down": "warning",
   Moving: "accent",
   Healthy: "ok",
 };

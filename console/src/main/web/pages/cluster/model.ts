@@ -1,4 +1,5 @@
 // The description of the cluster, and the facts that the parts of the page derive from it.
+import { useState } from "react";
 import { call, type Query, useQuery, type v1 } from "../../api";
 import { escapeText, formatId } from "../../formats";
 
@@ -10,11 +11,15 @@ export const DEFAULT_SHARD = 1n;
 
 const POLL_MILLIS = 2000;
 
+/** A move of a small replica has several steps within seconds. */
+const MOVING_POLL_MILLIS = 500;
+
 /** Each page of 1,000 shards asks all members again. */
 const MAX_PAGES = 10;
 
 /** Follows the members and the first 10,000 shards. It needs no quorum. */
 export function useCluster(): Query<Cluster> {
+  const [moving, setMoving] = useState(false);
   return useQuery(
     ["cluster"],
     async (signal) => {
@@ -24,9 +29,10 @@ export function useCluster(): Query<Cluster> {
         cluster.shards.push(...next.shards);
         cluster.more = next.more;
       }
+      setMoving(cluster.shard_count <= 100 && cluster.shards.some((shard) => shardState(cluster, shard) === "Moving"));
       return cluster;
     },
-    { everyMillis: POLL_MILLIS },
+    { everyMillis: moving ? MOVING_POLL_MILLIS : POLL_MILLIS },
   );
 }
 
@@ -82,7 +88,7 @@ export function replicaRole(shard: Shard, member: Member): ReplicaRole | undefin
   return isUp(member) ? "follower" : "silent";
 }
 
-export type ShardState = "No quorum" | "No leader" | "Alarm" | "Few copies" | "Moving" | "Healthy";
+export type ShardState = "No quorum" | "No leader" | "Alarm" | "Few copies" | "Voter down" | "Moving" | "Healthy";
 
 export function shardState(cluster: Cluster, shard: Shard): ShardState {
   if (spareVoters(cluster, shard) < 0) return "No quorum";
@@ -90,7 +96,9 @@ export function shardState(cluster: Cluster, shard: Shard): ShardState {
   if (shard.alarms.length > 0) return "Alarm";
   if (cluster.members.some((member) => ["arriving", "leaving"].includes(replicaRole(shard, member) ?? "")))
     return "Moving";
-  return shard.copies < shard.wanted_copies ? "Few copies" : "Healthy";
+  if (shard.copies < shard.wanted_copies) return "Few copies";
+  // A witness has a vote, but no copy.
+  return cluster.members.some((member) => !runs(member) && shard.voters.includes(member.id)) ? "Voter down" : "Healthy";
 }
 
 /** Groups members by the value of a label, in the order of the values. Those without it come last. */
