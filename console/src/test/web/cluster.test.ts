@@ -1,14 +1,4 @@
-import {
-  type Cluster,
-  expect,
-  expectAccessible,
-  freePort,
-  HOSTILE,
-  HOSTILE_SHOWN,
-  type Page,
-  screenshot,
-  test,
-} from "./harness";
+import { expect, expectAccessible, freePort, HOSTILE, HOSTILE_SHOWN, type Page, screenshot, test } from "./harness";
 
 function clusterPage(page: Page) {
   const dialog = page.getByRole("dialog");
@@ -28,11 +18,6 @@ function clusterPage(page: Page) {
       ).toBeHidden();
     },
   };
-}
-
-async function idOf(cluster: Cluster, name: string): Promise<bigint> {
-  const { members } = await cluster.members[0].call("Cluster/MemberList", {});
-  return members.find((member) => member.name === name)?.ID ?? 0n;
 }
 
 test("labels group the members, and a member shows its settings and charts", async ({ page, cluster }) => {
@@ -68,27 +53,30 @@ test("labels group the members, and a member shows its settings and charts", asy
 
 test("replicas move, leaders change, and a member is drained", async ({ page, cluster }) => {
   const view = clusterPage(page);
-  const [first] = cluster.members;
-  await first.call("Keyspaces/Create", { name: "moved", settings: { replicas: 2 } });
-  await first.call("Keyspaces/Alter", {
-    name: "moved",
-    members: [await idOf(cluster, "n1"), await idOf(cluster, "n2")],
-  });
+  const { keyspace } = await cluster.members[0].call("Keyspaces/Create", { name: "moved", settings: { replicas: 2 } });
+  const { members } = await cluster.members[0].call("Cluster/MemberList", {});
+  const numbers = (placed: boolean) =>
+    members
+      .filter(({ ID }) => keyspace?.shards[0].placement.includes(ID) === placed)
+      .map(({ name }) => Number(name.slice(1)));
+  const [from] = numbers(true);
+  const [to] = numbers(false);
+  const first = cluster.members[from - 1];
   await page.goto(first.page("cluster?filter=moved"));
   const cell = (member: number) =>
     view
       .shard("moved")
       .getByRole("gridcell")
       .nth(2 + member);
-  await expect(cell(3)).toHaveText("–");
+  await expect(cell(to)).toHaveText("–");
   await expect(view.shard("moved")).toContainText("Healthy");
 
   await view.shard("moved").click();
   await view.open("Move a replica");
-  await view.dialog.getByLabel("From").selectOption("n1");
+  await view.dialog.getByLabel("From").selectOption(`n${from}`);
   await screenshot(page, "cluster-move");
   await view.confirm("Move replica");
-  await expect(cell(1)).toHaveText("–");
+  await expect(cell(from)).toHaveText("–");
   await expect(view.shard("moved")).toContainText("Healthy");
 
   // The member of the page has no replica, so it passes the call on. On a loaded machine, that can time out.
@@ -101,14 +89,13 @@ test("replicas move, leaders change, and a member is drained", async ({ page, cl
   }).toPass();
   await expectAccessible(page);
 
-  await view.card("n3").click();
+  await view.card(`n${from}`).click();
   await view.open("Drain");
-  await view.dialog.getByRole("checkbox").check();
   await view.confirm("Drain");
-  await expect(view.card("n3")).toContainText("Draining");
+  await expect(view.card(`n${from}`)).toContainText("Draining");
   await view.open("End the drain");
   await view.confirm("Accept replicas");
-  await expect(view.card("n3")).not.toContainText("Draining");
+  await expect(view.card(`n${from}`)).not.toContainText("Draining");
 
   await page.getByRole("button", { name: "Balance", exact: true }).click();
   await view.confirm("Balance");
