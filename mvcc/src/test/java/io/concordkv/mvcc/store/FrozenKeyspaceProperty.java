@@ -23,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Compares listings and versions with those that the ranges of the model give.
@@ -62,7 +63,13 @@ final class FrozenKeyspaceProperty {
 
   @Test
   void listings_and_versions_are_those_of_the_model() {
-    Gen.check(15, gen -> new FrozenKeyspaceProperty().run(gen));
+    Gen.check(5, gen -> new FrozenKeyspaceProperty().run(gen));
+  }
+
+  @Tag("long")
+  @Test
+  void listings_and_versions_are_those_of_the_model_in_many_runs() {
+    Gen.check(40, gen -> new FrozenKeyspaceProperty().run(gen));
   }
 
   private void run(Gen gen) {

@@ -13,9 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// Engines on several machines get the same changes and the same flush points. Batches, worker
 /// speed, thread count, caches and crashes differ. After each flush point all files are equal, byte
@@ -25,17 +26,30 @@ final class DeterministicFilesProperty {
   private static final int CHANGES = 1500;
   private static final int SEEDS = 4;
 
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
+  static List<String> settings() {
+    return List.of(
         TinyOptions.PLAIN_SETTINGS,
         TinyOptions.COMPRESSED_SETTINGS,
         TinyOptions.TIERED_SETTINGS,
         TinyOptions.SEPARATED_SETTINGS,
-        TinyOptions.SEPARATED_TIERED_SETTINGS
-      })
+        TinyOptions.SEPARATED_TIERED_SETTINGS);
+  }
+
+  @ParameterizedTest
+  @MethodSource("settings")
   void replicas_have_the_same_files_after_each_bar(String settings) {
-    for (long seed = 1; seed <= SEEDS; seed++) {
+    compareReplicas(settings, 1);
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @MethodSource("settings")
+  void replicas_have_the_same_files_with_more_seeds(String settings) {
+    compareReplicas(settings, SEEDS);
+  }
+
+  private void compareReplicas(String settings, int seeds) {
+    for (long seed = 1; seed <= seeds; seed++) {
       var history = new History(seed);
       var flushPoints = new TreeMap<Long, DeterministicRun.Files>();
       int compared = 0;

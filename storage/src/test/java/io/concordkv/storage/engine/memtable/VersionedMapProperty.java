@@ -13,6 +13,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -33,6 +34,13 @@ final class VersionedMapProperty {
   @ParameterizedTest
   @EnumSource
   void every_reader_sees_the_writes_up_to_its_number(MemtableKind kind) {
+    Gen.check(30, gen -> new Model(gen, kind).run());
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @EnumSource
+  void every_reader_sees_the_writes_in_many_runs(MemtableKind kind) {
     Gen.check(150, gen -> new Model(gen, kind).run());
   }
 
