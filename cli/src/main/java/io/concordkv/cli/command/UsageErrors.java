@@ -74,7 +74,7 @@ final class UsageErrors {
         suggestCommand(command, word, unmatched.getSuggestions());
       }
     } else {
-      err.println("Error: " + message(command, e));
+      err.println("Error: " + message(command, e).replaceFirst("^Error: ", ""));
     }
     usage(command, err);
     return ExitCode.ERROR.number();

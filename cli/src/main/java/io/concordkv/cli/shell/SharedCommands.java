@@ -66,6 +66,7 @@ public final class SharedCommands {
             .addSubcommand(MigrationCommand.line(root))
             .addSubcommand(engine);
     EngineCommand.forgetCluster(engine);
+    line.getCommandSpec().preprocessor(new OlderAbbreviations());
     return line;
   }
 }

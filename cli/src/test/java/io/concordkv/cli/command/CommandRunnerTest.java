@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 
@@ -66,6 +67,20 @@ final class CommandRunnerTest {
       var line = SharedCommands.line(new RootCommand(session));
       assertThat(line.execute(typed.toArray(new String[0]))).isIn(1, 128);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "w k, watch",
+    "WATC k, watch",
+    "--endpoints w -w json --hex wat k, watch",
+    "watche, watchers",
+    "do, downgrade",
+    "doc, doctor"
+  })
+  void a_later_command_does_not_take_a_short_name(String typed, String command) {
+    var parsed = line().parseArgs(typed.split(" "));
+    assertThat(parsed.subcommand().commandSpec().name()).isEqualTo(command);
   }
 
   @Test
