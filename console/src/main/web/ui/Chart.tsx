@@ -181,7 +181,7 @@ function plotOptions(props: () => PlotProps, width: number): uPlot.Options {
         ...axis,
         size: 24,
         gap: 6,
-        space: (_, __, from, to) => (to - from < 200_000 ? 76 : 50),
+        space: (_, __, from, to) => (to - from < 200_000 ? 76 : 44),
         grid: { show: false },
         values: (_, ticks, __, ___, step) => ticks.map((time) => formatTime(time).slice(0, step < 60_000 ? 8 : 5)),
       },
