@@ -152,7 +152,7 @@ final class KeyspaceProcessesIT {
         metrics.append(http(i, name, "/metrics"));
       }
       assertThat(metrics)
-          .containsOnlyOnce("_alarm{keyspace=\"" + name + "\",alarm=\"NOSPACE\"} 1")
+          .containsOnlyOnce("_alarm{alarm=\"NOSPACE\",keyspace=\"" + name + "\"} 1")
           .containsPattern("quota_used_ratio\\{keyspace=\"" + name + "\"} 0\\.[49]");
       var described = keyspaces.describe(name);
       assertThat(described.getAlarmsList()).containsExactly("NOSPACE");
