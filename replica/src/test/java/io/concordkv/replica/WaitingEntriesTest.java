@@ -6,6 +6,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.raft.ProposeResult;
 import io.concordkv.raft.RaftConfig;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Limits of the entries in memory of a member that applies slowly.
@@ -60,6 +61,7 @@ final class WaitingEntriesTest {
     cluster.awaitEverywhere("first");
   }
 
+  @Tag("long")
   @Test
   void a_follower_that_does_not_apply_takes_no_more_than_it_may_hold() {
     start();

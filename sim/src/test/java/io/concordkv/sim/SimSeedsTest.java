@@ -24,9 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 class SimSeedsTest {
   private static final Duration CHAOS = Duration.ofSeconds(20);
 
-  /// Simulated time of a run that is not a long test.
-  private static final Duration SHORT = Duration.ofSeconds(3);
-
   /// The runs of three nodes, which several tests look at.
   private static final Map<Long, SimReport> OF_THREE = new ConcurrentHashMap<>();
 
@@ -45,15 +42,16 @@ class SimSeedsTest {
         LongStream.rangeClosed(2, 6).mapToObj(seed -> keepsItsPromises(seed, 5)));
   }
 
-  @TestFactory
-  Stream<DynamicTest> a_seed_that_once_failed_passes() throws IOException {
-    return onceFailed().filter(SimSeedsTest::isShort).map(SimSeedsTest::passes);
+  @Test
+  void a_cluster_with_keyspaces_and_transactions_passes_all_checks() {
+    var setup = setup("1 NODES=3 SECONDS=2 ON=keyspaces,transactions");
+    assertThat(SimRun.run(setup).violation()).as(setup.command()).isNull();
   }
 
   @Tag("long")
   @TestFactory
-  Stream<DynamicTest> a_seed_that_once_failed_passes_in_a_longer_run() throws IOException {
-    return onceFailed().filter(setup -> !isShort(setup)).map(SimSeedsTest::passes);
+  Stream<DynamicTest> a_seed_that_once_failed_passes() throws IOException {
+    return onceFailed().map(SimSeedsTest::passes);
   }
 
   private static Stream<RunSetup> onceFailed() throws IOException {
@@ -61,10 +59,6 @@ class SimSeedsTest {
         .map(String::strip)
         .filter(line -> !line.isEmpty() && !line.startsWith("#"))
         .map(SimSeedsTest::setup);
-  }
-
-  private static boolean isShort(RunSetup setup) {
-    return setup.chaos().compareTo(SHORT) <= 0;
   }
 
   private static RunSetup setup(String line) {

@@ -40,6 +40,7 @@ final class ShardTransactionsProperty {
     assertThat(commits[0]).isPositive();
   }
 
+  @Tag("long")
   @ParameterizedTest
   @EnumSource
   void a_missing_rule_is_noticed(BrokenRule rule) {

@@ -56,6 +56,8 @@ final class JwtTokensTest {
     var generator = KeyPairGenerator.getInstance(kind);
     if (kind.equals("EC")) {
       generator.initialize(new ECGenParameterSpec("secp256r1"));
+    } else if (kind.equals("RSA")) {
+      generator.initialize(2048);
     }
     var keys = generator.generateKeyPair();
     var signing = file("private.pem", "PRIVATE KEY", keys.getPrivate());
