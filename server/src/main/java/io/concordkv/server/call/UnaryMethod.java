@@ -1,7 +1,6 @@
 package io.concordkv.server.call;
 
 import com.google.protobuf.Message;
-import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.base.budget.MemoryReservation;
@@ -23,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// status.
 public final class UnaryMethod<Q extends Message, A>
     implements ServerCallHandler<ReceivedMessage<Q>, A> {
-  /// Handles a request. Throws [ConcordException] to refuse it immediately; otherwise it must
+  /// Handles a request. Throws `ConcordException` to refuse it immediately; otherwise it must
   /// complete `call`, on any thread.
   public interface Method<Q, A> {
     void run(Q request, UnaryCall<A> call);
@@ -44,7 +43,7 @@ public final class UnaryMethod<Q extends Message, A>
   private final boolean waits;
   private final boolean reportsKeys;
 
-  /// @param check throws [ConcordException] to refuse a request before its sender is known
+  /// @param check throws `ConcordException` to refuse a request before its sender is known
   UnaryMethod(
       MethodSpec<Q, A> spec,
       Method<Q, A> method,
