@@ -24,6 +24,7 @@ test("users and roles are set up step by step, and the check names the role or t
   await act(page, "Add root", "Add user", PASSWORD);
   await expect(page.getByRole("button", { name: "Grant root" })).toBeEnabled();
   await act(page, "Grant root", "Grant role");
+  await expect(page.getByRole("button", { name: "Enable" })).toBeEnabled();
 
   await page.getByRole("tab", { name: "Roles" }).click();
   await act(page, "Add role", "Add role", { Name: "web-readers" });

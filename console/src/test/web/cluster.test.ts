@@ -40,7 +40,7 @@ test("labels group the members, and a member shows its settings and charts", asy
 
   await view.panel.getByRole("tab", { name: "Settings" }).click();
   await view.panel.getByLabel("Find a setting").fill("--bcrypt");
-  await expect(view.panel.getByRole("listitem")).toHaveText("--bcrypt-costflag4");
+  await expect(view.panel.getByRole("listitem")).toHaveText(["--bcrypt-costflag4"]);
   await view.panel.getByRole("tab", { name: "Charts" }).click();
   await expect(view.panel.getByRole("figure", { name: "Heap" })).toContainText("MiB");
 

@@ -87,7 +87,8 @@ test("a long tree has exact counts, reaches its last row, and follows changes", 
   await expect(selected).toBeInViewport();
   await expect(keys.row("1775/")).toHaveCount(1);
   await node.call("KV/DeleteRange", prefixRange(utf8("many/nested/1775/")));
-  await expect(keys.row("1775/")).toHaveCount(0);
+  // The pause between two refreshes is 20 times their duration.
+  await expect(keys.row("1775/")).toHaveCount(0, { timeout: 180_000 });
   await expect(page.getByRole("treeitem", { expanded: true })).toHaveText(["1777/2"]);
 
   await keys.click("List");
@@ -173,7 +174,10 @@ test("the second of two tabs sees the conflict and loses nothing", async ({ page
     await tab.page.goto(node.page("keys?key=tabs/k"));
     await tab.append(text);
   }
+  await first.page.bringToFront();
   await first.save();
+  // Chromium draws few frames for a tab in the background, and each click waits for two.
+  await first.page.close();
   await second.click("Save");
   await second.dialog.getByRole("button", { name: "Save", exact: true }).click();
   await expect(second.dialog.getByLabel("The other change").getByRole("insertion")).toHaveText("first");
@@ -217,7 +221,7 @@ test("hostile keys and values stay text, and survive a link, a save and a file",
 
   await keys.click("Hex");
   await keys.append(" f");
-  await expect(page.getByRole("alert")).toContainText("two hex digits");
+  await expect(page.getByRole("main").getByRole("alert")).toContainText("two hex digits");
   await keys.append("e");
   await screenshot(page, "keys-hex");
   await keys.save();

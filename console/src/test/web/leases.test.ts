@@ -30,10 +30,11 @@ test("a revocation lists the keys first, and passes the lock to the next candida
   await expect(leases.getByRole("row")).toHaveCount(2);
 
   await page.getByRole("tab", { name: "Locks and elections" }).click();
-  await expect(page.getByRole("row", { name: "/scheduler" })).toContainText(
+  const locks = page.getByRole("grid", { name: "Locks and elections" });
+  await expect(locks.getByRole("row", { name: "/scheduler" })).toContainText(
     `Election694d9b5a3c1e0204${HOSTILE_SHOWN}0`,
   );
-  const lock = page.getByRole("row", { name: "/locks/migration" });
+  const lock = locks.getByRole("row", { name: "/locks/migration" });
   await expect(lock).toContainText("Lock694d9b5a3c1e02ffEmpty1");
   await lock.click();
   await expect(page.getByRole("grid", { name: "Queue" })).toContainText("694d9b5a3c1e0204");
@@ -46,6 +47,7 @@ test("a revocation lists the keys first, and passes the lock to the next candida
   await screenshot(page, "leases-revoke");
   await expectAccessible(page);
   await dialog.getByRole("button", { name: "Revoke lease" }).click();
+  await expect(dialog).toBeHidden();
   await expect(lock).toContainText("Lock694d9b5a3c1e0204Empty0");
   expect(await node.get(HOSTILE, caller)).toBeUndefined();
 });

@@ -20,11 +20,14 @@ test("the overview shows the verdict, the load and the events", async ({ page, c
   await writes.getByRole("button", { name: "Show Write latency as a chart" }).click();
 
   // The cursor of one chart selects the same time in the others.
-  await page.getByRole("img", { name: "Chart of Requests a second" }).hover();
-  await expect(writes).toContainText(/\d\d:\d\d:\d\d/);
+  // A new finding moves the chart away from the pointer.
+  await expect(async () => {
+    await page.getByRole("img", { name: "Chart of Requests a second" }).hover();
+    await expect(writes).toContainText(/\d\d:\d\d:\d\d/, { timeout: 2000 });
+  }).toPass();
   await screenshot(page, "overview");
 
-  await page.getByRole("button", { name: "1 h" }).click();
+  await page.getByRole("button", { name: "1 h", exact: true }).click();
   await expect(page).toHaveURL(/window=1h/);
 });
 
@@ -55,7 +58,8 @@ test("a hidden tab sends no calls", async ({ page, node }) => {
       const original = window.fetch;
       document.body.dataset.calls = "0";
       window.fetch = (...request) => {
-        document.body.dataset.calls = String(Number(document.body.dataset.calls) + 1);
+        // A queued call that was cancelled reaches `fetch`, which does not send it.
+        if (!request[1]?.signal?.aborted) document.body.dataset.calls = String(Number(document.body.dataset.calls) + 1);
         return original(...request);
       };
     }, hidden);

@@ -22,13 +22,13 @@ test("load leads to its key and its slow request, only in its own keyspace", asy
 
   await page.goto(node.page("performance?keyspace=loaded"));
   await underLoad(() => expect(region("Hottest keys")).toContainText(HOSTILE_SHOWN, soon));
-  await expect(region("Heat map")).toContainText("jobs/<img src=x onerror=alert(1)>/");
+  await underLoad(() => expect(region("Heat map")).toContainText("jobs/<img src=x onerror=alert(1)>/", soon));
   await region("Heat map").getByRole("button", { name: "Shards" }).click();
-  await expect(region("Heat map")).toContainText(/Shard \d/);
+  await underLoad(() => expect(region("Heat map")).toContainText(/Shard \d/, soon));
   await expectAccessible(page);
   await screenshot(page, "performance");
   await page.getByRole("button", { name: "Show the heat map as a table" }).click();
-  await expect(page.getByRole("grid", { name: "Heat map" })).toContainText("calls/s");
+  await underLoad(() => expect(page.getByRole("grid", { name: "Heat map" })).toContainText("calls/s", soon));
 
   await region("Slow requests").getByRole("row").filter({ hasText: "KV/Put" }).first().click();
   const details = page.getByRole("complementary", { name: /KV\/Put took/ });

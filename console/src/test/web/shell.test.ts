@@ -3,7 +3,7 @@ import { ALL_RUNNING, expect, expectAccessible, HOSTILE, HOSTILE_SHOWN, logIn, s
 test("the keyboard alone changes the keyspace and the theme", async ({ page, node }) => {
   await node.call("Keyspaces/Create", { name: "shell-team" });
   await page.goto(node.page());
-  await expect(page.getByText("Authentication is off.")).toBeVisible();
+  await expect(page.getByRole("banner").getByText("Authentication is off.")).toBeVisible();
 
   await page.keyboard.press("Control+k");
   await expect(page.getByRole("option", { name: "default" })).toBeVisible();
@@ -11,9 +11,9 @@ test("the keyboard alone changes the keyspace and the theme", async ({ page, nod
   await expectAccessible(page);
   await page.keyboard.type("shell-te");
   await page.keyboard.press("Enter");
-  await expect(page.getByRole("button", { name: "Keyspace shell-team" })).toBeVisible();
+  await expect(page.getByRole("banner").getByRole("button", { name: "Keyspace shell-team" })).toBeVisible();
   await page.goBack();
-  await expect(page.getByRole("button", { name: "Keyspace default" })).toBeVisible();
+  await expect(page.getByRole("banner").getByRole("button", { name: "Keyspace default" })).toBeVisible();
 
   await page.keyboard.press("?");
   await expect(page.getByRole("dialog", { name: "Keyboard shortcuts" })).toContainText("Ctrl K");
@@ -24,7 +24,7 @@ test("the keyboard alone changes the keyspace and the theme", async ({ page, nod
   await page.keyboard.press("Enter");
   await page.reload();
   await expect(page.locator("html")).toHaveAttribute("data-theme", "dark");
-  await expect(page.getByText("Authentication is off.")).toBeVisible();
+  await expect(page.getByRole("banner").getByText("Authentication is off.")).toBeVisible();
   await expectAccessible(page);
 });
 
@@ -44,7 +44,7 @@ test("a login keeps a token in the tab, and nothing else", async ({ page, contex
   await logIn(page, HOSTILE, "secret-of-user");
   await page.reload();
   await expect(page.getByRole("button", { name: `User ${HOSTILE_SHOWN}` })).toBeVisible();
-  await expect(page.getByText("Authentication is off.")).toBeHidden();
+  await expect(page.getByRole("banner").getByText("Authentication is off.")).toBeHidden();
   expect(await context.cookies()).toEqual([]);
   expect(await page.evaluate(() => localStorage.length)).toBe(0);
   expect(await page.evaluate(() => JSON.stringify(sessionStorage))).not.toContain("secret");
@@ -54,7 +54,7 @@ test("a login keeps a token in the tab, and nothing else", async ({ page, contex
   await page.reload();
   await expect(dialog).toContainText("Your login has expired.");
   await logIn(page, "root", "secret-of-root");
-  await page.getByRole("button", { name: "User root" }).click();
+  await page.getByRole("button", { name: "User root", exact: true }).click();
   await page.getByRole("button", { name: "Log out" }).click();
   await expect(dialog).toBeVisible();
   expect(await page.evaluate(() => JSON.stringify(sessionStorage))).not.toContain("token");
@@ -71,7 +71,10 @@ test("a keyspace with users has its own login, and the others admit the root of 
   await node.enableAuth("of-team", "team");
   await node.enableAuth("of-default");
   const choose = async (from: string, to: string) => {
-    await page.getByRole("button", { name: `Keyspace ${from}` }).click();
+    await page
+      .getByRole("banner")
+      .getByRole("button", { name: `Keyspace ${from}` })
+      .click();
     await page.getByLabel("Name of a keyspace").fill(to);
     await page.keyboard.press("Enter");
   };
@@ -81,7 +84,7 @@ test("a keyspace with users has its own login, and the others admit the root of 
     await logIn(page, "root", "of-default");
     await expect(page.getByRole("heading", { name: ALL_RUNNING })).toBeVisible();
     if (keyspace === "sharded") break;
-    await page.getByRole("button", { name: "User root" }).click();
+    await page.getByRole("button", { name: "User root", exact: true }).click();
     await page.getByRole("button", { name: "Log out" }).click();
     await page.goto("about:blank");
   }

@@ -110,6 +110,8 @@ test("the form commits over a sharded keyspace and one with its own users", asyn
   await page.goto(node.page("transactions?keyspace=page-orders"));
   await logIn(page, "root", "secret");
   await page.goto(node.page("transactions"));
+  // The change of the keyspace replaces the form.
+  await expect(page.getByRole("banner").getByRole("button", { name: "Keyspace default" })).toBeVisible();
   await fill(page, "write 1", "page-stock", "apples", "4");
   await page.getByRole("button", { name: "Add a write" }).click();
   await fill(page, "write 2", "page-orders", "17", "apples");

@@ -61,6 +61,8 @@ test("a watch misses no event while its member is dead, and a save says that its
   await expect(editor.getByRole("dialog")).toContainText("The outcome is unknown.");
   await expect(page.getByText("The watch will continue behind its last event.")).toBeVisible();
   await screenshot(page, "watch-lost");
+  // If the killed member has become the leader meanwhile, the others need an election.
+  await leader.start();
   await leader.put("gap/during", "v");
   await member.start();
   await expect(editor.getByRole("dialog")).toContainText("The key is unchanged so far.");
@@ -74,7 +76,7 @@ test("a watch that a compaction has overtaken says so", async ({ page, node }) =
   for (const value of ["a", "b", "c"]) await node.put("k", value, { keyspace });
   await node.call("KV/Compact", { revision: 4n }, { keyspace });
   await page.goto(node.page(`watch?keyspace=${keyspace}&key=k&start=2`));
-  await expect(page.getByRole("alert")).toContainText("A compaction has removed its next events.");
+  await expect(page.getByRole("main").getByRole("alert")).toContainText("A compaction has removed its next events.");
   await page.getByRole("button", { name: "Continue from now" }).click();
   await expect(live(page)).toBeVisible();
   await node.put("k", "d", { keyspace });

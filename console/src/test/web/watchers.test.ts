@@ -92,7 +92,7 @@ test("groups 10,000 watches, and scrolls to the last one", async ({ page, node }
   await screenshot(page, "watchers-many");
 
   await page.getByRole("button", { name: "By range" }).click();
-  await expect(page.getByRole("row", { name: "many/1/" })).toContainText("3,333");
+  await expect(page.getByRole("row", { name: "many/1/" })).toHaveText([/3,333/]);
   await screenshot(page, "watchers-groups");
   await page.getByRole("row", { name: "many/1/" }).click();
   await expect(page.getByText("of 3,333 watches")).toBeVisible();

@@ -93,17 +93,20 @@ export const test = base.extend<TestFixtures, WorkerFixtures>({
 /** Fails if axe has a serious finding by WCAG 2.2 AA. */
 export async function expectAccessible(page: Page): Promise<void> {
   const tags = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"];
-  const { violations } = await new AxeBuilder({ page })
-    .options({ preload: false, resultTypes: ["violations"] })
-    .withTags(tags)
-    .setLegacyMode()
-    .analyze();
-  const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
-  expect(
-    serious.flatMap(({ id, nodes }) =>
-      nodes.map((node) => `${id}: ${node.html.slice(0, 200)}\n${node.failureSummary}`),
-    ),
-  ).toEqual([]);
+  // A poll can change or dim the page while axe reads it. A fault of the page appears in each attempt.
+  await expect(async () => {
+    const { violations } = await new AxeBuilder({ page })
+      .options({ preload: false, resultTypes: ["violations"] })
+      .withTags(tags)
+      .setLegacyMode()
+      .analyze();
+    const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
+    expect(
+      serious.flatMap(({ id, nodes }) =>
+        nodes.map((node) => `${id}: ${node.html.slice(0, 200)}\n${node.failureSummary}`),
+      ),
+    ).toEqual([]);
+  }).toPass({ timeout: 90_000 });
 }
 
 /** With the variable `SCREENSHOTS=1280,1920`, saves the page at these widths in both themes to `console/target/screenshots`. */

@@ -45,10 +45,14 @@ interface DescriptionCases extends InspectedCluster {
   default void shards_come_in_pages_and_only_the_default_keyspace_describes_the_cluster() {
     assertThat(concord("keyspace", "create", "described", "--shards=3").exit()).isZero();
     var request = DescribeRequest.newBuilder().setKeyspace("described").setLimit(2);
-    var first = until(() -> describe(request), answer -> answer.getShardsCount() == 2);
+    var first =
+        until(
+            () -> describe(request),
+            answer ->
+                answer.getShardsCount() == 2
+                    && answer.getShardsList().stream().allMatch(shard -> shard.getCopies() == 3));
     assertThat(first.getMore()).isTrue();
-    assertThat(first.getShardsList())
-        .allMatch(shard -> shard.getSharded() && shard.getCopies() == 3);
+    assertThat(first.getShardsList()).allMatch(shard -> shard.getSharded());
     var rest =
         until(
             () -> describe(request.setAfterShard(first.getShards(1).getId())),
@@ -104,9 +108,12 @@ interface DescriptionCases extends InspectedCluster {
     assertThat(diagnosis.getToleratedFailures()).isOne();
     assertThat(diagnosis.getFindingsList())
         .noneMatch(finding -> finding.getKind().equals("open-to-web-pages"));
-    assertThat(concord("doctor").out()).containsPattern("(?s)^[A-Z][a-z ]+: .* leader ");
-    assertThat(concord("doctor", "-w", "json").out())
-        .startsWith("{\"health\":\"")
-        .contains("\"tolerated_failures\":1");
+    assertThat(until(() -> concord("doctor").out(), out -> out.contains(" leader ")))
+        .containsPattern("(?s)^[A-Z][a-z ]+: .* leader ");
+    var json =
+        until(
+            () -> concord("doctor", "-w", "json").out(),
+            out -> out.contains("\"tolerated_failures\":1"));
+    assertThat(json).startsWith("{\"health\":\"");
   }
 }

@@ -36,7 +36,11 @@ interface LoadCases extends InspectedCluster {
 
       var slow = SlowRequestsRequest.getDefaultInstance();
       var puts =
-          until(() -> inside.inspection().slowRequests(slow), all -> all.getRequestsCount() > 0);
+          until(
+              () -> inside.inspection().slowRequests(slow),
+              all ->
+                  all.getRequestsList().stream()
+                      .anyMatch(each -> each.getMethod().endsWith("/Put")));
       assertThat(puts.getRequestsList())
           .anyMatch(put ->
               put.getMethod().equals("etcdserverpb.KV/Put")
@@ -44,10 +48,17 @@ interface LoadCases extends InspectedCluster {
                   && put.getClient().startsWith("127.0.0.1:")
                   && !put.getMemberName().isEmpty());
       assertThat(client().inspection().slowRequests(slow).toString()).doesNotContain("/hot/");
+
+      // The report has only recent calls, and only those of members that answer in time.
+      var report =
+          until(
+              () -> {
+                inside.kv().put("/hot/a/b/\033[2J", "v");
+                return concord("--keyspace=loaded", "top", "-n", "1").out();
+              },
+              out -> out.contains("KV/Put") && out.contains("/hot/a/b/\\x1b[2J"));
+      assertThat(report).doesNotContain("\033", "SYNC P99");
     }
-    assertThat(concord("--keyspace=loaded", "top", "-n", "1").out())
-        .contains("KV/Put", "/hot/a/b/\\x1b[2J")
-        .doesNotContain("\033", "SYNC P99");
 
     var request = MetricsRequest.newBuilder().setMethods(true).build();
     var load =
