@@ -1,5 +1,6 @@
 package io.concordkv.node;
 
+import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.command.Command;

@@ -1,5 +1,6 @@
 package io.concordkv.cli.demo;
 
+import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
