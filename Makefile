@@ -128,9 +128,8 @@ test-long: ## run the long tests: more seeds, crashes at every disk operation, d
 	@rm -rf */target/*-reports
 	@$(maven) $(if $(MODULE),$(only-module)) -Dgroups=long -DexcludedGroups= verify
 
-# Error Prone computes for minutes, so the optimizing compiler pays here.
 lint: ## check the code with Error Prone and NullAway, its format, and for unused dependencies
-	@MAVEN_OPTS="$${MAVEN_OPTS--XX:+UseSerialGC -XX:TieredStopAtLevel=4}" && $(maven) -Plint process-test-classes
+	@$(maven) -Plint process-test-classes
 
 test-all: lint test test-long test-console test-clients sim ## run all checks and tests, then many simulated clusters
 
