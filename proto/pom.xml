@@ -10,9 +10,18 @@
   </parent>
   <artifactId>proto</artifactId>
 
+  <properties>
+    <maven.compiler.release>17</maven.compiler.release>
+  </properties>
+
   <dependencies>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
-    <dependency><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId></dependency>
+    <dependency>
+      <groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId>
+      <exclusions>
+        <exclusion><groupId>com.google.api.grpc</groupId><artifactId>proto-google-common-protos</artifactId></exclusion>
+      </exclusions>
+    </dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId></dependency>
   </dependencies>
 

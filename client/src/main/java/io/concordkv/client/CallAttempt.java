@@ -100,7 +100,7 @@ final class CallAttempt<Q, A> {
   }
 
   CompletableFuture<A> start() {
-    var preferred = members.getFirst();
+    var preferred = members.get(0);
     if (preferred.fresh()) {
       send(preferred);
     } else {
@@ -143,11 +143,11 @@ final class CallAttempt<Q, A> {
       fail(Objects.requireNonNull(refusal));
       return;
     }
-    var _ =
+    var unused =
         new MemberSearch(calls, candidates, kind.needsLeader(), patienceMillis, deadline)
             .start()
             .thenAccept(this::searched)
-            .whenComplete((_, broken) -> {
+            .whenComplete((ignored, broken) -> {
               if (broken != null) {
                 // Without this, an error in the client itself would let the caller wait forever.
                 done.completeExceptionally(broken);
@@ -156,22 +156,20 @@ final class CallAttempt<Q, A> {
   }
 
   private void searched(MemberSearch.Result result) {
-    switch (result) {
-      case MemberSearch.Result.Found(var member) -> {
-        if (members.size() > 1) {
-          order.prefer(member);
-        }
-        send(member);
+    if (result instanceof MemberSearch.Result.Found found) {
+      var member = found.member();
+      if (members.size() > 1) {
+        order.prefer(member);
       }
-      case MemberSearch.Result.Nobody(var failures) -> {
-        synchronized (this) {
-          searching = false;
-          if (!underWay.isEmpty()) {
-            return;
-          }
+      send(member);
+    } else if (result instanceof MemberSearch.Result.Nobody nobody) {
+      synchronized (this) {
+        searching = false;
+        if (!underWay.isEmpty()) {
+          return;
         }
-        fail(nobodyServes(failures));
       }
+      fail(nobodyServes(nobody.failures()));
     }
   }
 
@@ -309,7 +307,7 @@ final class CallAttempt<Q, A> {
 
   private ClientException nobodyServes(Map<MemberConnection, Status> failures) {
     if (calls.closed()) {
-      return CallRouter.closedClient(members.getFirst().endpoint());
+      return CallRouter.closedClient(members.get(0).endpoint());
     }
     for (var each : failures.entrySet()) {
       if (MemberConnection.saysNoLeader(each.getValue())) {
@@ -370,13 +368,13 @@ final class CallAttempt<Q, A> {
   private static boolean saysNotExecuted(Status status) {
     return switch (status.getCode()) {
       case UNAVAILABLE, CANCELLED, UNKNOWN, INTERNAL, DEADLINE_EXCEEDED ->
-          switch (status.getDescription()) {
+          switch (String.valueOf(status.getDescription())) {
             case "etcdserver: too many requests",
                 "etcdserver: unhealthy cluster",
                 "etcdserver: re-configuration failed due to not enough started members",
                 "concordkv: another change of the members is not complete yet" ->
                 true;
-            case null, default -> false;
+            default -> false;
           };
       default -> true;
     };

@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.AuthenticateResponse;
@@ -12,8 +13,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
 
   private final ClientOptions options;
   private final EventLoopGroup network;
-  private final Executor callbacks = task -> Thread.ofVirtual().start(task);
+  private final Executor callbacks = ClientThreads::execute;
   private final List<MemberConnection> members;
   private final LoginToken login;
   private final KeyspaceLogins logins;
@@ -65,9 +65,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   CallRouter(ClientOptions options) {
     this.options = options;
     this.shards = new ShardDiscovery(this);
-    this.network =
-        new MultiThreadIoEventLoopGroup(
-            1, new DefaultThreadFactory("concord-client", true), NioIoHandler.newFactory());
+    this.network = networkThread();
     this.members =
         options.endpoints().stream()
             .map(each -> new MemberConnection(each, channel(each), secure(each), dialTimeout()))
@@ -98,6 +96,11 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     this.waitingReads = other.waitingReads;
     this.hurrying = other.hurrying;
     this.closed = other.closed;
+  }
+
+  @SuppressWarnings("deprecation") // Netty 4.1, which Spring Boot 3 selects, lacks the successor.
+  private static EventLoopGroup networkThread() {
+    return new NioEventLoopGroup(1, new DefaultThreadFactory("concord-client", true));
   }
 
   /// Returns the same connections with another time limit for each call.
@@ -149,7 +152,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   private TlsContext tls(Endpoint endpoint) {
     var settings = options.tls() == null ? TlsSettings.DEFAULT : options.tls();
     var host = endpoint.unix() ? "localhost" : endpoint.host();
-    return TlsContext.client(settings, host, true, _ -> {});
+    return TlsContext.client(settings, host, true, ignored -> {});
   }
 
   ClientOptions options() {
@@ -196,7 +199,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   /// Lets `read` search for a second member periodically until `done` completes.
   void hurryUntilDone(CallAttempt<?, ?> read, CompletableFuture<?> done) {
     waitingReads.add(read);
-    var _ = done.whenComplete((_, _) -> waitingReads.remove(read));
+    var unused = done.whenComplete((answer, failure) -> waitingReads.remove(read));
     if (hurrying.compareAndSet(false, true)) {
       later(HURRY_MILLIS, this::hurry);
     }
@@ -357,6 +360,6 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    var _ = network.shutdownGracefully(0, 100, TimeUnit.MILLISECONDS);
+    var unused = network.shutdownGracefully(0, 100, TimeUnit.MILLISECONDS);
   }
 }

@@ -152,7 +152,7 @@ public abstract sealed class ClientException extends RuntimeException {
       var endpoints = new LinkedHashMap<String, List<String>>();
       for (var failure : failures) {
         endpoints
-            .computeIfAbsent(failure.reason(), _ -> new ArrayList<>())
+            .computeIfAbsent(failure.reason(), ignored -> new ArrayList<>())
             .add(failure.endpoint().toString());
       }
       var reasons = new StringJoiner("; ");

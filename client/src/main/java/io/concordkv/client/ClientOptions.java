@@ -114,7 +114,7 @@ public record ClientOptions(
     boolean login = !(credentials instanceof Credentials.None) || !keyspaceCredentials.isEmpty();
     boolean anyTls = endpoints.stream().anyMatch(each -> each.secure(tls != null));
     if (!login
-        || !endpoints.getFirst().secure(anyTls)
+        || !endpoints.get(0).secure(anyTls)
         || endpoint.unix()
         || (!endpoint.secure(true) && endpoints.contains(endpoint))
         || endpoint.secure(tls != null)) {

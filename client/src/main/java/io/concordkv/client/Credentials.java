@@ -1,5 +1,7 @@
 package io.concordkv.client;
 
+import java.util.function.Supplier;
+
 /// Identifies a client to a cluster with authentication. The texts of these values never contain a
 /// password or token.
 public sealed interface Credentials {
@@ -15,6 +17,23 @@ public sealed interface Credentials {
   /// no longer accepts its token.
   record Password(String user, String password) implements Credentials {
     public Password {
+      if (user.isEmpty()) {
+        throw new IllegalArgumentException("the user name is empty");
+      }
+    }
+
+    @Override
+    public String toString() {
+      return "user " + user;
+    }
+  }
+
+  /// As [Password], for a password that expires, such as a token of OpenID Connect.
+  ///
+  /// @param password called for each login, on a thread of its own. It may block for 30 s. If it
+  ///   throws, the waiting calls fail with its exception
+  record Supplied(String user, Supplier<String> password) implements Credentials {
+    public Supplied {
       if (user.isEmpty()) {
         throw new IllegalArgumentException("the user name is empty");
       }

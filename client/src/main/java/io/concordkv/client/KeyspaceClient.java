@@ -97,7 +97,7 @@ public final class KeyspaceClient {
 
   /// One keyspace.
   public Keyspace describe(String name) {
-    return list(name).getFirst();
+    return list(name).get(0);
   }
 
   private List<Keyspace> list(String name) {
@@ -131,14 +131,14 @@ public final class KeyspaceClient {
   /// Deletes the history of a sharded keyspace up to now. The keys stay.
   public void compact(String name) {
     var request = CompactKeyspaceRequest.newBuilder().setName(name).build();
-    var _ = CallRouter.await(calls.write(KeyspacesGrpc.getCompactMethod(), request));
+    CallRouter.await(calls.write(KeyspacesGrpc.getCompactMethod(), request));
   }
 
   /// Deletes a keyspace and all its data. Fails while other keyspaces may need the outcome of a
   /// transaction from it. The keyspace then stays closed, and is deleted when they have it.
   public void drop(String name) {
     var request = DropKeyspaceRequest.newBuilder().setName(name).build();
-    var _ = CallRouter.await(calls.write(KeyspacesGrpc.getDropMethod(), request));
+    CallRouter.await(calls.write(KeyspacesGrpc.getDropMethod(), request));
   }
 
   /// Deletes a keyspace even if it is the only one that knows the outcome of transactions.

@@ -37,15 +37,15 @@ final class KeyspaceLogins {
       Function<Metadata, CompletableFuture<A>> call, int attempts, CompletableFuture<A> done) {
     var tokens = new HashMap<String, CompletableFuture<String>>();
     logins.forEach((keyspace, login) -> tokens.put(keyspace, login.token()));
-    var _ =
+    var unused =
         CompletableFuture.allOf(tokens.values().toArray(CompletableFuture[]::new))
-            .whenComplete((_, refused) -> {
+            .whenComplete((ignored, refused) -> {
               if (refused != null) {
                 done.completeExceptionally(
                     refused.getCause() == null ? refused : refused.getCause());
                 return;
               }
-              var _ =
+              var unusedCall =
                   call.apply(headers(tokens))
                       .whenComplete((answer, why) -> {
                         if (why == null) {

@@ -1,9 +1,11 @@
 package io.concordkv.client;
 
+import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.proto.etcdserverpb.LeaseKeepAliveResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /// A lease that is renewed until it is closed or lost.
@@ -44,7 +46,7 @@ public final class Lease implements AutoCloseable {
     this.ttlNanos = Duration.ofSeconds(ttlSeconds).toNanos();
     this.deadlineNanos = sentNanos + ttlNanos;
     this.renewalNanos = sentNanos + ttlNanos / RENEWALS;
-    this.keeper = Thread.ofVirtual().name("lease-" + Long.toHexString(id)).start(this::keep);
+    this.keeper = ClientThreads.start("lease-" + Long.toHexString(id), this::keep);
   }
 
   public long id() {
@@ -67,7 +69,7 @@ public final class Lease implements AutoCloseable {
         if (renewalIsDue()) {
           renew();
         }
-        Thread.sleep(Duration.ofNanos(pauseNanos()));
+        TimeUnit.NANOSECONDS.sleep(pauseNanos());
       }
     } catch (InterruptedException closed) {
       return;
@@ -94,7 +96,7 @@ public final class Lease implements AutoCloseable {
 
   private void renew() {
     long sentNanos = System.nanoTime();
-    var _ =
+    var unused =
         client
             .keepAliveOnceAsync(id)
             .whenComplete((answer, why) -> {

@@ -78,7 +78,7 @@ public final class LeaseClient {
   /// Revokes a lease. Its id is never used again, so several members may get the request.
   void end(long id) {
     try {
-      var _ =
+      var unused =
           CallRouter.await(
               calls.read(
                   LeaseGrpc.getLeaseRevokeMethod(),

@@ -1,10 +1,14 @@
 package io.concordkv.client;
 
+import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.AuthenticateResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The token of a client, which its calls carry.
@@ -16,6 +20,7 @@ final class LoginToken {
   /// Maximum number of logins for one call.
   static final int MAX_LOGINS = 3;
 
+  private static final long SUPPLIER_SECONDS = 30;
   private static final String NOT_ENABLED = "etcdserver: authentication is not enabled";
   private static final String NO_USER = "etcdserver: user name is empty";
   private static final List<String> INVALID =
@@ -43,14 +48,29 @@ final class LoginToken {
   /// Returns the token, after a login if there is none. It is empty without a user, and while the
   /// cluster has no authentication.
   CompletableFuture<String> token() {
-    return switch (credentials) {
-      case Credentials.None _ -> CompletableFuture.completedFuture("");
-      case Credentials.Token(var fixed) -> CompletableFuture.completedFuture(fixed);
-      case Credentials.Password(var user, var password) -> token(user, password);
-    };
+    if (credentials instanceof Credentials.Password fixed) {
+      return token(() -> logIn(fixed.user(), fixed.password()));
+    } else if (credentials instanceof Credentials.Supplied supplied) {
+      return token(() -> logIn(supplied));
+    }
+    return CompletableFuture.completedFuture(
+        credentials instanceof Credentials.Token fixed ? fixed.token() : "");
   }
 
-  private CompletableFuture<String> token(String user, String password) {
+  private CompletableFuture<AuthenticateResponse> logIn(String user, String password) {
+    return server.apply(
+        AuthenticateRequest.newBuilder().setName(user).setPassword(password).build());
+  }
+
+  /// The supplier may block, so it has a thread of its own.
+  private CompletableFuture<AuthenticateResponse> logIn(Credentials.Supplied supplied) {
+    return CompletableFuture.supplyAsync(
+            supplied.password(), task -> ClientThreads.start("concord-password", task))
+        .orTimeout(SUPPLIER_SECONDS, TimeUnit.SECONDS)
+        .thenCompose(password -> logIn(supplied.user(), password));
+  }
+
+  private CompletableFuture<String> token(Supplier<CompletableFuture<AuthenticateResponse>> login) {
     CompletableFuture<String> fresh;
     synchronized (this) {
       if (token != null) {
@@ -59,11 +79,11 @@ final class LoginToken {
       fresh = new CompletableFuture<>();
       token = fresh;
     }
-    var request = AuthenticateRequest.newBuilder().setName(user).setPassword(password).build();
-    var _ =
-        server
-            .apply(request)
-            .whenComplete((answer, why) -> {
+    var unused =
+        login
+            .get()
+            .whenComplete((answer, failure) -> {
+              var why = failure instanceof CompletionException ? failure.getCause() : failure;
               if (why == null) {
                 fresh.complete(answer.getToken());
               } else if (why instanceof ClientException.Rejected
@@ -87,7 +107,7 @@ final class LoginToken {
   /// Whether `reason` says that the server does not accept `old`, and a login may help. If so, the
   /// next call of [#token] logs in.
   boolean renews(String old, @Nullable String reason) {
-    if (!(credentials instanceof Credentials.Password) || reason == null) {
+    if (!needed() || credentials instanceof Credentials.Token || reason == null) {
       return false;
     }
     // A watch gets the reason within a longer text.
@@ -112,13 +132,13 @@ final class LoginToken {
 
   private <A> void with(
       Function<String, CompletableFuture<A>> call, int logins, CompletableFuture<A> done) {
-    var _ =
+    var unused =
         token()
             .whenComplete((current, refused) -> {
               if (refused != null) {
                 done.completeExceptionally(refused);
               } else {
-                var _ =
+                var unusedCall =
                     call.apply(current)
                         .whenComplete((answer, why) -> {
                           if (why == null) {

@@ -204,6 +204,6 @@ final class MemberConnection {
   }
 
   void awaitEnd(long seconds) throws InterruptedException {
-    boolean _ = channel.awaitTermination(seconds, TimeUnit.SECONDS);
+    channel.awaitTermination(seconds, TimeUnit.SECONDS);
   }
 }

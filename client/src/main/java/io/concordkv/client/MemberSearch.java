@@ -59,11 +59,11 @@ final class MemberSearch {
     // The first check begins before the limit can end, so a failure always names a member.
     begin(0);
     long limitMillis = Math.max(0, deadline.timeRemaining(TimeUnit.MILLISECONDS));
-    var _ =
+    var unused =
         result
             .copy()
             .orTimeout(limitMillis, TimeUnit.MILLISECONDS)
-            .whenComplete((_, late) -> {
+            .whenComplete((ignored, late) -> {
               if (late != null) {
                 giveUp();
               }
@@ -85,31 +85,26 @@ final class MemberSearch {
   }
 
   private void check(int index) {
-    var _ = candidates.get(index).check().thenAccept(health -> checked(index, health));
+    var unused = candidates.get(index).check().thenAccept(health -> checked(index, health));
   }
 
   private void checked(int index, Health health) {
     var member = candidates.get(index);
-    switch (health) {
-      case Health.Serving _ -> result.complete(new Result.Found(member));
-      case Health.Leaderless(var status) -> {
-        if (needsLeader) {
-          again(index, status);
-        } else {
-          result.complete(new Result.Found(member));
-        }
+    if (health instanceof Health.Leaderless leaderless && needsLeader) {
+      again(index, leaderless.status());
+    } else if (health instanceof Health.Silent silent) {
+      again(index, silent.status());
+    } else if (health instanceof Health.Unreachable unreachable) {
+      boolean last;
+      synchronized (this) {
+        failures.put(member, unreachable.status());
+        last = --open == 0 && begun == candidates.size();
       }
-      case Health.Silent(var status) -> again(index, status);
-      case Health.Unreachable(var status) -> {
-        boolean last;
-        synchronized (this) {
-          failures.put(member, status);
-          last = --open == 0 && begun == candidates.size();
-        }
-        if (last) {
-          giveUp();
-        }
+      if (last) {
+        giveUp();
       }
+    } else {
+      result.complete(new Result.Found(member));
     }
     begin(index + 1);
   }

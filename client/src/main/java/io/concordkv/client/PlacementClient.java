@@ -50,7 +50,7 @@ public final class PlacementClient {
   }
 
   private void alter(AlterNodeRequest.Builder request) {
-    var _ = CallRouter.await(calls.write(PlacementGrpc.getAlterNodeMethod(), request.build()));
+    CallRouter.await(calls.write(PlacementGrpc.getAlterNodeMethod(), request.build()));
   }
 
   /// The shards of all keyspaces.
@@ -63,7 +63,7 @@ public final class PlacementClient {
   /// Moves a replica to another member, during service. Returns when the move begins.
   public void move(long shard, long from, long to) {
     var request = MoveReplicaRequest.newBuilder().setShard(shard).setFrom(from).setTo(to).build();
-    var _ = CallRouter.await(calls.write(PlacementGrpc.getMoveReplicaMethod(), request));
+    CallRouter.await(calls.write(PlacementGrpc.getMoveReplicaMethod(), request));
   }
 
   /// Begins a few moves that balance the members. Returns them; none if all is balanced.

@@ -137,7 +137,7 @@ final class ShardDiscovery {
       return null;
     }
     var shards = now.table().shards(key, end);
-    return shards.size() == 1 ? route(now, shards.getFirst()) : null;
+    return shards.size() == 1 ? route(now, shards.get(0)) : null;
   }
 
   /// As [#route(ByteString, ByteString)], for all keys of a transaction.
@@ -151,7 +151,7 @@ final class ShardDiscovery {
             .distinct()
             .limit(2)
             .toList();
-    return routes.size() == 1 ? routes.getFirst().orElse(null) : null;
+    return routes.size() == 1 ? routes.get(0).orElse(null) : null;
   }
 
   private static Stream<PrefixRange> ranges(TxnRequest request) {
@@ -191,7 +191,7 @@ final class ShardDiscovery {
   private ShardRoute route(Known now, Shard shard) {
     return now.routes()
         .computeIfAbsent(
-            shard.getId(), _ -> new ShardRoute(calls, this, shard, position(now, shard)));
+            shard.getId(), ignored -> new ShardRoute(calls, this, shard, position(now, shard)));
   }
 
   private static WatchPosition position(Known now, Shard shard) {
@@ -206,7 +206,7 @@ final class ShardDiscovery {
   private @Nullable Known now() {
     var now = known;
     if (now == null) {
-      boolean _ = renew();
+      renew();
     }
     return now;
   }
@@ -220,7 +220,7 @@ final class ShardDiscovery {
         return false;
       }
     }
-    var _ = read();
+    var unused = read();
     return true;
   }
 
@@ -238,9 +238,9 @@ final class ShardDiscovery {
     calls.members().stream()
         .filter(member -> id(member) == 0)
         .forEach(member -> {
-          var _ = member.check();
+          var unused = member.check();
         });
-    var _ =
+    var unused =
         calls
             .call(
                 KeyspacesGrpc.getListMethod(),

@@ -69,23 +69,23 @@ final class ShardRoute {
 
     @Override
     public void prefer(MemberConnection member) {
-      if (!members.getFirst().equals(member)) {
+      if (!members.get(0).equals(member)) {
         var order = new ArrayList<>(members);
         order.remove(member);
-        order.addFirst(member);
+        order.add(0, member);
         members = List.copyOf(order);
-        boolean _ = routes.renew();
+        routes.renew();
       }
     }
 
     @Override
     public void moveOnFrom(MemberConnection member) {
-      if (members.getFirst().equals(member)) {
+      if (members.get(0).equals(member)) {
         var order = new ArrayList<>(members);
         order.remove(member);
-        order.addLast(member);
+        order.add(member);
         members = List.copyOf(order);
-        boolean _ = routes.renew();
+        routes.renew();
       }
     }
   }
@@ -103,7 +103,7 @@ final class ShardRoute {
       Function<A, ResponseHeader> headers) {
     var done = new CompletableFuture<A>();
     var order = kind == CallKind.LOCAL_READ ? replicaFirst : leaderFirst;
-    var _ =
+    var unused =
         sender
             .call(method, request, kind, order, header)
             .whenComplete((answer, why) -> {
@@ -111,8 +111,8 @@ final class ShardRoute {
                 done.complete(answer);
                 check(headers.apply(answer), kind);
               } else if (saysOtherShard(why)) {
-                boolean _ = routes.renew();
-                var _ =
+                routes.renew();
+                var unusedRetry =
                     sender
                         .call(method, request, kind, sender, MemberConnection.NO_HEADERS)
                         .whenComplete((other, failure) -> {
@@ -144,7 +144,7 @@ final class ShardRoute {
         kind != CallKind.LOCAL_READ
             && (shard.getLeader() == 0
                 || !isLeader(answer.getMemberId())
-                || !isLeader(routes.id(leaderFirst.members().getFirst())))
+                || !isLeader(routes.id(leaderFirst.members().get(0))))
             && calls.members().stream()
                 .anyMatch(each -> shard.getLeader() == 0 || isLeader(routes.id(each)));
     boolean renewed = ((later && before != 0) || missed) && routes.renew();

@@ -84,24 +84,23 @@ public final class SnapshotStream implements AutoCloseable {
     if (over) {
       return null;
     }
-    return switch (items.take()) {
-      case Message(var message) -> {
-        call.request(1);
-        add(message.getBlob());
-        version = message.getVersion().isEmpty() ? version : message.getVersion();
-        totalBytes = Math.max(totalBytes, receivedBytes + message.getRemainingBytes());
-        yield message;
-      }
-      case Ended(var status) -> {
-        over = true;
-        if (!status.isOk()) {
-          throw new ClientException.Rejected(
-              status.getCode(), FailureText.of(status), endpoint, status.asRuntimeException());
-        }
-        check();
-        yield null;
-      }
-    };
+    var item = items.take();
+    if (item instanceof Message received) {
+      var message = received.message();
+      call.request(1);
+      add(message.getBlob());
+      version = message.getVersion().isEmpty() ? version : message.getVersion();
+      totalBytes = Math.max(totalBytes, receivedBytes + message.getRemainingBytes());
+      return message;
+    }
+    var status = ((Ended) item).status();
+    over = true;
+    if (!status.isOk()) {
+      throw new ClientException.Rejected(
+          status.getCode(), FailureText.of(status), endpoint, status.asRuntimeException());
+    }
+    check();
+    return null;
   }
 
   private void add(ByteString bytes) {

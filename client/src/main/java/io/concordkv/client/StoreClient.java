@@ -108,7 +108,7 @@ public final class StoreClient implements StoreCalls {
   @Override
   public void release(TransactionRank rank) {
     var request = ReleaseRequest.newBuilder().setRank(rank).build();
-    var _ = calls.writeKeyspaces(StoreGrpc.getReleaseMethod(), request);
+    var unused = calls.writeKeyspaces(StoreGrpc.getReleaseMethod(), request);
   }
 
   /// The transaction can continue without locks, also with members that do not know them.

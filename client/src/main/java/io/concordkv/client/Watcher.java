@@ -98,7 +98,7 @@ public final class Watcher implements AutoCloseable {
       var item = item(end);
       if (item != null) {
         // There are no events until the revision is known.
-        var _ = take(item);
+        take(item);
       }
     }
   }
@@ -140,7 +140,7 @@ public final class Watcher implements AutoCloseable {
       throw rejected(Status.CANCELLED.withDescription("the watcher is closed"));
     }
     if (calls.closed()) {
-      throw CallRouter.closedClient(calls.members().getFirst().endpoint());
+      throw CallRouter.closedClient(calls.members().get(0).endpoint());
     }
     if (!searching && (stream == null || System.nanoTime() - heardNanos >= QUIET_NANOS)) {
       search();
@@ -184,24 +184,18 @@ public final class Watcher implements AutoCloseable {
   }
 
   private @Nullable WatchResponse take(Item item) {
-    switch (item) {
-      case Closed _ -> {}
-      case Searched(var result, var fetched) -> searched(result, fetched);
-      case LoginFailed(var why) -> loginFailed(why);
-      case Message(var from, var message) -> {
-        if (from == stream) {
-          from.call.request(1);
-          heardNanos = System.nanoTime();
-          fruitless = false;
-          return message.get();
-        }
-      }
-      case Ended(var from, var status) -> {
-        if (from == stream) {
-          stream = null;
-          ended(from.member, status);
-        }
-      }
+    if (item instanceof Searched search) {
+      searched(search.result(), search.token());
+    } else if (item instanceof LoginFailed failed) {
+      loginFailed(failed.why());
+    } else if (item instanceof Message received && received.from() == stream) {
+      received.from().call.request(1);
+      heardNanos = System.nanoTime();
+      fruitless = false;
+      return received.message().get();
+    } else if (item instanceof Ended end && end.from() == stream) {
+      stream = null;
+      ended(end.from().member, end.status());
     }
     return null;
   }
@@ -255,7 +249,7 @@ public final class Watcher implements AutoCloseable {
     var current = stream;
     if (current != null) {
       candidates.remove(current.member);
-      candidates.addFirst(current.member);
+      candidates.add(0, current.member);
     }
     var search =
         new MemberSearch(
@@ -267,7 +261,7 @@ public final class Watcher implements AutoCloseable {
     calls.later(
         fruitless ? PAUSE_MILLIS : 0,
         () -> {
-          var _ = search.start().thenAccept(this::logIn);
+          var unused = search.start().thenAccept(this::logIn);
         });
     fruitless = true;
   }
@@ -275,7 +269,7 @@ public final class Watcher implements AutoCloseable {
   /// Fetches the token for a new connection.
   private void logIn(MemberSearch.Result result) {
     if (result instanceof MemberSearch.Result.Found && calls.login().needed()) {
-      var _ =
+      var unused =
           calls
               .login()
               .token()
@@ -301,17 +295,13 @@ public final class Watcher implements AutoCloseable {
     token = fetched;
     heardNanos = System.nanoTime();
     var current = stream;
-    switch (result) {
-      case MemberSearch.Result.Found(var member) -> {
-        if (current == null || current.member != member) {
-          connect(member);
-        }
+    if (result instanceof MemberSearch.Result.Found found) {
+      var member = found.member();
+      if (current == null || current.member != member) {
+        connect(member);
       }
-      case MemberSearch.Result.Nobody(var failures) -> {
-        if (current == null) {
-          connectWithoutLeader(failures);
-        }
-      }
+    } else if (result instanceof MemberSearch.Result.Nobody nobody && current == null) {
+      connectWithoutLeader(nobody.failures());
     }
   }
 
@@ -411,7 +401,7 @@ public final class Watcher implements AutoCloseable {
     return new ClientException.Rejected(
         status.getCode(),
         FailureText.of(status),
-        current == null ? calls.members().getFirst().endpoint() : current.member.endpoint(),
+        current == null ? calls.members().get(0).endpoint() : current.member.endpoint(),
         status.asRuntimeException());
   }
 

@@ -41,7 +41,7 @@ final class CertificateFile {
           damaged.isEmpty()
               ? "%s has no certificate (-----BEGIN CERTIFICATE-----): %s"
                   .formatted(file.path(), file.found())
-              : damaged.getFirst());
+              : damaged.get(0));
     }
     damaged.forEach(problems);
     return certificates;

@@ -1,5 +1,6 @@
 package io.concordkv.tls;
 
+import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.security.cert.CertificateException;
@@ -66,11 +67,8 @@ public record CertificateNames(List<String> dns, List<InetAddress> addresses) {
 
   static Optional<InetAddress> literal(String host) {
     int zone = host.indexOf('%');
-    try {
-      return Optional.of(InetAddress.ofLiteral(zone < 0 ? host : host.substring(0, zone)));
-    } catch (IllegalArgumentException e) {
-      return Optional.empty();
-    }
+    return Optional.ofNullable(
+        NetUtil.createInetAddressFromIpAddressString(zone < 0 ? host : host.substring(0, zone)));
   }
 
   boolean isEmpty() {

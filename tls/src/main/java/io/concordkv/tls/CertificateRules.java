@@ -85,7 +85,7 @@ final class CertificateRules {
       }
     }
     // Unreadable names would pass the checks that only compare present ones.
-    var _ = extension(certificate, Extension.subjectAlternativeName, GeneralNames::getInstance);
+    extension(certificate, Extension.subjectAlternativeName, GeneralNames::getInstance);
     var uses = extension(certificate, Extension.extendedKeyUsage, ExtendedKeyUsage::getInstance);
     var needed = use == Use.CLIENT ? KeyPurposeId.id_kp_clientAuth : KeyPurposeId.id_kp_serverAuth;
     if (uses != null
@@ -121,7 +121,7 @@ final class CertificateRules {
     if (length != null && path.size() - 1 > length.longValue()) {
       throw refused(issuer, "has more authorities below it than its path length, " + length);
     }
-    var child = path.getLast();
+    var child = path.get(path.size() - 1);
     if (child.getSigAlgName().startsWith("MD") || hasWeakKey(child) || hasWeakKey(issuer)) {
       throw refused(
           child,
@@ -146,11 +146,14 @@ final class CertificateRules {
   }
 
   private static boolean hasWeakKey(X509Certificate certificate) {
-    return switch (certificate.getPublicKey()) {
-      case RSAPublicKey key -> key.getModulus().bitLength() < MIN_KEY_BITS;
-      case DSAPublicKey key -> key.getY().bitLength() < MIN_KEY_BITS;
-      default -> false;
-    };
+    var publicKey = certificate.getPublicKey();
+    if (publicKey instanceof RSAPublicKey key) {
+      return key.getModulus().bitLength() < MIN_KEY_BITS;
+    }
+    if (publicKey instanceof DSAPublicKey key) {
+      return key.getY().bitLength() < MIN_KEY_BITS;
+    }
+    return false;
   }
 
   /// Policies matter only below an authority with policy constraints. The JDK evaluates them.
@@ -167,7 +170,7 @@ final class CertificateRules {
       CertPathValidator.getInstance("PKIX")
           .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), parameters);
     } catch (GeneralSecurityException e) {
-      throw refused(path.getFirst(), "breaks the policy of its authorities: " + e.getMessage());
+      throw refused(path.get(0), "breaks the policy of its authorities: " + e.getMessage());
     }
   }
 

@@ -43,7 +43,7 @@ final class ChainSearch {
   static void check(
       TrustedAuthorities authorities, List<X509Certificate> presented, CertificateRules.Use use)
       throws CertificateException {
-    var leaf = presented.getFirst();
+    var leaf = presented.get(0);
     CertificateRules.checkAlone(leaf, use);
     var search = new ChainSearch(authorities, presented, use);
     if (!authorities.contains(leaf) && !search.continuesAt(leaf)) {
@@ -69,14 +69,14 @@ final class ChainSearch {
         return true;
       }
     }
-    path.removeLast();
+    path.remove(path.size() - 1);
     return false;
   }
 
   /// Whether `issuer` has signed the last certificate of the path, and may do so.
   private boolean hasIssued(X509Certificate issuer, boolean trusted) {
     try {
-      path.getLast().verify(issuer.getPublicKey());
+      path.get(path.size() - 1).verify(issuer.getPublicKey());
     } catch (GeneralSecurityException otherKey) {
       return false;
     }
@@ -91,8 +91,8 @@ final class ChainSearch {
   }
 
   private CertificateException unknown() {
-    var leaf = presented.getFirst();
-    var issuer = presented.getLast().getIssuerX500Principal();
+    var leaf = presented.get(0);
+    var issuer = presented.get(presented.size() - 1).getIssuerX500Principal();
     return presented.size() == 1 && leaf.getSubjectX500Principal().equals(issuer)
         ? refused(leaf, "is signed by itself and is not trusted")
         : refused(leaf, "is signed by an unknown authority, " + describe(issuer));

@@ -2,11 +2,11 @@ package io.concordkv.tls;
 
 import java.io.IOException;
 import java.math.BigInteger;
-import java.net.InetAddress;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.SecureRandom;
+import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Instant;
@@ -14,19 +14,27 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Date;
 import java.util.List;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1Encoding;
+import org.bouncycastle.asn1.ASN1Integer;
+import org.bouncycastle.asn1.DERBitString;
+import org.bouncycastle.asn1.DERSequence;
+import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.ExtensionsGenerator;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
-import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
-import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
-import org.bouncycastle.operator.OperatorCreationException;
-import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
+import org.bouncycastle.asn1.x509.Time;
+import org.bouncycastle.asn1.x509.V3TBSCertificateGenerator;
+import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 import org.jspecify.annotations.Nullable;
 
 /// A new certificate for servers and clients, with its key.
@@ -63,15 +71,19 @@ public record IssuedCertificate(X509Certificate certificate, KeyPair keys) {
       if (!request.commonName().isEmpty()) {
         name.addRDN(BCStyle.CN, request.commonName());
       }
-      var serial = new BigInteger(SERIAL_BITS, new SecureRandom()).add(BigInteger.ONE);
-      var from = Date.from(request.from());
-      var to = Date.from(request.to());
-      var builder =
+      var content = new V3TBSCertificateGenerator();
+      content.setSerialNumber(
+          new ASN1Integer(new BigInteger(SERIAL_BITS, new SecureRandom()).add(BigInteger.ONE)));
+      content.setStartDate(new Time(Date.from(request.from())));
+      content.setEndDate(new Time(Date.from(request.to())));
+      content.setSubject(name.build());
+      content.setIssuer(
           issuer == null
-              ? new JcaX509v3CertificateBuilder(
-                  name.build(), serial, from, to, name.build(), keys.getPublic())
-              : new JcaX509v3CertificateBuilder(
-                  issuer.certificate, serial, from, to, name.build(), keys.getPublic());
+              ? name.build()
+              : X500Name.getInstance(issuer.certificate.getSubjectX500Principal().getEncoded()));
+      content.setSubjectPublicKeyInfo(
+          SubjectPublicKeyInfo.getInstance(keys.getPublic().getEncoded()));
+      var builder = new ExtensionsGenerator();
       builder.addExtension(
           Extension.basicConstraints, true, new BasicConstraints(request.authority()));
       int uses = KeyUsage.digitalSignature | KeyUsage.keyEncipherment;
@@ -88,25 +100,32 @@ public record IssuedCertificate(X509Certificate certificate, KeyPair keys) {
       if (!request.hosts().isEmpty()) {
         builder.addExtension(Extension.subjectAlternativeName, false, names(request.hosts()));
       }
-      var signer =
-          new JcaContentSignerBuilder("SHA256withECDSA")
-              .build((issuer == null ? keys : issuer.keys).getPrivate());
-      return new IssuedCertificate(
-          new JcaX509CertificateConverter().getCertificate(builder.build(signer)), keys);
-    } catch (GeneralSecurityException | IOException | OperatorCreationException e) {
+      content.setExtensions(builder.generate());
+      return new IssuedCertificate(sign(content, issuer == null ? keys : issuer.keys), keys);
+    } catch (GeneralSecurityException | IOException e) {
       throw new TlsException("cannot make a certificate: " + e.getMessage(), e);
     }
+  }
+
+  private static X509Certificate sign(V3TBSCertificateGenerator content, KeyPair issuer)
+      throws GeneralSecurityException, IOException {
+    var algorithm = new AlgorithmIdentifier(X9ObjectIdentifiers.ecdsa_with_SHA256);
+    content.setSignature(algorithm);
+    var unsigned = content.generateTBSCertificate();
+    var signer = Signature.getInstance("SHA256withECDSA");
+    signer.initSign(issuer.getPrivate());
+    signer.update(unsigned.getEncoded(ASN1Encoding.DER));
+    ASN1Encodable[] parts = {unsigned, algorithm, new DERBitString(signer.sign())};
+    return LenientParsers.parse(new DERSequence(parts).getEncoded(ASN1Encoding.DER));
   }
 
   private static GeneralNames names(List<String> hosts) {
     var names = new ArrayList<GeneralName>();
     for (var host : hosts.stream().distinct().toList()) {
-      try {
-        var address = InetAddress.ofLiteral(host).getHostAddress().replaceFirst("%.*", "");
-        names.add(new GeneralName(GeneralName.iPAddress, address));
-      } catch (IllegalArgumentException e) {
-        names.add(new GeneralName(GeneralName.dNSName, host));
-      }
+      names.add(
+          CertificateNames.literal(host)
+              .map(address -> new GeneralName(GeneralName.iPAddress, address.getHostAddress()))
+              .orElseGet(() -> new GeneralName(GeneralName.dNSName, host)));
     }
     return new GeneralNames(names.toArray(GeneralName[]::new));
   }

@@ -169,7 +169,7 @@ final class LenientParsers {
           KeyFactory.getInstance(PrivateKeyFile.algorithm(info.getAlgorithm().getAlgorithm()))
               .generatePublic(new X509EncodedKeySpec(info.getEncoded()));
       // These fields are parsed at their first use. A damaged one must fail here.
-      var _ =
+      var unused =
           List.of(
               getSubjectX500Principal(), getIssuerX500Principal(), getNotBefore(), getNotAfter());
     }

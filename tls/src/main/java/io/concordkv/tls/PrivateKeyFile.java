@@ -9,7 +9,6 @@ import java.util.List;
 import org.bouncycastle.asn1.ASN1Encoding;
 import org.bouncycastle.asn1.ASN1ObjectIdentifier;
 import org.bouncycastle.asn1.DERNull;
-import org.bouncycastle.asn1.edec.EdECObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.pkcs.RSAPrivateKey;
@@ -20,6 +19,9 @@ import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 /// Reads the first private key of a PEM file: PKCS#8, PKCS#1 (RSA) or SEC 1 (EC). The content
 /// decides, not the name of the block, as in Go.
 final class PrivateKeyFile {
+  /// Ed25519 and Ed448, from RFC 8410.
+  private static final List<String> EDWARDS_CURVES = List.of("1.3.101.112", "1.3.101.113");
+
   private PrivateKeyFile() {}
 
   /// @throws TlsException if the file has no usable key
@@ -84,8 +86,7 @@ final class PrivateKeyFile {
       return "EC";
     } else if (id.equals(PKCSObjectIdentifiers.id_RSASSA_PSS)) {
       return "RSASSA-PSS";
-    } else if (id.equals(EdECObjectIdentifiers.id_Ed25519)
-        || id.equals(EdECObjectIdentifiers.id_Ed448)) {
+    } else if (EDWARDS_CURVES.contains(id.getId())) {
       return "EdDSA";
     }
     return "RSA";

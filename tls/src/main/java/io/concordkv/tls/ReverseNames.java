@@ -38,7 +38,7 @@ final class ReverseNames {
     try (var lines = Files.lines(hosts, StandardCharsets.ISO_8859_1)) {
       return lines
           .map(line -> List.of(line.replaceFirst("#.*", "").strip().split("\\s+", -1)))
-          .filter(words -> CertificateNames.literal(words.getFirst()).equals(Optional.of(address)))
+          .filter(words -> CertificateNames.literal(words.get(0)).equals(Optional.of(address)))
           .flatMap(words -> words.stream().skip(1))
           .toList();
     } catch (IOException noFile) {

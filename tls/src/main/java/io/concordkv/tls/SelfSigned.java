@@ -38,7 +38,7 @@ public record SelfSigned(Path certFile, Path keyFile) {
     if (!Files.exists(certFile) || !Files.exists(keyFile)) {
       return false;
     }
-    var certificate = CertificateFile.parse(PemFile.read(certFile.toString())).getFirst();
+    var certificate = CertificateFile.parse(PemFile.read(certFile.toString())).get(0);
     return certificate.getNotAfter().toInstant().isAfter(Instant.now());
   }
 

@@ -68,7 +68,7 @@ public final class TlsContext extends SslContext {
   /// Presented in place of the certificate in the files; null: none.
   private final @Nullable IssuedCertificate substitute;
 
-  private volatile Predicate<X509Certificate> known = _ -> false;
+  private volatile Predicate<X509Certificate> known = ignored -> false;
   private volatile Loaded current;
   private volatile String lastProblem = "";
 
@@ -169,7 +169,7 @@ public final class TlsContext extends SslContext {
 
   /// Returns the certificate that the files have now; null: none.
   public @Nullable X509Certificate certificate() {
-    var _ = latest();
+    latest();
     var identity = current.identity;
     return identity == null ? null : identity.certificate();
   }
@@ -182,7 +182,7 @@ public final class TlsContext extends SslContext {
         loaded.check.checkClientTrusted(loaded.identity.getCertificateChain(""), "");
       }
       return false;
-    } catch (CertificateException _) {
+    } catch (CertificateException ignored) {
       return true;
     }
   }
@@ -201,7 +201,7 @@ public final class TlsContext extends SslContext {
     var identity =
         substitute != null
             ? TlsIdentity.of(substitute)
-            : settings.certFile().isEmpty() ? null : TlsIdentity.of(files.getFirst(), files.get(1));
+            : settings.certFile().isEmpty() ? null : TlsIdentity.of(files.get(0), files.get(1));
     var authorities =
         !settings.authoritiesFile().isEmpty()
             ? new TrustedAuthorities(CertificateFile.usable(files.get(2), problems))
@@ -211,7 +211,7 @@ public final class TlsContext extends SslContext {
     var revoked =
         settings.revocationFile().isEmpty()
             ? RevocationList.EMPTY
-            : RevocationList.parse(files.getLast());
+            : RevocationList.parse(files.get(files.size() - 1));
     var check = new PeerCheck(authorities, revoked, settings, host, each -> known.test(each));
     try {
       var java = SSLContext.getInstance("TLS");
@@ -310,7 +310,7 @@ public final class TlsContext extends SslContext {
     handler
         .engine()
         .setHandshakeApplicationProtocolSelector(
-            (_, offered) -> offered.contains(HTTP_1) ? HTTP_1 : "");
+            (ignored, offered) -> offered.contains(HTTP_1) ? HTTP_1 : "");
     return handler;
   }
 

@@ -30,14 +30,14 @@ final class TlsIdentity extends X509ExtendedKeyManager {
   static TlsIdentity of(PemFile certificates, PemFile keys) {
     var chain = CertificateFile.parse(certificates);
     var key = PrivateKeyFile.parse(keys);
-    if (!belongs(key, chain.getFirst())) {
+    if (!belongs(key, chain.get(0))) {
       boolean order = chain.stream().anyMatch(each -> belongs(key, each));
       throw new TlsException(
           "the private key in %s does not belong to the first certificate in %s, %s: %s"
               .formatted(
                   keys.path(),
                   certificates.path(),
-                  CertificateNames.describe(chain.getFirst()),
+                  CertificateNames.describe(chain.get(0)),
                   order
                       ? "move its own certificate to the top of the file"
                       : "use the key that the certificate was requested with"));
@@ -71,7 +71,7 @@ final class TlsIdentity extends X509ExtendedKeyManager {
   }
 
   X509Certificate certificate() {
-    return chain.getFirst();
+    return chain.get(0);
   }
 
   private @Nullable String alias(String... keyTypes) {

@@ -115,20 +115,15 @@ final class QueuedCandidacy {
         if (System.nanoTime() - deadlineNanos >= 0) {
           throw timeout();
         }
-        Thread.sleep(RETRY);
+        Thread.sleep(RETRY.toMillis());
       }
     }
   }
 
   private static boolean isTemporary(ClientException failure) {
-    return switch (failure) {
-      case ClientException.OutcomeUnknown _,
-          ClientException.Unreachable _,
-          ClientException.Overdue _ ->
-          true;
-      case ClientException.Rejected rejected -> rejected.isTemporary();
-      case ClientException.Compacted _ -> false;
-    };
+    return failure instanceof ClientException.Rejected rejected
+        ? rejected.isTemporary()
+        : !(failure instanceof ClientException.Compacted);
   }
 
   private RangeRequest.Builder range(RangeRequest.SortOrder order) {
@@ -169,7 +164,7 @@ final class QueuedCandidacy {
       throws InterruptedException, TimeoutException {
     try (var watcher = client.watch().key(other, revision)) {
       // A candidate without a lease has no key either.
-      var _ = lease.lost().thenAccept(_ -> watcher.close());
+      var unused = lease.lost().thenAccept(ignored -> watcher.close());
       while (true) {
         var message = poll(watcher);
         if (message.getEventsList().stream()

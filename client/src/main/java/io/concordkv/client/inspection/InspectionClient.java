@@ -107,7 +107,7 @@ public final class InspectionClient {
   /// keyspace.
   public void transferLeader(long shard, long from, long to) {
     var request = TransferLeaderRequest.newBuilder().setShard(shard).setFrom(from).setTo(to);
-    var _ = calls.call(InspectionGrpc.getTransferLeaderMethod(), request.build(), false);
+    calls.call(InspectionGrpc.getTransferLeaderMethod(), request.build(), false);
   }
 
   /// The recent load of the members. It needs the root of the default keyspace.
@@ -141,7 +141,7 @@ public final class InspectionClient {
   /// @param id from [#watchers]
   public void cancelWatch(String id) {
     var request = CancelWatchRequest.newBuilder().setId(id).build();
-    var _ = calls.call(InspectionGrpc.getCancelWatchMethod(), request, false);
+    calls.call(InspectionGrpc.getCancelWatchMethod(), request, false);
   }
 
   /// A page of the connections of all members. It needs the root of the default keyspace.
@@ -154,7 +154,7 @@ public final class InspectionClient {
   /// @param id from [#connections]
   public void closeConnection(String id) {
     var request = CloseConnectionRequest.newBuilder().setId(id).build();
-    var _ = calls.call(InspectionGrpc.getCloseConnectionMethod(), request, false);
+    calls.call(InspectionGrpc.getCloseConnectionMethod(), request, false);
   }
 
   private <Q, A> A read(MethodDescriptor<Q, A> method, Q request) {

@@ -1,6 +1,5 @@
 package io.concordkv.client.kv;
 
-import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ThreadLocalRandom;
 
@@ -23,7 +22,7 @@ public final class ConflictPause {
     }
     long limit = Math.min(MAX_MILLIS, 1L << Math.min(run, 30));
     try {
-      Thread.sleep(Duration.ofMillis(ThreadLocalRandom.current().nextLong(limit) + 1));
+      Thread.sleep(ThreadLocalRandom.current().nextLong(limit) + 1);
       return true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -54,7 +54,7 @@ public final class KeyScan implements Iterable<KeyValue> {
       Function<CompletableFuture<RangeResponse>, RangeResponse> await,
       PrefixRange range) {
     this.range = range;
-    int pageSize = Math.clamp(MERGED_PAGES / shards.size(), MIN_PAGE, PAGE);
+    int pageSize = Math.max(MIN_PAGE, Math.min(PAGE, MERGED_PAGES / shards.size()));
     var request = ScanPages.request(range, range.key(), 0, pageSize);
     var first = shards.stream().map(shard -> shard.reads().apply(request)).toList();
     this.shards =
@@ -78,7 +78,7 @@ public final class KeyScan implements Iterable<KeyValue> {
   /// The revision of all pairs. A watch that starts with the next one misses no change. 0 if the
   /// pairs come from several shards: each has its own revision.
   public long revision() {
-    return shards.size() == 1 ? shards.getFirst().revision() : 0;
+    return shards.size() == 1 ? shards.get(0).revision() : 0;
   }
 
   /// The scanned range.
@@ -94,7 +94,7 @@ public final class KeyScan implements Iterable<KeyValue> {
   @Override
   public Iterator<KeyValue> iterator() {
     return shards.size() == 1
-        ? shards.getFirst().pairs()
+        ? shards.get(0).pairs()
         : new MergedPairs(shards.stream().map(ScanPages::pairs));
   }
 

@@ -1,5 +1,6 @@
 package io.concordkv.client.transaction;
 
+import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.LockRequest;
 import io.concordkv.proto.v1.RangeResult;
@@ -63,7 +64,7 @@ final class ClientLocks {
     rank = answer.getRank();
     if (keeper == null) {
       var kept = rank;
-      keeper = Thread.ofVirtual().name("transaction-locks").start(() -> keep(kept));
+      keeper = ClientThreads.start("transaction-locks", () -> keep(kept));
     }
     return answer.getResultsCount() == reads.size() ? answer.getResultsList() : List.of();
   }
@@ -90,9 +91,9 @@ final class ClientLocks {
     var heartbeat = LockRequest.newBuilder().setRank(kept).build();
     try {
       while (true) {
-        Thread.sleep(HEARTBEAT);
+        Thread.sleep(HEARTBEAT.toMillis());
         try {
-          var _ = calls.lock(heartbeat);
+          calls.lock(heartbeat);
         } catch (RuntimeException failure) {
           // The next one may arrive. Without any, the locks end, which is safe.
         }

@@ -212,7 +212,7 @@ public final class ClientTransaction {
   /// Finds the pairs of single keys, if possible without a request.
   private void find(List<KeyRange> keys) {
     if (versions.isEmpty() && early.isEmpty() && isolation.checksReads() && !locks.used()) {
-      var likely = contended.find(keys.getFirst(), System.nanoTime());
+      var likely = contended.find(keys.get(0), System.nanoTime());
       if (likely != null) {
         expect(likely.read(), locks.expect(likely.written(), likely.read()));
       }
@@ -240,7 +240,7 @@ public final class ClientTransaction {
     var range = range(keyspace, key, end);
     var result = early.remove(range);
     if (result == null) {
-      result = load(List.of(range)).getFirst();
+      result = load(List.of(range)).get(0);
     } else {
       note(range, result);
     }
@@ -327,7 +327,7 @@ public final class ClientTransaction {
 
   private void write(String keyspace, ByteString key, Write.Builder write) {
     writes
-        .computeIfAbsent(keyspace, _ -> new TreeMap<>(ORDER))
+        .computeIfAbsent(keyspace, ignored -> new TreeMap<>(ORDER))
         .put(key, write.setKeyspace(keyspace).build());
   }
 

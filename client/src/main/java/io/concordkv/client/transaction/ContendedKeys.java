@@ -46,7 +46,7 @@ final class ContendedKeys {
             earlier == null ? List.copyOf(read) : common(read, earlier.read),
             nowNanos + VALID_NANOS));
     if (sets.size() > MAX_SETS) {
-      var _ = sets.pollFirstEntry();
+      sets.remove(sets.keySet().iterator().next());
     }
   }
 
