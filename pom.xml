@@ -25,6 +25,7 @@
     <module>transport</module>
     <module>mvcc</module>
     <module>txn</module>
+    <module>backup</module>
     <module>replica</module>
     <module>node</module>
     <module>proto</module>
@@ -59,6 +60,7 @@
     <jose.version>10.10</jose.version>
     <bouncycastle.version>1.84</bouncycastle.version>
     <prometheus.version>1.8.0</prometheus.version>
+    <aws.version>2.59.7</aws.version>
     <jspecify.version>1.0.1</jspecify.version>
     <errorprone.version>2.50.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
@@ -88,6 +90,7 @@
       <dependency><groupId>io.concordkv</groupId><artifactId>transport</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>mvcc</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>txn</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.concordkv</groupId><artifactId>backup</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>replica</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>node</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>proto</artifactId><version>${project.version}</version></dependency>

@@ -21,6 +21,7 @@
     <dependency><groupId>io.concordkv</groupId><artifactId>transport</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>mvcc</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>txn</artifactId></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>backup</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>replica</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>
   </dependencies>

@@ -84,6 +84,8 @@ public enum ErrorCode {
   SNAPSHOT_FAILED(
       Kind.FAILED_PRECONDITION,
       "concordkv: the snapshot cannot be written: correct the cause, then save it again"),
+  BACKUP_FAILED(Kind.FAILED_PRECONDITION, "concordkv: the backup is not possible"),
+  BACKUP_DAMAGED(Kind.DATA_LOSS, "concordkv: an object of the backup is damaged or missing"),
   WITNESS_IS_NO_LEARNER(
       Kind.INVALID_ARGUMENT,
       "concordkv: a member is added as a learner or as a witness, not as both"),

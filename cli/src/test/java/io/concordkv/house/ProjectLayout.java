@@ -32,17 +32,21 @@ record ProjectLayout(String root) {
     SEES.put("mvcc", List.of("base", "storage.engine"));
     SEES.put("replica", List.of("base", "raft", "storage", "transport"));
     SEES.put("txn", List.of("base", "mvcc"));
-    SEES.put("node", List.of("base", "raft", "storage", "transport", "mvcc", "replica", "txn"));
+    SEES.put("backup", List.of("base"));
+    SEES.put(
+        "node",
+        List.of("base", "raft", "storage", "transport", "mvcc", "replica", "txn", "backup"));
     SEES.put("proto", List.of());
     // Contains only the files of the web console.
     SEES.put("console", List.of());
-    SEES.put("server", List.of("node", "proto", "base", "mvcc", "txn", "tls"));
+    SEES.put("server", List.of("node", "proto", "base", "mvcc", "txn", "backup", "tls"));
     SEES.put("client", List.of("proto", "tls"));
     SEES.put("embedded", List.of("base", "storage", "mvcc", "txn"));
     SEES.put(
         "cli",
         List.of(
             "server",
+            "backup",
             "client",
             "proto",
             "node",
@@ -59,6 +63,7 @@ record ProjectLayout(String root) {
         "sim",
         List.of(
             "node",
+            "backup",
             "testkit",
             "base",
             "raft",
@@ -132,10 +137,10 @@ record ProjectLayout(String root) {
 
   /// The modules in which a node is a deterministic function of its inputs.
   static final List<String> DETERMINISTIC =
-      List.of("base", "raft", "storage", "transport", "mvcc", "replica", "txn", "node");
+      List.of("base", "raft", "storage", "transport", "mvcc", "replica", "txn", "backup", "node");
 
   /// The modules whose state belongs to one loop. They must not use threads or locks.
-  static final List<String> LOOP_OWNED = List.of("raft", "mvcc", "replica", "node");
+  static final List<String> LOOP_OWNED = List.of("raft", "mvcc", "replica", "backup", "node");
 
   /// The modules that depend only on the Java platform.
   static final List<String> BARE = List.of("base", "raft", "mvcc", "txn");

@@ -1,0 +1,294 @@
+package io.concordkv.backup.copy;
+
+import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.journal.JournalItem;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// A [CopyJob] from the opening of its sink to the next failure there: polls, surveys and commits.
+/// [ShardReaders] moves the items.
+final class CopyAttempt {
+  private static final int MAX_WAITING_STEPS = 10_000;
+  private static final int MAX_REPORTS = 12;
+  private static final long RETAIN_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long RENEW_NANOS = Duration.ofSeconds(20).toNanos();
+
+  private final CopyJob job;
+  private final CutFinder finder;
+  private final ShardReaders readers;
+  private final TreeMap<Long, CopiedShard> shards = new TreeMap<>();
+  private final ArrayDeque<Report> reports = new ArrayDeque<>();
+  private ShardPositions committed;
+  private @Nullable ShardPositions retained;
+  private @Nullable ClusterCatalog catalog;
+  private boolean catalogIsNew;
+  private long retainedNanos;
+  private long committedNanos;
+
+  /// The sink takes a catalog or a commit, but not both at once.
+  private boolean sinkBusy;
+
+  private @Nullable Runnable afterCommit;
+
+  private record Report(long askedNanos, ShardPositions positions) {}
+
+  CopyAttempt(CopyJob job, ShardPositions cut) {
+    this.job = job;
+    committed = cut;
+    committedNanos = now() - job.options.commit().toNanos();
+    finder = new CutFinder(cut, MAX_WAITING_STEPS);
+    readers = new ShardReaders(job, this);
+    cut.byShard().keySet().forEach(this::shard);
+  }
+
+  private CopiedShard shard(long id) {
+    return shards.computeIfAbsent(id, _ -> new CopiedShard(id, committed.of(id)));
+  }
+
+  void poll() {
+    if (!job.runs(this)) {
+      return;
+    }
+    var durable = committed;
+    if (retained != null
+        && now() - retainedNanos < (durable.equals(retained) ? RENEW_NANOS : RETAIN_NANOS)) {
+      readCatalog();
+      return;
+    }
+    job.source.retain(
+        durable,
+        polling(_ -> {
+          retained = durable;
+          retainedNanos = now();
+          readCatalog();
+        }));
+  }
+
+  private void readCatalog() {
+    long asked = now();
+    // The catalog says nothing about the shards and items that the job meets after this moment.
+    var known = List.copyOf(shards.values());
+    var waiting =
+        known.stream().filter(each -> !each.unsurveyed.isEmpty() && !each.inSurvey).toList();
+    job.source.catalog(
+        polling(whole -> {
+          var read =
+              whole.withKeyspaces(
+                  whole.keyspaces().stream()
+                      .filter(each -> !job.options.skipped().contains(each.name()))
+                      .toList());
+          announce(
+              read,
+              () -> {
+                follow(read, known);
+                waiting.stream()
+                    .collect(
+                        Collectors.groupingBy(
+                            CopiedShard::surveyGroup, TreeMap::new, Collectors.toList()))
+                    .forEach(this::survey);
+                job.source.recentPositions(polling(positions -> polled(asked, read, positions)));
+              });
+        }));
+  }
+
+  private void announce(ClusterCatalog read, Runnable then) {
+    if (read.equals(catalog)) {
+      then.run();
+    } else if (sinkBusy) {
+      afterCommit = () -> announce(read, then);
+    } else {
+      sinkBusy = true;
+      job.sink.catalog(
+          read,
+          stored(() -> {
+            sinkBusy = false;
+            catalog = read;
+            catalogIsNew = true;
+            then.run();
+          }));
+    }
+  }
+
+  private void follow(ClusterCatalog read, List<CopiedShard> known) {
+    for (var keyspace : read.keyspaces()) {
+      for (var listed : keyspace.shards()) {
+        var shard = shard(listed.id());
+        shard.keyspace = keyspace.name();
+        shard.group = keyspace.transactional() ? CopiedShard.TRANSACTIONAL : keyspace.id();
+      }
+    }
+    var present = new TreeSet<>(read.shardIds());
+    known.stream()
+        .filter(each -> !present.contains(each.id))
+        .forEach(each -> each.want(ShardPositions.DROPPED));
+  }
+
+  private void polled(long asked, ClusterCatalog read, ShardPositions positions) {
+    var goal = new TreeMap<Long, Long>();
+    var silent = new ArrayList<CopiedShard>();
+    for (var shard : List.copyOf(shards.values())) {
+      shard.want(positions.of(shard.id));
+      if (committed.of(shard.id) < shard.wanted) {
+        goal.put(shard.id, shard.wanted);
+      }
+      if (!shard.isDropped()
+          && !shard.keyspace.isEmpty()
+          && positions.of(shard.id) == ShardPositions.ABSENT) {
+        silent.add(shard);
+      }
+      readers.offer(shard);
+    }
+    if (silent.isEmpty()) {
+      if (reports.size() == MAX_REPORTS) {
+        reports.removeLast();
+      }
+      reports.add(new Report(asked, new ShardPositions(goal)));
+    } else {
+      reportSilent(silent.getFirst());
+    }
+    job.listener.polled(read, positions);
+    confirmReports();
+    commit();
+    job.env.loop().after(job.options.poll(), this::poll);
+  }
+
+  /// Reads the positions of a group, after a catalog that was read after the waiting items.
+  private void survey(long group, List<CopiedShard> waiting) {
+    waiting.forEach(each -> each.inSurvey = true);
+    var needs = new TreeMap<Long, Long>();
+    var asked = new ArrayList<Long>();
+    for (var shard : shards.values()) {
+      if (shard.isDropped()) {
+        // Its keyspace may have joined transactions after the last catalog that had it.
+        if (shard.group == group || group < 0 || shard.keyspace.isEmpty()) {
+          needs.put(shard.id, ShardPositions.DROPPED);
+        }
+      } else if (group == CopiedShard.OF_DROP
+          ? shard.group == CopiedShard.TRANSACTIONAL
+              || committed.of(shard.id) == ShardPositions.ABSENT
+          : shard.group == group) {
+        asked.add(shard.id);
+      }
+    }
+    job.source.positions(
+        asked,
+        guarded(
+            positions -> {
+              waiting.forEach(each -> each.inSurvey = false);
+              for (long id : asked) {
+                if (positions.of(id) == ShardPositions.ABSENT) {
+                  reportSilent(shard(id));
+                  return;
+                }
+                needs.put(id, positions.of(id));
+                shard(id).want(positions.of(id));
+              }
+              readers.surveyed(waiting, new ShardPositions(needs));
+              asked.forEach(id -> readers.offer(shard(id)));
+            },
+            error -> {
+              waiting.forEach(each -> each.inSurvey = false);
+              job.listener.sourceFailed(0, error);
+            }));
+  }
+
+  private void reportSilent(CopiedShard shard) {
+    job.listener.sourceFailed(shard.id, shard.failure(ErrorCode.NO_LEADER, "it has no leader"));
+  }
+
+  /// The sink has accepted these items.
+  void appended(CopiedShard shard, List<JournalItem> items) {
+    for (var item : items) {
+      finder.add(shard.id, item);
+      // The next catalog tells whether an unknown shard is new or dropped.
+      item.needs().byShard().keySet().forEach(this::shard);
+    }
+    job.listener.copied(shard.id, items);
+  }
+
+  /// Commits the present cut, if it is new and due.
+  void commit() {
+    if (sinkBusy || !job.runs(this)) {
+      return;
+    }
+    var cut = finder.advance();
+    boolean due =
+        now() - committedNanos >= job.options.commit().toNanos()
+            || cut.byShard().size() > committed.byShard().size();
+    if (!due || (cut.equals(committed) && !catalogIsNew)) {
+      return;
+    }
+    sinkBusy = true;
+    catalogIsNew = false;
+    committedNanos = now();
+    job.sink.commit(
+        cut,
+        stored(() -> {
+          sinkBusy = false;
+          committed = cut;
+          job.listener.committed(cut);
+          confirmReports();
+          var next = afterCommit;
+          afterCommit = null;
+          if (next != null && job.runs(this)) {
+            next.run();
+          }
+          commit();
+        }));
+  }
+
+  private void confirmReports() {
+    while (job.runs(this)
+        && !reports.isEmpty()
+        && committed.contains(reports.getFirst().positions)) {
+      job.caughtUp(reports.remove().askedNanos);
+    }
+  }
+
+  private <T> Completion<T> polling(Consumer<T> next) {
+    return guarded(
+        next,
+        error -> {
+          job.env.loop().after(job.options.poll(), this::poll);
+          job.listener.sourceFailed(0, error);
+          // The items that have arrived are most valuable when the source is lost.
+          commit();
+        });
+  }
+
+  /// The completion of a call to the sink.
+  Completion<Boolean> stored(Runnable next) {
+    return guarded(_ -> next.run(), job::restart);
+  }
+
+  /// A completion that runs as a task of its own, unless this attempt has ended.
+  <T> Completion<T> guarded(Consumer<T> done, Consumer<ConcordException> failed) {
+    return Completion.of(
+        result -> post(() -> done.accept(result)), error -> post(() -> failed.accept(error)));
+  }
+
+  private void post(Runnable task) {
+    job.env
+        .loop()
+        .post(() -> {
+          if (job.runs(this)) {
+            task.run();
+          }
+        });
+  }
+
+  private long now() {
+    return job.env.clock().nanos();
+  }
+}

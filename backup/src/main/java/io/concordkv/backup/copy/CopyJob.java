@@ -1,0 +1,123 @@
+package io.concordkv.backup.copy;
+
+import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.journal.JournalItem;
+import io.concordkv.backup.journal.JournalSink;
+import io.concordkv.backup.journal.JournalSource;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.env.Env;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Copies all shards of a source to a sink until it is stopped. On the loop.
+///
+/// 1. The job continues behind the last cut of the sink.
+/// 2. It polls the catalog and the positions, and copies the records of changed shards.
+/// 3. A new shard gets a base, and so does one whose journal lacks the next record. A shard that
+///    has left the catalog gets a drop. Both wait for a survey, which gives them their needs.
+/// 4. It commits the largest cut, and then lets the source trim its journals up to there.
+///
+/// A failure of the source delays only the shards that it concerns. After a failure of the sink,
+/// the job begins again with step 1.
+public final class CopyJob {
+  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
+
+  /// Follows a job. Each method may stop it.
+  public interface Listener {
+    /// The sink has accepted items.
+    default void copied(long shard, List<JournalItem> items) {}
+
+    /// The source has reported its catalog and its positions.
+    default void polled(ClusterCatalog catalog, ShardPositions positions) {}
+
+    /// The sink has this cut durably.
+    default void committed(ShardPositions cut) {}
+
+    /// The committed cut has all that the source reported at this time of the monotonic clock.
+    default void caughtUp(long askedNanos) {}
+
+    /// A call to the source has failed, and will be repeated.
+    ///
+    /// @param shard 0: no particular one
+    default void sourceFailed(long shard, ConcordException error) {}
+
+    /// A call to the sink has failed, and the job will begin again.
+    default void sinkFailed(ConcordException error) {}
+  }
+
+  /// @param poll the pause between two polls
+  /// @param commit the least time between two commits. A new shard is committed at once
+  /// @param parallel the number of shards that are read at the same time
+  /// @param skipped the names of keyspaces that count as dropped
+  public record Options(Duration poll, Duration commit, int parallel, List<String> skipped) {}
+
+  final Env env;
+  final JournalSource source;
+  final JournalSink sink;
+  final Options options;
+  final Listener listener;
+  private @Nullable CopyAttempt attempt;
+  private Duration pause;
+  private boolean stopped;
+
+  /// Starts a job that commits as often as it can.
+  public CopyJob(
+      Env env, JournalSource source, JournalSink sink, Duration poll, Listener listener) {
+    this(env, source, sink, new Options(poll, Duration.ZERO, 8, List.of()), listener);
+  }
+
+  /// Starts a job.
+  public CopyJob(
+      Env env, JournalSource source, JournalSink sink, Options options, Listener listener) {
+    this.env = env;
+    this.source = source;
+    this.sink = sink;
+    this.options = options;
+    this.listener = listener;
+    pause = options.poll;
+    env.loop().post(this::begin);
+  }
+
+  /// Makes no further call. The reader stays registered at the source.
+  public void stop() {
+    stopped = true;
+    attempt = null;
+  }
+
+  private void begin() {
+    if (!stopped) {
+      sink.open(Completion.of(this::opened, this::restart));
+    }
+  }
+
+  private void opened(ShardPositions cut) {
+    if (!stopped) {
+      attempt = new CopyAttempt(this, cut);
+      attempt.poll();
+    }
+  }
+
+  boolean runs(CopyAttempt which) {
+    return which.equals(attempt);
+  }
+
+  void caughtUp(long askedNanos) {
+    pause = options.poll;
+    listener.caughtUp(askedNanos);
+  }
+
+  void restart(ConcordException error) {
+    if (!stopped) {
+      attempt = null;
+      env.loop().after(pause, this::begin);
+      pause =
+          Collections.min(
+              List.of(pause.multipliedBy(2), options.poll.multipliedBy(16), LONGEST_PAUSE));
+      listener.sinkFailed(error);
+    }
+  }
+}

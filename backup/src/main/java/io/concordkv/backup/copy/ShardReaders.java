@@ -1,0 +1,179 @@
+package io.concordkv.backup.copy;
+
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.journal.JournalItem;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ErrorCode;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Moves the items of a few shards at a time from the source to the sink. Shards take turns. A
+/// shard whose read has failed waits for the next poll.
+final class ShardReaders {
+  /// Limit of the records that wait for a survey. Further ones are read again later.
+  private static final long MAX_WAITING_BYTES = 1 << 20;
+
+  private final CopyJob job;
+  private final CopyAttempt attempt;
+  private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
+  private int running;
+  private long waitingBytes;
+
+  ShardReaders(CopyJob job, CopyAttempt attempt) {
+    this.job = job;
+    this.attempt = attempt;
+  }
+
+  /// Continues the copy of a shard if it is behind.
+  void offer(CopiedShard shard) {
+    if (shard.busy || shard.position >= shard.wanted) {
+      return;
+    }
+    if (shard.isDropped()) {
+      shard.busy = true;
+      awaitSurvey(
+          shard,
+          List.of(
+              new JournalItem.Drop(job.env.clock().wall().toEpochMilli(), ShardPositions.NONE)));
+    } else if (!shard.keyspace.isEmpty()) {
+      shard.busy = true;
+      queue.add(shard.needsBase ? () -> readBase(shard, Bytes.EMPTY) : () -> readRecords(shard));
+      startQueued();
+    }
+  }
+
+  private void startQueued() {
+    while (running < job.options.parallel() && !queue.isEmpty() && job.runs(attempt)) {
+      running++;
+      queue.remove().run();
+    }
+  }
+
+  private void endTurn() {
+    running--;
+    startQueued();
+  }
+
+  private void readRecords(CopiedShard shard) {
+    job.source.records(
+        shard.id,
+        shard.position,
+        reading(
+            shard,
+            read -> {
+              var items = List.<JournalItem>copyOf(read.records());
+              boolean unknownNeeds =
+                  read.records().stream().anyMatch(JournalItem.Change::needsSurvey);
+              if (read.needsBase()) {
+                job.env.reached("backup/overflow");
+                shard.needsBase = true;
+                readBase(shard, Bytes.EMPTY);
+              } else if (items.isEmpty() || (unknownNeeds && waitingBytes > MAX_WAITING_BYTES)) {
+                shard.busy = false;
+                endTurn();
+              } else if (unknownNeeds) {
+                awaitSurvey(shard, items);
+                endTurn();
+              } else {
+                append(shard, items);
+              }
+            }));
+  }
+
+  private void readBase(CopiedShard shard, Bytes cursor) {
+    job.source.base(
+        shard.id,
+        cursor,
+        reading(
+            shard,
+            part -> {
+              if (part.piece().position() <= shard.position) {
+                fail(shard, ErrorCode.BACKUP_FAILED, "it is older than its copy");
+                return;
+              }
+              var piece = List.<JournalItem>of(part.piece());
+              var end = part.end();
+              job.sink.append(
+                  shard.id,
+                  piece,
+                  attempt.stored(() -> {
+                    attempt.appended(shard, piece);
+                    if (end != null) {
+                      shard.needsBase = false;
+                      awaitSurvey(shard, List.of(end));
+                      endTurn();
+                    } else if (job.runs(attempt)) {
+                      readBase(shard, part.cursor());
+                    }
+                  }));
+            }));
+  }
+
+  private void awaitSurvey(CopiedShard shard, List<JournalItem> items) {
+    shard.unsurveyed = items;
+    waitingBytes += sizeBytes(items);
+  }
+
+  /// Appends the waiting items. The first shard gets the survey as its needs, and the others need
+  /// that shard. So the needs of a thousand bases have two thousand positions, not a million.
+  void surveyed(List<CopiedShard> waiting, ShardPositions survey) {
+    var first = waiting.getFirst();
+    var indirect = new TreeMap<Long, Long>();
+    indirect.put(first.id, first.unsurveyed.getLast().position());
+    for (var shard : waiting) {
+      var items =
+          withNeeds(shard.unsurveyed, shard.id == first.id ? survey : new ShardPositions(indirect));
+      waitingBytes -= sizeBytes(shard.unsurveyed);
+      shard.unsurveyed = List.of();
+      queue.addFirst(() -> append(shard, items));
+    }
+    startQueued();
+  }
+
+  private static List<JournalItem> withNeeds(List<JournalItem> items, ShardPositions needs) {
+    return items.stream()
+        .<JournalItem>map(item ->
+            switch (item) {
+              case JournalItem.Change change ->
+                  change.needsSurvey() ? change.withNeeds(needs) : change;
+              case JournalItem.BaseEnd end -> end.withNeeds(needs);
+              case JournalItem.Drop drop -> new JournalItem.Drop(drop.millis(), needs);
+              case JournalItem.BasePiece piece -> piece;
+            })
+        .toList();
+  }
+
+  private void append(CopiedShard shard, List<JournalItem> items) {
+    job.sink.append(
+        shard.id,
+        items,
+        attempt.stored(() -> {
+          shard.position = items.getLast().position();
+          shard.busy = false;
+          attempt.appended(shard, items);
+          offer(shard);
+          endTurn();
+          attempt.commit();
+        }));
+  }
+
+  private <T> Completion<T> reading(CopiedShard shard, Consumer<T> next) {
+    return attempt.guarded(next, error -> fail(shard, error.code(), error.getMessage()));
+  }
+
+  private void fail(CopiedShard shard, ErrorCode code, @Nullable String why) {
+    shard.busy = false;
+    if (code != ErrorCode.KEYSPACE_NOT_FOUND) {
+      job.listener.sourceFailed(shard.id, shard.failure(code, why));
+    }
+    endTurn();
+  }
+
+  private static long sizeBytes(List<JournalItem> items) {
+    return items.stream().mapToLong(JournalItem::sizeBytes).sum();
+  }
+}

@@ -1,0 +1,5 @@
+/// Copies the journals of a cluster to a sink, and finds the cuts that divide no transaction.
+@NullMarked
+package io.concordkv.backup.copy;
+
+import org.jspecify.annotations.NullMarked;

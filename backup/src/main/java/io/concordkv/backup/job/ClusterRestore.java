@@ -1,0 +1,198 @@
+package io.concordkv.backup.job;
+
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.journal.JournalItem;
+import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.backup.repository.RestorePoint;
+import io.concordkv.backup.repository.ShardItems;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// Sends the items of a restore point to a cluster, and makes them visible. It holds two objects at
+/// a time. After a failure, a new job continues behind the last commit. On the loop.
+public final class ClusterRestore {
+  private static final int PARALLEL_SHARDS = 8;
+  private static final long COMMIT_BYTES = 16 << 20;
+  private static final int APPEND_BYTES = 512 << 10;
+
+  private final RepositoryWorker worker;
+  private final RestorePoint point;
+  private final RestoreSink sink;
+  private final IntConsumer progress;
+  private final Completion<Boolean> reply;
+  private final TreeSet<Long> restored;
+  private final TreeMap<Long, Long> appended = new TreeMap<>();
+
+  /// The transaction records of each shard that is left out.
+  private final TreeMap<Long, TreeSet<Bytes>> decided = new TreeMap<>();
+
+  private ShardPositions start = ShardPositions.NONE;
+  private final TreeMap<Long, ArrayDeque<JournalItem>> unsent = new TreeMap<>();
+  private @Nullable List<ShardItems> readAhead;
+  private int taken;
+  private int calls;
+  private long uncommittedBytes;
+  private boolean failed;
+
+  private ClusterRestore(
+      RepositoryWorker worker,
+      RestorePoint point,
+      RestoreSink sink,
+      IntConsumer progress,
+      Completion<Boolean> reply) {
+    this.worker = worker;
+    this.point = point;
+    this.sink = sink;
+    this.progress = progress;
+    this.reply = reply;
+    restored = new TreeSet<>(point.catalog().shardIds());
+  }
+
+  /// @param progress gets the number of the parts of `point` that are sent
+  public static void run(
+      RepositoryWorker worker,
+      RestorePoint point,
+      RestoreSink sink,
+      IntConsumer progress,
+      Completion<Boolean> reply) {
+    var job = new ClusterRestore(worker, point, sink, progress, reply);
+    sink.open(
+        job.then(cut -> {
+          job.start = cut;
+          job.appended.putAll(cut.byShard());
+          sink.catalog(point.catalog(), job.then(_ -> job.readNext()));
+        }));
+  }
+
+  private void readNext() {
+    if (taken < point.parts().size()) {
+      var part = point.parts().get(taken);
+      worker.run(
+          () -> point.history().read(part),
+          then(items -> {
+            readAhead = items;
+            proceed();
+          }));
+    }
+  }
+
+  private void proceed() {
+    while (calls < PARALLEL_SHARDS && !unsent.isEmpty()) {
+      var shard = unsent.pollFirstEntry();
+      calls++;
+      send(shard.getKey(), shard.getValue());
+    }
+    if (calls > 0) {
+      return;
+    }
+    progress.accept(taken);
+    if (taken == point.parts().size()) {
+      promote();
+    } else if (uncommittedBytes >= COMMIT_BYTES
+        || (uncommittedBytes > 0 && worker.env().fault("restore.commit-early"))) {
+      uncommittedBytes = 0;
+      calls++;
+      sink.commit(new ShardPositions(appended), then(_ -> endCall()));
+    } else if (readAhead != null) {
+      readAhead.forEach(this::take);
+      readAhead = null;
+      taken++;
+      readNext();
+      proceed();
+    }
+  }
+
+  private void take(ShardItems read) {
+    long shard = read.shard();
+    if (restored.contains(shard)) {
+      for (var item : read.between(start.of(shard), point.cut().of(shard)).items()) {
+        unsent.computeIfAbsent(shard, _ -> new ArrayDeque<>()).add(item);
+      }
+      return;
+    }
+    var records = decided.computeIfAbsent(shard, _ -> new TreeSet<>());
+    for (var item : read.between(ShardPositions.ABSENT, point.cut().of(shard)).items()) {
+      switch (item) {
+        case JournalItem.Change change -> {
+          change.decided().forEach(id -> records.add(id.detached()));
+          change.forgotten().forEach(records::remove);
+        }
+        case JournalItem.BasePiece piece -> {
+          if (piece.number() == 0) {
+            records.clear();
+          }
+          piece.decided().forEach(id -> records.add(id.detached()));
+        }
+        case JournalItem.BaseEnd _, JournalItem.Drop _ -> {}
+      }
+    }
+  }
+
+  private void send(long shard, ArrayDeque<JournalItem> items) {
+    if (items.isEmpty()) {
+      endCall();
+      return;
+    }
+    var batch = new ArrayList<JournalItem>();
+    long bytes = 0;
+    while (!items.isEmpty()
+        && (batch.isEmpty() || bytes + items.getFirst().sizeBytes() <= APPEND_BYTES)) {
+      var item = items.remove();
+      batch.add(item);
+      bytes += item.sizeBytes();
+      if (!(item instanceof JournalItem.BasePiece)) {
+        appended.put(shard, item.position());
+      }
+    }
+    uncommittedBytes += bytes;
+    sink.append(shard, batch, then(_ -> send(shard, items)));
+  }
+
+  private void endCall() {
+    calls--;
+    proceed();
+  }
+
+  private void promote() {
+    var cut = new ShardPositions(appended);
+    if (restored.stream().anyMatch(shard -> cut.of(shard) != point.cut().of(shard))) {
+      reply.failed(
+          new ConcordException(
+              ErrorCode.BACKUP_DAMAGED,
+              "the items of the backup do not reach its cut: run `concord backup verify`"));
+      return;
+    }
+    var committed = decided.values().stream().flatMap(TreeSet::stream).toList();
+    sink.commit(cut, then(_ -> sink.promote(committed, reply)));
+  }
+
+  /// Continues in a task of its own, unless any call has failed.
+  private <T> Completion<T> then(Consumer<T> next) {
+    return Completion.of(
+        result ->
+            worker
+                .env()
+                .loop()
+                .post(() -> {
+                  if (!failed) {
+                    next.accept(result);
+                  }
+                }),
+        error -> {
+          if (!failed) {
+            failed = true;
+            reply.failed(error);
+          }
+        });
+  }
+}

@@ -1,0 +1,22 @@
+package io.concordkv.backup.journal;
+
+import java.util.List;
+
+/// Stores copies of shards for one job. After a failed call, the job begins again with [#open].
+///
+/// Appends to different shards may overlap with each other, and with one other call.
+public interface JournalSink {
+  /// Ends earlier jobs, and returns the last committed cut. The job continues behind it: the sink
+  /// may have discarded later items.
+  void open(Completion<ShardPositions> reply);
+
+  /// Announces a catalog, before any item of its new shards. A missing shard stays until its drop
+  /// is in a committed cut.
+  void catalog(ClusterCatalog catalog, Completion<Boolean> reply);
+
+  /// Adds the next items of a shard. A drop may be that of a shard that no catalog had.
+  void append(long shard, List<JournalItem> items, Completion<Boolean> reply);
+
+  /// Makes a cut of completely appended items durable. Cuts only grow.
+  void commit(ShardPositions cut, Completion<Boolean> reply);
+}

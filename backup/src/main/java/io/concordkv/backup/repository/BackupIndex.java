@@ -1,0 +1,66 @@
+package io.concordkv.backup.repository;
+
+import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
+import java.util.List;
+
+/// One commit of a backup.
+///
+/// @param millis the time of the commit. It never decreases within a backup
+/// @param catalogs those since the previous index, oldest first
+/// @param data the objects since the previous index. They may have items beyond the cut
+/// @param totalBytes the stored size of the data of this and all earlier indexes
+/// @param gaps those of this and all earlier indexes
+/// @param skipped the keyspaces that the backup leaves out
+public record BackupIndex(
+    long millis,
+    ShardPositions cut,
+    List<ClusterCatalog> catalogs,
+    List<Data> data,
+    long totalBytes,
+    List<Gap> gaps,
+    List<String> skipped) {
+  /// An object with items.
+  ///
+  /// @param digest the SHA-256 of the stored bytes
+  /// @param contentBytes the size before compression
+  /// @param firstMillis the earliest time of an item
+  /// @param last the position of the last item of each shard in it
+  public record Data(
+      String name, Bytes digest, long contentBytes, long firstMillis, ShardPositions last) {}
+
+  /// A period in which the changes of a shard are missing. A new base ends it.
+  public record Gap(long fromMillis, long toMillis) {}
+
+  Bytes encode() {
+    var out = new ByteWriter().varint(millis);
+    cut.write(out);
+    out.list(catalogs, (w, each) -> each.write(w));
+    out.list(
+        data,
+        (w, each) ->
+            each.last.write(
+                w.text(each.name)
+                    .bytes(each.digest)
+                    .varint(each.contentBytes)
+                    .varint(each.firstMillis)));
+    out.varint(totalBytes).list(gaps, (w, each) -> w.varint(each.fromMillis).varint(each.toMillis));
+    return out.list(skipped, ByteWriter::text).finish();
+  }
+
+  static BackupIndex read(ByteReader in) {
+    return new BackupIndex(
+        in.varint(),
+        ShardPositions.read(in),
+        in.list(ClusterCatalog::read),
+        in.list(r ->
+            new Data(
+                r.text(), r.bytes().detached(), r.varint(), r.varint(), ShardPositions.read(r))),
+        in.varint(),
+        in.list(r -> new Gap(r.varint(), r.varint())),
+        in.list(ByteReader::text));
+  }
+}

@@ -1,0 +1,199 @@
+package io.concordkv.backup.repository;
+
+import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.store.BackupException;
+import io.concordkv.backup.store.BlockSeal;
+import io.concordkv.backup.store.ObjectStore;
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.CorruptionError;
+import io.concordkv.base.crypt.EncryptionKeys;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// The backups of one cluster.
+public final class Repository {
+  /// The folder with the first index of each complete backup.
+  static final String COMPLETE = "backups";
+
+  /// The folder with a marker for each backup that may have objects.
+  static final String STARTED = "started";
+
+  private static final String HEADER = "REPOSITORY";
+  private static final Pattern ID = Pattern.compile("\\d{8}-\\d{6}-\\d{3}-[0-9a-f]{8}");
+  private static final DateTimeFormatter ID_TIME =
+      DateTimeFormatter.ofPattern("uuuuMMdd-HHmmss-SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  final ObjectStore store;
+  private final BlockSeal seal;
+  private final IntFunction<byte[]> entropy;
+
+  /// A backup with its first and its last index.
+  ///
+  /// @param indexes their number
+  public record Summary(String id, BackupIndex first, BackupIndex last, int indexes) {
+    /// The names of its keyspaces at the time of the first index.
+    public List<String> keyspaces() {
+      return first.catalogs().getLast().keyspaces().stream()
+          .map(ClusterCatalog.Keyspace::name)
+          .toList();
+    }
+  }
+
+  /// @param keys null: the repository is not encrypted
+  public Repository(ObjectStore store, @Nullable EncryptionKeys keys, IntFunction<byte[]> entropy) {
+    this.store = store;
+    this.entropy = entropy;
+    seal = new BlockSeal(keys, entropy);
+  }
+
+  public String location() {
+    return store.location();
+  }
+
+  public boolean isEncrypted() {
+    return seal.encrypts();
+  }
+
+  /// Creates the repository if there is none. Refuses that of another cluster.
+  public void claim(long cluster) {
+    if (store.get(HEADER, 0, 1) == null) {
+      var backups = ids(COMPLETE);
+      if (!backups.isEmpty()) {
+        requireOwner(first(backups.getLast()).catalogs().getLast().clusterId(), cluster);
+      }
+      var _ = write(HEADER, new ByteWriter().u64(cluster).finish());
+    }
+    requireOwner(decode(HEADER, stored(HEADER), ByteReader::u64), cluster);
+  }
+
+  private void requireOwner(long owner, long cluster) {
+    if (owner != cluster) {
+      throw BackupException.refused(
+          "%s has the backups of the cluster %x, but this is the cluster %x. Use another directory or prefix"
+              .formatted(location(), owner, cluster));
+    }
+  }
+
+  /// The ids of the complete backups, oldest first. Fails if the place has no repository.
+  public List<String> backups() {
+    var ids = ids(COMPLETE);
+    if (ids.isEmpty() && store.get(HEADER, 0, 1) == null) {
+      throw BackupException.refused(
+          "there is no backup repository at "
+              + location()
+              + ". Check the path; `concord backup save` creates one");
+    }
+    return ids;
+  }
+
+  /// The backup `id`, or all if it is empty. Fails if there is none.
+  public List<String> select(String id) {
+    var ids = backups().stream().filter(each -> id.isEmpty() || each.equals(id)).toList();
+    if (ids.isEmpty()) {
+      throw BackupException.refused(
+          id.isEmpty()
+              ? location() + " has no complete backup: a save is still running, or was interrupted"
+              : location() + " has no backup " + id + "; `concord backup list` prints the ids");
+    }
+    return ids;
+  }
+
+  public Summary summary(String id) {
+    var links = chain(id).whole(id).links();
+    var first = first(id);
+    return new Summary(
+        id, first, links.size() == 1 ? first : index(id, links.getLast()), links.size());
+  }
+
+  /// Empty if its first or last index is damaged, or any is missing.
+  public Optional<Summary> summaryIfIntact(String id) {
+    try {
+      return Optional.of(summary(id));
+    } catch (BackupException failed) {
+      if (failed.kind() != BackupException.Kind.DAMAGED) {
+        throw failed;
+      }
+      return Optional.empty();
+    }
+  }
+
+  /// The first index of a backup.
+  public BackupIndex first(String id) {
+    return index(id, IndexChain.Link.FIRST);
+  }
+
+  /// Reads an object, and checks it against its index.
+  public List<ShardItems> read(BackupIndex.Data data) {
+    var stored = stored(data.name());
+    if (!BlockSeal.digest(stored).equals(data.digest())) {
+      throw BackupException.damaged(data.name(), "its SHA-256 differs from that in its index");
+    }
+    return decode(data.name(), stored, ShardItems::readAll);
+  }
+
+  List<String> ids(String folder) {
+    return store.list(folder).stream()
+        .map(name -> name.substring(folder.length() + 1))
+        .filter(ID.asMatchPredicate())
+        .toList();
+  }
+
+  /// The beginning of the ids of backups that start at this time. Ids sort by time.
+  static String idAt(long millis) {
+    return ID_TIME.format(Instant.ofEpochMilli(millis));
+  }
+
+  String randomName() {
+    return HexFormat.of().formatHex(entropy.apply(4));
+  }
+
+  IndexChain chain(String id) {
+    return IndexChain.of(store.list(id));
+  }
+
+  BackupIndex index(String id, IndexChain.Link link) {
+    return decode(link.name(id), stored(link.name(id)), BackupIndex::read);
+  }
+
+  /// Returns the stored bytes.
+  Bytes write(String name, Bytes content) {
+    var stored = seal.seal(name, content);
+    store.put(name, stored);
+    return stored;
+  }
+
+  /// The objects of a backup without a first index, in the order of their deletion.
+  List<String> remains(String id) {
+    var names = new ArrayList<>(store.list(id));
+    names.addAll(List.of(id, STARTED + "/" + id));
+    return names;
+  }
+
+  private Bytes stored(String name) {
+    var stored = store.get(name, 0, BlockSeal.MAX_BYTES);
+    if (stored == null) {
+      throw BackupException.missing(name);
+    }
+    return stored;
+  }
+
+  private <T> T decode(String name, Bytes stored, Function<ByteReader, T> decoder) {
+    try {
+      return decoder.apply(new ByteReader(seal.open(name, stored)));
+    } catch (CorruptionError malformed) {
+      throw BackupException.damaged(name, String.valueOf(malformed.getMessage()));
+    }
+  }
+}

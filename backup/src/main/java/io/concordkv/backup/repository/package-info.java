@@ -1,0 +1,11 @@
+/// Backups in an object store. The format is docs/formats/repository.md.
+///
+/// A backup is a chain of indexes. The first one completes the bases of all shards, and each later
+/// one adds changes. Objects never change, an index is written after its data, and backups share no
+/// object. So a repository needs no lock.
+///
+/// All methods block and fail with a `BackupException`. One thread at a time uses a repository.
+@NullMarked
+package io.concordkv.backup.repository;
+
+import org.jspecify.annotations.NullMarked;

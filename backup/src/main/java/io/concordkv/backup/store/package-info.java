@@ -1,0 +1,5 @@
+/// The places that hold backups, and the compressed and encrypted form of their content.
+@NullMarked
+package io.concordkv.backup.store;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,142 @@
+package io.concordkv.cli.repository;
+
+import io.concordkv.backup.store.BackupException;
+import io.concordkv.backup.store.ObjectStore;
+import io.concordkv.base.Bytes;
+import java.io.ByteArrayInputStream;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.utils.Md5Utils;
+
+/// Objects below a prefix of an S3 bucket.
+final class S3Store implements ObjectStore {
+  private static final int RANGE_NOT_SATISFIABLE = 416;
+
+  private final S3Client client;
+  private final String bucket;
+  private final String prefix;
+  private final String location;
+
+  private S3Store(S3Client client, TargetUrl.Bucket url) {
+    this.client = client;
+    bucket = url.name();
+    prefix = url.prefix();
+    location = url.location();
+  }
+
+  static ObjectStore open(TargetUrl.Bucket url, Map<String, String> environment) {
+    try {
+      return new S3Store(new S3Settings(url.options(), environment).client(), url);
+    } catch (SdkException | IllegalArgumentException | IllegalStateException invalid) {
+      throw BackupException.refused(
+          "the endpoint, region or profile for S3 is invalid: " + invalid.getMessage());
+    }
+  }
+
+  @Override
+  public void put(String name, Bytes content) {
+    var bytes = content.toArray();
+    var body =
+        RequestBody.fromContentProvider(
+            () -> new ByteArrayInputStream(bytes), bytes.length, "application/octet-stream");
+    // The server checks this digest, and buckets with Object Lock require it.
+    var md5 = Md5Utils.md5AsBase64(bytes);
+    var _ =
+        call(() ->
+            client.putObject(put -> put.bucket(bucket).key(prefix + name).contentMD5(md5), body));
+  }
+
+  @Override
+  public @Nullable Bytes get(String name, long offset, int length) {
+    return call(() -> range(name, "bytes=" + offset + "-" + (offset + length - 1))).orElse(null);
+  }
+
+  private Optional<Bytes> range(String name, String range) {
+    try {
+      return Optional.of(
+          Bytes.wrap(
+              client
+                  .getObjectAsBytes(get -> get.bucket(bucket).key(prefix + name).range(range))
+                  .asByteArrayUnsafe()));
+    } catch (S3Exception refused) {
+      if (refused.statusCode() == RANGE_NOT_SATISFIABLE) {
+        return Optional.of(Bytes.EMPTY);
+      } else if (code(refused).equals("NoSuchKey")) {
+        return Optional.empty();
+      }
+      throw refused;
+    }
+  }
+
+  @Override
+  public List<String> list(String folder) {
+    return call(() ->
+        client
+            .listObjectsV2Paginator(list -> list.bucket(bucket).prefix(prefix + folder + "/"))
+            .contents()
+            .stream()
+            .map(object -> object.key().substring(prefix.length()))
+            .sorted()
+            .toList());
+  }
+
+  @Override
+  public void delete(String name) {
+    var _ = call(() -> client.deleteObject(delete -> delete.bucket(bucket).key(prefix + name)));
+  }
+
+  @Override
+  public String location() {
+    return location;
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+
+  private <T> T call(Supplier<T> request) {
+    try {
+      return request.get();
+    } catch (S3Exception refused) {
+      throw failure(
+          "answers %d %s. %s".formatted(refused.statusCode(), code(refused), advice(refused)));
+    } catch (RuntimeException failed) {
+      // The SDK also reports bad endpoints and profiles with the exceptions of the JDK.
+      throw failure(
+          "is unreachable: "
+              + failed.getMessage()
+              + ". Check the endpoint, the network and the credentials");
+    }
+  }
+
+  private static String advice(S3Exception refused) {
+    if (code(refused).contains("Quota") || refused.statusCode() == 507) {
+      return "It is full, and its earlier backups are intact. Make room, for example with `concord backup prune`";
+    }
+    return switch (refused.statusCode()) {
+      case 301, 307, 400 -> "Check the region of the bucket, and name it with ?region=NAME";
+      case 401, 403 -> "Check the credentials, and that they may list, get, put and delete objects";
+      case 404 -> "Create the bucket, or correct its name";
+      default -> "Check the server, and try again";
+    };
+  }
+
+  private static String code(S3Exception refused) {
+    var details = refused.awsErrorDetails();
+    return details == null ? "" : Objects.requireNonNullElse(details.errorCode(), "");
+  }
+
+  private BackupException failure(String text) {
+    return new BackupException(
+        BackupException.Kind.TARGET, "the target " + location() + " " + text);
+  }
+}

@@ -1,0 +1,5 @@
+/// The addresses of backup repositories, and the client for S3.
+@NullMarked
+package io.concordkv.cli.repository;
+
+import org.jspecify.annotations.NullMarked;
