@@ -238,6 +238,10 @@ public enum ErrorCode {
       Kind.INVALID_ARGUMENT,
       "concordkv: a comparison over several shards can only require that no key of a range exists,"
           + " or that all keys are older: compare single keys"),
+  BAD_DECLARATION(Kind.INVALID_ARGUMENT, "concordkv: the declaration is refused"),
+  INDEX_NOT_FOUND(Kind.NOT_FOUND, "concordkv: the index does not exist"),
+  INDEX_NOT_READY(Kind.UNAVAILABLE, "concordkv: the index is not ready"),
+  BAD_QUERY(Kind.INVALID_ARGUMENT, "concordkv: the query is refused"),
   TOO_MANY_INTENTS(
       Kind.RESOURCE_EXHAUSTED,
       "concordkv: the keyspace has 100,000 unfinished transactions, or 64 MiB of their writes,"

@@ -20,7 +20,11 @@ public enum MemoryUse {
   /// Watches and other streams, with their unsent events.
   WATCHES("watches", 4, 30),
   /// Connections of clients.
-  CONNECTIONS("connections", 2, 15);
+  CONNECTIONS("connections", 2, 15),
+  /// Open indexes with their buffers. Like queries, they only borrow: many members have none.
+  INDEXES("indexes", 0, 15),
+  /// Hits and groups of running queries.
+  QUERIES("queries", 0, 25);
 
   private final String label;
   private final int guaranteedPercent;

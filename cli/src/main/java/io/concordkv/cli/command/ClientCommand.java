@@ -49,6 +49,11 @@ public abstract class ClientCommand implements Callable<Integer> {
     return options().format(session().environment());
   }
 
+  /// Whether `-w csv` is given. Only commands with rows have it; [#format] refuses it.
+  protected boolean wantsCsv() {
+    return options().wantsCsv(session().environment());
+  }
+
   protected ResultOutput out() {
     return session().out();
   }

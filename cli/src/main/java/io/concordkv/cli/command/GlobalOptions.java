@@ -116,6 +116,10 @@ public final class GlobalOptions {
         first(environment, writeOut, "WRITE_OUT", OutputFormat.SIMPLE.text()));
   }
 
+  boolean wantsCsv(Map<String, String> environment) {
+    return "csv".equalsIgnoreCase(first(environment, writeOut, "WRITE_OUT", ""));
+  }
+
   public boolean hex() {
     return hex;
   }

@@ -61,6 +61,8 @@ public final class ShardMap {
     boolean deleted = row.value().isEmpty();
     return switch (ShardMapFormat.key(row.key())) {
       case RowKey.OfHead() -> deleted ? "head" : ShardMapFormat.head(row.value()).toString();
+      case RowKey.OfDeclaration key ->
+          deleted ? key.toString() : Declaration.read(key, row.value()).toString();
       case RowKey.OfKeyspace(var id) ->
           deleted ? "keyspace " + id : ShardMapFormat.keyspace(id, row.value()).toString();
       case RowKey.OfShard(var id) ->
@@ -93,6 +95,11 @@ public final class ShardMap {
   /// Whether a keyspace is closed or ranked. Releases before feature level 7 cannot read its row.
   public boolean hasClosedOrRankedKeyspaces() {
     return index.hasClosedKeyspaces() || index.hasRankedKeyspaces();
+  }
+
+  /// The indexes and other declarations of the keyspaces.
+  public Declarations declarations() {
+    return new Declarations(this, index.declarations);
   }
 
   /// All keyspaces, in order of id.
@@ -274,13 +281,14 @@ public final class ShardMap {
     return update(ShardMapFormat.row(node));
   }
 
-  /// Deletes a keyspace and its shards.
+  /// Deletes a keyspace with its shards and declarations.
   public ShardMapUpdate drop(KeyspaceDescriptor keyspace) {
     if (keyspace.id() == KeyspaceDescriptor.DEFAULT.id()) {
       throw new ConcordException(ErrorCode.DEFAULT_KEYSPACE);
     }
     var rows = new ArrayList<Row>();
     rows.add(new Row(ShardMapFormat.keyspaceKey(keyspace.id()), Bytes.EMPTY));
+    declarations().of(keyspace.id()).forEach(each -> rows.add(each.deletion()));
     for (var shard : shardsOf(keyspace.id())) {
       rows.add(new Row(ShardMapFormat.shardKey(shard.id()), Bytes.EMPTY));
     }
@@ -318,6 +326,12 @@ public final class ShardMap {
     boolean deletes = value.isEmpty();
     return switch (key) {
       case RowKey.OfHead() -> ErrorCode.BAD_SHARD_MAP;
+      case RowKey.OfDeclaration declared -> {
+        if (!deletes) {
+          var _ = Declaration.read(declared, value);
+        }
+        yield null;
+      }
       case RowKey.OfKeyspace(var id) -> {
         if (!index.keyspaces.containsKey(id)
             && (deletes || !isNext(id, head.nextKeyspace(), rows))) {
@@ -394,6 +408,10 @@ public final class ShardMap {
       boolean deleted = row.value().isEmpty();
       switch (ShardMapFormat.key(row.key())) {
         case RowKey.OfHead() -> next = ShardMapFormat.head(row.value());
+        case RowKey.OfDeclaration key ->
+            nextIndex.declarations.compute(
+                row.key().detached(),
+                (_, _) -> deleted ? null : Declaration.read(key, row.value()));
         case RowKey.OfKeyspace(var id) -> {
           keyspaceId = Math.max(keyspaceId, id + 1);
           if (deleted) {

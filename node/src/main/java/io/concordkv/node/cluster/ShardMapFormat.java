@@ -18,6 +18,7 @@ final class ShardMapFormat {
   private static final int KEYSPACE = 1;
   private static final int SHARD = 2;
   private static final int NODE = 3;
+  private static final int DECLARATION = 4;
 
   private static final int TRANSACTIONS = 1;
   private static final int CLOSING = 2;
@@ -50,6 +51,8 @@ final class ShardMapFormat {
 
     record OfShard(long id) implements RowKey {}
 
+    record OfDeclaration(int keyspace, Declaration.Kind kind, String name) implements RowKey {}
+
     record OfNode(long id) implements RowKey {}
   }
 
@@ -68,6 +71,8 @@ final class ShardMapFormat {
           case HEAD -> new RowKey.OfHead();
           case KEYSPACE -> new RowKey.OfKeyspace(in.u32());
           case SHARD -> new RowKey.OfShard(in.u64());
+          case DECLARATION ->
+              new RowKey.OfDeclaration(in.u32(), Declaration.Kind.of(in.u8()), in.text());
           case NODE -> new RowKey.OfNode(in.u64());
           default -> throw new CorruptionError("the shard map has a row of kind " + kind);
         };
@@ -81,6 +86,18 @@ final class ShardMapFormat {
 
   static Bytes shardKey(long id) {
     return key(SHARD).u64(id).finish();
+  }
+
+  static Bytes declarationPrefix(int keyspace) {
+    return key(DECLARATION).u32(keyspace).finish();
+  }
+
+  static Bytes declarationKey(int keyspace, Declaration.Kind kind, String name) {
+    return key(DECLARATION).u32(keyspace).u8(kind.number()).text(name).finish();
+  }
+
+  static boolean isOfDeclaration(Row row) {
+    return row.key().startsWith(key(DECLARATION).finish());
   }
 
   static Bytes nodeKey(long id) {

@@ -1,5 +1,6 @@
 package io.concordkv.node.cluster;
 
+import io.concordkv.base.Bytes;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -15,6 +16,9 @@ final class ShardMapIndex {
   final TreeMap<Long, ShardDescriptor> shards;
   final TreeMap<Long, NodeDescriptor> nodes;
   final TreeMap<String, KeyspaceDescriptor> byName;
+
+  /// By the key of the row.
+  final TreeMap<Bytes, Declaration> declarations = new TreeMap<>();
 
   /// The lists are never changed, because older copies of the map share them.
   final TreeMap<Integer, List<ShardDescriptor>> byKeyspace;
@@ -49,6 +53,7 @@ final class ShardMapIndex {
     shards = new TreeMap<>(other.shards);
     nodes = new TreeMap<>(other.nodes);
     byName = new TreeMap<>(other.byName);
+    declarations.putAll(other.declarations);
     byKeyspace = new TreeMap<>(other.byKeyspace);
     transactional = other.transactional;
     sharded = other.sharded;

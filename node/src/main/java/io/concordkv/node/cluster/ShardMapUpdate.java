@@ -17,6 +17,11 @@ public record ShardMapUpdate(long ifVersion, List<Row> rows) {
     rows = List.copyOf(rows);
   }
 
+  /// Whether a row is that of a [Declaration].
+  public boolean hasDeclaration() {
+    return rows.stream().anyMatch(ShardMapFormat::isOfDeclaration);
+  }
+
   /// Whether a row is that of a [closed][KeyspaceSettings#closed] or a ranked keyspace.
   public boolean hasClosedOrRankedKeyspace() {
     return rows.stream().anyMatch(ShardMapFormat::isOfClosedOrRankedKeyspace);

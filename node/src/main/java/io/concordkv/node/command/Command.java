@@ -84,6 +84,9 @@ public sealed interface Command {
   record UpdateShardMap(ShardMapUpdate update) implements TableChange {
     @Override
     public CommandKind kind() {
+      if (update.hasDeclaration()) {
+        return CommandKind.DECLARING_SHARD_MAP;
+      }
       return update.hasClosedOrRankedKeyspace()
           ? CommandKind.CLOSED_SHARD_MAP
           : CommandKind.UPDATE_SHARD_MAP;

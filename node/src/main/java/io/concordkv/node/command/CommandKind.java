@@ -35,7 +35,9 @@ public enum CommandKind {
 
   /// As [#UPDATE_SHARD_MAP], with a closed or a ranked keyspace. An older release must stop at this
   /// command: it would refuse the row, and go on with another map than that of the other members.
-  CLOSED_SHARD_MAP(21, ClusterFeature.CLOSED_KEYSPACES);
+  CLOSED_SHARD_MAP(21, ClusterFeature.CLOSED_KEYSPACES),
+  /// As [#CLOSED_SHARD_MAP], with the row of a declaration.
+  DECLARING_SHARD_MAP(42, ClusterFeature.DECLARATIONS);
 
   private static final @Nullable CommandKind[] BY_NUMBER = new CommandKind[256];
 
@@ -104,7 +106,7 @@ public enum CommandKind {
       case SET_FLUSH_POINT -> new Command.SetFlushPoint();
       case PURGE -> new Command.Purge(purgeStep(in));
       case NOTICE -> notice(in);
-      case UPDATE_SHARD_MAP, CLOSED_SHARD_MAP ->
+      case UPDATE_SHARD_MAP, CLOSED_SHARD_MAP, DECLARING_SHARD_MAP ->
           new Command.UpdateShardMap(
               new ShardMapUpdate(
                   in.varint(),

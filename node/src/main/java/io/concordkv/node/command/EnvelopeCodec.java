@@ -106,7 +106,9 @@ public final class EnvelopeCodec {
   /// The change of the shard map in a command; null for other commands, which are not decoded.
   public static @Nullable ShardMapUpdate shardMapUpdate(Bytes encoded) {
     var kind = CommandKind.of(atKind(encoded).u8());
-    return (kind == CommandKind.UPDATE_SHARD_MAP || kind == CommandKind.CLOSED_SHARD_MAP)
+    return (kind == CommandKind.UPDATE_SHARD_MAP
+                || kind == CommandKind.CLOSED_SHARD_MAP
+                || kind == CommandKind.DECLARING_SHARD_MAP)
             && decode(encoded).command() instanceof Command.UpdateShardMap(var update)
         ? update
         : null;

@@ -215,7 +215,9 @@ public final class KeyspaceChanges {
               next.hasShardedKeyspaces()
                   ? () -> levels.await(ClusterFeature.SHARDING, task, reply::failed)
                   : task;
-          if (next.hasClosedOrRankedKeyspaces()) {
+          if (!next.declarations().isEmpty()) {
+            levels.await(ClusterFeature.DECLARATIONS, task, reply::failed);
+          } else if (next.hasClosedOrRankedKeyspaces()) {
             levels.await(ClusterFeature.CLOSED_KEYSPACES, task, reply::failed);
           } else if (next.hasTransactions()) {
             levels.await(ClusterFeature.TRANSACTIONS, last, reply::failed);

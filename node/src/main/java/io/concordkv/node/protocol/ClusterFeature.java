@@ -29,7 +29,9 @@ public enum ClusterFeature {
 
   /// Closed keyspaces, the reset of their root, and ranked keyspaces. An older release cannot read
   /// their rows.
-  CLOSED_KEYSPACES(7);
+  CLOSED_KEYSPACES(7),
+  /// Declarations of indexes, time series and validators. An older release cannot read their rows.
+  DECLARATIONS(10);
 
   /// The newest feature that this release knows.
   public static final ClusterFeature NEWEST = values()[values().length - 1];

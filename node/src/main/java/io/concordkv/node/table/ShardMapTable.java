@@ -2,6 +2,8 @@ package io.concordkv.node.table;
 
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.auth.Principal;
+import io.concordkv.node.cluster.Declaration;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
 import io.concordkv.node.command.Command;
@@ -23,7 +25,9 @@ public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardM
 
   @Override
   public ClusterFeature feature() {
-    if (current.hasClosedOrRankedKeyspaces()) {
+    if (uses(ClusterFeature.DECLARATIONS)) {
+      return ClusterFeature.DECLARATIONS;
+    } else if (current.hasClosedOrRankedKeyspaces()) {
       return ClusterFeature.CLOSED_KEYSPACES;
     } else if (current.hasTransactions()) {
       return ClusterFeature.TRANSACTIONS;
@@ -38,6 +42,7 @@ public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardM
       case TRANSACTIONS -> current.hasTransactions();
       case SHARDING -> current.hasShardedKeyspaces();
       case CLOSED_KEYSPACES -> current.hasClosedOrRankedKeyspaces();
+      case DECLARATIONS -> !current.declarations().isEmpty();
       default -> false;
     };
   }
@@ -46,7 +51,12 @@ public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardM
   public void reset(WriteBatch batch) {
     // The new cluster has no other shard than this one.
     batch.deleteRange(ShardKeys.SHARD_MAP);
-    current = ShardMap.EMPTY;
+    var kept =
+        current.declarations().of(KeyspaceDescriptor.DEFAULT.id()).stream()
+            .map(Declaration::row)
+            .toList();
+    kept.forEach(row -> batch.put(row.key(), row.value()));
+    current = kept.isEmpty() ? ShardMap.EMPTY : ShardMap.of(kept);
   }
 
   @Override
