@@ -27,6 +27,11 @@ public abstract class Caller {
     return NONE;
   }
 
+  /// The age of the oldest acknowledged write that a read may miss; 0: it misses none.
+  public long maxStalenessNanos() {
+    return 0;
+  }
+
   /// Reports a delay of the latest request, before its answer. A fast write reports none.
   public void delayed(RequestDelay step, long nanos) {}
 

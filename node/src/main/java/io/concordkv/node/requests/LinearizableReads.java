@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Linearizable reads: they see all writes acknowledged before them (ReadIndex, Ongaro 2014,
 /// section 6.4). Without a leader, a read is retried until its timeout.
+///
+/// Each confirmed read proves that this replica has all writes acknowledged before the read began.
+/// [#awaitWithin] serves later reads from that proof, by the monotonic clock of this node alone.
 public final class LinearizableReads implements ShardComponent {
   /// As in etcd, which then asks the leader again.
   private static final long SLOW_NANOS = 500_000_000;
@@ -32,6 +35,12 @@ public final class LinearizableReads implements ShardComponent {
   private int open;
 
   private boolean closed;
+
+  /// The start of the newest confirmed read; valid if `confirmed`.
+  private long confirmedNanos;
+
+  private boolean confirmed;
+  private boolean refreshing;
 
   /// A read without an answer. The replica keeps it until its own quorum round ends, so a cancelled
   /// read releases its content.
@@ -113,6 +122,38 @@ public final class LinearizableReads implements ShardComponent {
     }
   }
 
+  /// Runs `read` once everything acknowledged more than `stalenessNanos` ago is applied here, or
+  /// fails `request`. Regular calls never wait for another member while a quorum is reachable.
+  public void awaitWithin(long stalenessNanos, Reply<?> request, Runnable read) {
+    if (stalenessNanos <= 0 || !confirmed || closed) {
+      await(request, read);
+      return;
+    }
+    long now = clock.nanos();
+    long ageNanos = now - confirmedNanos;
+    if (ageNanos >= stalenessNanos) {
+      await(request, read);
+      return;
+    }
+    if (ageNanos >= stalenessNanos / 2 && !refreshing) {
+      refreshing = true;
+      replica.readIndex(index -> {
+        refreshing = false;
+        if (index != 0) {
+          confirm(now);
+        }
+      });
+    }
+    read.run();
+  }
+
+  private void confirm(long askedNanos) {
+    if (!confirmed || askedNanos - confirmedNanos > 0) {
+      confirmed = true;
+      confirmedNanos = askedNanos;
+    }
+  }
+
   public int size() {
     return open;
   }
@@ -122,6 +163,7 @@ public final class LinearizableReads implements ShardComponent {
       if (closed) {
         waiting.end(ErrorCode.STOPPED);
       } else if (index != 0) {
+        confirm(waiting.startNanos);
         waiting.end(null);
       } else if (!waiting.ended()) {
         again.add(waiting);

@@ -20,7 +20,7 @@ public final class ReadAdmission {
   }
 
   /// Runs `read` at once if it is serializable, otherwise as soon as it is linearizable. Fails
-  /// `reply` if this member has no data.
+  /// `reply` if this member has no data. The caller may accept a bounded staleness.
   public void admit(boolean serializable, Reply<?> reply, Runnable read) {
     if (replica.lacksState()) {
       reply.failed(new ConcordException(ErrorCode.UNHEALTHY));
@@ -29,7 +29,7 @@ public final class ReadAdmission {
     } else if (serializable) {
       read.run();
     } else {
-      linearizable.await(reply, read);
+      linearizable.awaitWithin(reply.caller().maxStalenessNanos(), reply, read);
     }
   }
 }

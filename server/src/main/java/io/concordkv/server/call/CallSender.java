@@ -4,6 +4,7 @@ import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.server.clients.ClientConnection;
+import io.concordkv.server.wire.StalenessHeader;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 
@@ -16,6 +17,7 @@ public final class CallSender extends Caller {
     this.call = call;
     this.headers = headers;
     AuditedCalls.name(call, this);
+    StalenessHeader.restrict(call, headers);
   }
 
   @Override

@@ -16,6 +16,7 @@ import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.spec.MethodTrait;
 import io.concordkv.server.wire.ErrorStatuses;
+import io.concordkv.server.wire.StalenessHeader;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -41,6 +42,8 @@ public final class UnaryCall<A> extends Caller {
   /// Set by [#fault]. Steps that the handler has begun may still try to complete the call.
   private volatile boolean faulted;
 
+  private long maxStalenessNanos;
+
   UnaryCall(
       ServerCall<?, A> call,
       Metadata headers,
@@ -55,6 +58,7 @@ public final class UnaryCall<A> extends Caller {
     this.requestBytes = requestBytes;
     this.end = end;
     AuditedCalls.name(call, this);
+    StalenessHeader.restrict(call, headers);
   }
 
   /// The metadata that the client sent, such as its token.
@@ -95,6 +99,16 @@ public final class UnaryCall<A> extends Caller {
   @Override
   public void delayed(RequestDelay step, long nanos) {
     measured.delayed(step, nanos);
+  }
+
+  /// Applies the [StalenessHeader] to the reads that the handler starts afterwards.
+  public void acceptStaleness() {
+    maxStalenessNanos = StalenessHeader.nanos(headers);
+  }
+
+  @Override
+  public long maxStalenessNanos() {
+    return maxStalenessNanos;
   }
 
   /// Whether the client has ended the call, or its deadline has passed.

@@ -54,6 +54,7 @@ final class KvService {
 
   private void range(RangeRequest request, UnaryCall<RangeResponse> call) {
     RequestChecks.check(request);
+    call.acceptStaleness();
     store.range(
         KvRequests.range(request),
         request.getSerializable(),
