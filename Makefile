@@ -27,7 +27,7 @@ TIMES ?=
 DRAWS ?=
 MODULE ?=
 jar := cli/target/concord.jar
-sources := pom.xml $(wildcard */pom.xml) $(shell find */src/main console/src/build -type f 2>/dev/null)
+sources := pom.xml $(wildcard */pom.xml plugins/*/pom.xml) $(shell find */src/main plugins/*/src/main console/src/build -type f 2>/dev/null)
 
 # Maven with a suitable JDK, or one clear message if there is none.
 maven = JAVA_HOME=$$(bin/find-jdk) && MAVEN_OPTS="$${MAVEN_OPTS--XX:+UseSerialGC}" && export JAVA_HOME MAVEN_OPTS && \
@@ -73,8 +73,8 @@ dist: $(jar) ## pack the programs into target/concordkv-VERSION.tar.gz, which ru
 deb: $(jar) ## make a Debian package with a systemd service
 	@packaging/deb.sh
 
-install: ## install the Java client and the embedded store in the local Maven repository, with sources and Javadoc
-	@$(maven) -q -Pdocumented -Dmaven.test.skip=true -pl client,embedded -am install
+install: ## install the Java modules in the local Maven repository, with sources and Javadoc
+	@$(maven) -q -Pdocumented -Dmaven.test.skip=true -pl client,embedded,junit -am install
 
 deps: ## download all dependencies
 	@$(maven) -q dependency:go-offline -DexcludeGroupIds=io.concordkv
@@ -86,7 +86,7 @@ format: ## format the code
 	@$(maven) -q spotless:apply
 
 clean: ## delete all build results
-	rm -rf target */target
+	rm -rf target */target plugins/*/target
 
 ##@ Run
 

@@ -19,6 +19,8 @@
     <module>base</module>
     <module>testkit</module>
     <module>tls</module>
+    <module>plugin</module>
+    <module>plugins</module>
     <module>raft</module>
     <module>storage</module>
     <module>embedded</module>
@@ -34,6 +36,7 @@
     <module>client</module>
     <module>sim</module>
     <module>cli</module>
+    <module>junit</module>
     <module>bench</module>
     <module>stress</module>
   </modules>
@@ -84,6 +87,7 @@
       <dependency><groupId>io.concordkv</groupId><artifactId>base</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>testkit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>tls</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.concordkv</groupId><artifactId>plugin</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>raft</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>storage</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>embedded</artifactId><version>${project.version}</version></dependency>
@@ -116,6 +120,7 @@
       <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-nop</artifactId><version>${slf4j.version}</version></dependency>
       <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><version>${logback.version}</version></dependency>
       <dependency><groupId>at.favre.lib</groupId><artifactId>bcrypt</artifactId><version>${bcrypt.version}</version></dependency>
+      <dependency><groupId>com.unboundid</groupId><artifactId>unboundid-ldapsdk</artifactId><version>7.0.6</version></dependency>
       <dependency><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId><version>${jose.version}</version></dependency>
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcprov-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
       <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>

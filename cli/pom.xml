@@ -24,6 +24,7 @@
     <dependency><groupId>io.concordkv</groupId><artifactId>storage</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>embedded</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>tls</artifactId></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>plugin</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>transport</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>proto</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>mvcc</artifactId></dependency>
@@ -57,6 +58,10 @@
     <dependency><groupId>io.concordkv</groupId><artifactId>sim</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.etcd</groupId><artifactId>jetcd-core</artifactId><scope>test</scope></dependency>
+    <!-- The tests load the folders of the shipped plugins, so these are built first. -->
+    <dependency><groupId>io.concordkv</groupId><artifactId>json-schema</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>ldap</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>oidc</artifactId><version>${project.version}</version><scope>test</scope></dependency>
   </dependencies>
 
   <build>

@@ -16,6 +16,7 @@ WORKDIR /opt/concordkv
 COPY LICENSE concord.jar ./
 COPY licences licences
 COPY lib lib
+COPY plugins plugins
 COPY bin bin
 # Fits the jars and the JDK of this image only.
 RUN bin/start-up-cache

@@ -23,7 +23,7 @@ documents=$package/usr/share/doc/concordkv
 mkdir -p "$package/DEBIAN" "$program" "$documents" "$package/usr/bin" "$package/usr/share/man/man1" \
   "$package/usr/lib/systemd/system" "$package/usr/share/lintian/overrides" \
   "$package/etc/concordkv" "$package/etc/default"
-mv "$tree/bin" "$tree/lib" "$tree/concord.jar" "$tree/clients" "$tree/proto" "$program/"
+mv "$tree/bin" "$tree/lib" "$tree/plugins" "$tree/concord.jar" "$tree/clients" "$tree/proto" "$program/"
 ln -s ../share/concordkv/bin/concord "$package/usr/bin/concord"
 ln -s /etc/concordkv "$program/conf"
 ln -s /var/cache/concordkv/concord.aot "$program/concord.aot"

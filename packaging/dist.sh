@@ -27,6 +27,7 @@ cp $jar "$tree/"
 for library in $libraries; do
   cp "cli/target/$library" "$tree/lib/"
 done
+cp -R plugins/target/shipped "$tree/plugins"
 cp -R bin deploy "$tree/"
 cp LICENSE CHANGELOG.md packaging/README.md config.example.env "$tree/"
 mkdir "$tree/conf"
@@ -49,8 +50,7 @@ cp -R docs "$tree/"
   echo "| library | licence | text |"
   echo "|---|---|---|"
 } >"$tree/licences/README.md"
-for library in $libraries; do
-  file=${library#lib/}
+for file in $(find "$tree/lib" "$tree/plugins" -name '*.jar' | sed 's#.*/##' | LC_ALL=C sort -u); do
   found=
   case $file in *"-$version.jar") continue ;; esac # a module of this project
   while read -r pattern licence texts; do

@@ -18,6 +18,7 @@
     <dependency><groupId>io.concordkv</groupId><artifactId>node</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>proto</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>tls</artifactId></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>plugin</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty</artifactId></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-codec-http</artifactId></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport-classes-epoll</artifactId></dependency>

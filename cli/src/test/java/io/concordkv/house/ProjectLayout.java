@@ -28,6 +28,8 @@ record ProjectLayout(String root) {
     SEES.put("raft", List.of("base"));
     SEES.put("storage", List.of("base"));
     SEES.put("tls", List.of());
+    SEES.put("plugin", List.of());
+    SEES.put("plugins", List.of("plugin"));
     SEES.put("transport", List.of("base", "tls"));
     SEES.put("mvcc", List.of("base", "storage.engine"));
     SEES.put("replica", List.of("base", "raft", "storage", "transport"));
@@ -39,12 +41,13 @@ record ProjectLayout(String root) {
     SEES.put("proto", List.of());
     // Contains only the files of the web console.
     SEES.put("console", List.of());
-    SEES.put("server", List.of("node", "proto", "base", "mvcc", "txn", "backup", "tls"));
+    SEES.put("server", List.of("plugin", "node", "proto", "base", "mvcc", "txn", "backup", "tls"));
     SEES.put("client", List.of("proto", "tls"));
     SEES.put("embedded", List.of("base", "storage", "mvcc", "txn"));
     SEES.put(
         "cli",
         List.of(
+            "plugin",
             "server",
             "backup",
             "client",
@@ -78,6 +81,7 @@ record ProjectLayout(String root) {
     SEES.put(
         "bench",
         List.of("proto", "client", "base", "raft", "storage", "transport", "replica", "embedded"));
+    SEES.put("junit", List.of("client", "proto", "cli", "node"));
     // Contains only tests, each in the package that it tests.
     SEES.put("stress", List.of());
   }

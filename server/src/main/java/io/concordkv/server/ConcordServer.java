@@ -6,6 +6,7 @@ import io.concordkv.server.arrival.ArrivalMemory;
 import io.concordkv.server.arrival.ArrivingCalls;
 import io.concordkv.server.arrival.ConnectionGate;
 import io.concordkv.server.audit.AuditLog;
+import io.concordkv.server.auth.ExternalLogins;
 import io.concordkv.server.clients.OpenClients;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.health.StoreHealth;
@@ -254,6 +255,7 @@ public final class ConcordServer implements AutoCloseable {
   /// the calls that are still open. The event loop must still run, so that those calls learn of it.
   @Override
   public void close() {
+    config.auth().external().values().forEach(ExternalLogins::close);
     ports.shutdown();
     if (!await()) {
       ports.shutdownNow();

@@ -1,6 +1,7 @@
 package io.concordkv.server;
 
 import io.concordkv.base.Check;
+import io.concordkv.plugin.host.PluginDirectory;
 import io.concordkv.server.auth.AuthOptions;
 import io.concordkv.server.keyspace.KeyspaceRules;
 import io.concordkv.server.secure.ServerTls;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 /// @param keyspaces how calls select a keyspace
 /// @param slowCalls the calls that the log reports as slow
 /// @param settings all settings that the server was started with, for display
+/// @param plugins the plugins that validators may name
 public record ServerConfig(
     List<ListenAddress> listen,
     List<ListenAddress> http,
@@ -39,7 +41,8 @@ public record ServerConfig(
     HttpRules httpRules,
     KeyspaceRules keyspaces,
     SlowCallRules slowCalls,
-    List<SettingValue> settings) {
+    List<SettingValue> settings,
+    PluginDirectory plugins) {
   public ServerConfig {
     listen = List.copyOf(listen);
     http = List.copyOf(http);
@@ -49,6 +52,36 @@ public record ServerConfig(
             || Stream.concat(listen.stream(), http.stream()).allMatch(each -> !each.secure()),
         "a secure address needs a certificate");
     Check.that(electionTimeout.isPositive(), "the election timeout must be positive");
+  }
+
+  /// With the shipped plugins only.
+  public ServerConfig(
+      List<ListenAddress> listen,
+      List<ListenAddress> http,
+      RequestLimits limits,
+      ConnectionRules connections,
+      Duration electionTimeout,
+      Duration drain,
+      @Nullable ServerTls tls,
+      AuthOptions auth,
+      HttpRules httpRules,
+      KeyspaceRules keyspaces,
+      SlowCallRules slowCalls,
+      List<SettingValue> settings) {
+    this(
+        listen,
+        http,
+        limits,
+        connections,
+        electionTimeout,
+        drain,
+        tls,
+        auth,
+        httpRules,
+        keyspaces,
+        slowCalls,
+        settings,
+        PluginDirectory.of(""));
   }
 
   /// Returns a builder with the default values.
@@ -71,6 +104,7 @@ public record ServerConfig(
     copy.keyspaces = keyspaces;
     copy.slowCalls = slowCalls;
     copy.settings = settings;
+    copy.plugins = plugins;
     return copy;
   }
 
@@ -88,6 +122,7 @@ public record ServerConfig(
     private KeyspaceRules keyspaces = KeyspaceRules.DEFAULT;
     private SlowCallRules slowCalls = SlowCallRules.DEFAULT;
     private List<SettingValue> settings = List.of();
+    private PluginDirectory plugins = PluginDirectory.of("");
 
     private Builder() {}
 
@@ -151,6 +186,11 @@ public record ServerConfig(
       return this;
     }
 
+    public Builder plugins(PluginDirectory plugins) {
+      this.plugins = plugins;
+      return this;
+    }
+
     public ServerConfig build() {
       return new ServerConfig(
           listen,
@@ -164,7 +204,8 @@ public record ServerConfig(
           httpRules,
           keyspaces,
           slowCalls,
-          settings);
+          settings,
+          plugins);
     }
   }
 }

@@ -65,6 +65,9 @@ record ConfigFile(Map<String, String> values, List<String> unknown) {
     switch (key) {
       case "client-transport-security" -> security(path, key, node, "client-");
       case "peer-transport-security" -> security(path, key, node, "peer-");
+      case "authenticators" ->
+          values.put(
+              key, node instanceof MappingNode ? YamlFile.text(node) : text(path, key, node));
       case "socket-options" ->
           section(path, key, node)
               .forEach((name, value) -> values.put("socket-" + name, text(path, key, value)));

@@ -64,6 +64,8 @@ public enum ServerSetting {
       "tokens of users: simple, or jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m"),
   AUTH_TOKEN_TTL("300", "seconds after which the token of an idle user expires"),
   BCRYPT_COST("10", "work for the hash of a password: 4 to 31, each step doubles it"),
+  AUTHENTICATORS("", "logins by LDAP, OpenID Connect or other plugins, as a YAML map"),
+  PLUGIN_DIR("", "directory with a folder for each plugin, beside the shipped ones"),
   LOG_LEVEL("info", "debug, info, warn or error"),
   LOG_OUTPUTS("default", "stderr (the default), stdout or paths of files, separated by commas"),
   LOG_FORMAT("", "console or json (default: console; json for bin/etcd)"),
@@ -178,6 +180,7 @@ public enum ServerSetting {
     return this == DISCOVERY_USER
         || this == DISCOVERY_PASSWORD
         || this == DISCOVERY_TOKEN
+        || this == AUTHENTICATORS
         || this == ENCRYPTION_KEY_COMMAND;
   }
 

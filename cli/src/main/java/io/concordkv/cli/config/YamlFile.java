@@ -3,8 +3,11 @@ package io.concordkv.cli.config;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.lowlevel.Compose;
+import org.snakeyaml.engine.v2.api.lowlevel.Present;
+import org.snakeyaml.engine.v2.api.lowlevel.Serialize;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
@@ -31,8 +34,13 @@ public final class YamlFile {
 
   /// @throws ConfigException if the file is missing or is no YAML map
   public static Map<String, Node> read(String path) {
+    return parse(path, ConfigText.read(path));
+  }
+
+  /// As [#read], for a text from `path`.
+  public static Map<String, Node> parse(String path, String text) {
     var file = new YamlFile(path);
-    var root = file.compose(ConfigText.read(path));
+    var root = file.compose(text);
     if (root.isEmpty() || isNull(root.get())) {
       return Map.of();
     }
@@ -42,6 +50,25 @@ public final class YamlFile {
     var values = new LinkedHashMap<String, Node>();
     file.collect(map, values, 0);
     return values;
+  }
+
+  /// Returns the entries of an inner map.
+  ///
+  /// @param origin names the map in messages
+  public static Map<String, Node> entries(String origin, Node node) {
+    var values = new LinkedHashMap<String, Node>();
+    if (node instanceof MappingNode map) {
+      new YamlFile(origin).collect(map, values, 0);
+    } else if (!isNull(node)) {
+      throw new ConfigException(origin + " must have keys of its own");
+    }
+    return values;
+  }
+
+  /// Returns a node as YAML, for [#parse].
+  static String text(Node node) {
+    var format = DumpSettings.builder().build();
+    return new Present(format).emitToString(new Serialize(format).serializeOne(node).iterator());
   }
 
   /// Whether a node means no value: empty, `~` or `null`.

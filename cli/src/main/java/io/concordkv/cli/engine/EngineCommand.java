@@ -4,11 +4,13 @@ import io.concordkv.cli.command.CommandRunner;
 import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.plugin.PluginOption;
 import io.concordkv.storage.engine.Engines;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /// The parent of all commands about engines.
@@ -17,6 +19,25 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     description = "List storage engines and maintain embedded stores")
 public final class EngineCommand implements Runnable {
+  @Mixin private final PluginOption plugins = new PluginOption();
+
+  /// Loads the engines of plugins before `root` runs one of these commands.
+  public static void loadPlugins(CommandLine root, CommandSession session) {
+    var usual = root.getExecutionStrategy();
+    root.setExecutionStrategy(parsed -> {
+      for (var line : parsed.asCommandLineList()) {
+        if (line.getCommand() instanceof EngineCommand engine) {
+          try {
+            engine.plugins.registerEngines(session);
+          } catch (CommandFailure e) {
+            throw new CommandLine.ExecutionException(line, "cannot load plugins", e);
+          }
+        }
+      }
+      return usual.execute(parsed);
+    });
+  }
+
   @Override
   public void run() {
     throw new CommandFailure(
@@ -45,7 +66,7 @@ public final class EngineCommand implements Runnable {
   public static void forgetCluster(CommandLine line) {
     var spec = line.getCommandSpec();
     for (var option : List.copyOf(spec.options())) {
-      if (option.inherited()) {
+      if (option.inherited() && !option.longestName().equals("--plugin-dir")) {
         spec.remove(option);
       }
     }

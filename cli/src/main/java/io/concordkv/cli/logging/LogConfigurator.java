@@ -10,6 +10,7 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import io.concordkv.cli.options.LogOptions;
+import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
 /// Logs one line per event, at first to standard error from level INFO. The configuration is in
@@ -17,6 +18,12 @@ import org.slf4j.LoggerFactory;
 public final class LogConfigurator extends ContextAwareBase implements Configurator {
   @Override
   public ExecutionStatus configure(LoggerContext context) {
+    if (System.getProperty("concord.launcher") == null
+        && Stream.of("/logback-test.xml", "/logback.xml")
+            .anyMatch(file -> LogConfigurator.class.getResource(file) != null)) {
+      // Another program has this module on its class path, as for a server in its tests.
+      return ExecutionStatus.INVOKE_NEXT_IF_ANY;
+    }
     var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.INFO);
     root.addAppender(console(context, "System.err", text(context)));

@@ -4,6 +4,7 @@ import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.config.ServerSetting;
 import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.config.SettingDurations;
+import io.concordkv.plugin.host.PluginDirectory;
 import io.concordkv.server.auth.AuthOptions;
 import io.concordkv.server.auth.JwtTokens;
 import java.time.Duration;
@@ -19,11 +20,12 @@ final class AuthSettings {
 
   private AuthSettings() {}
 
-  static AuthOptions of(ServerSettings settings) {
+  static AuthOptions of(ServerSettings settings, PluginDirectory plugins) {
     return new AuthOptions(
         Math.toIntExact(settings.number(ServerSetting.BCRYPT_COST, 0, Integer.MAX_VALUE)),
         ttl(settings),
-        jwt(settings.text(ServerSetting.AUTH_TOKEN), settings.origin(ServerSetting.AUTH_TOKEN)));
+        jwt(settings.text(ServerSetting.AUTH_TOKEN), settings.origin(ServerSetting.AUTH_TOKEN)),
+        PluginOptions.authenticators(settings, plugins));
   }
 
   /// Returns null for sessions.

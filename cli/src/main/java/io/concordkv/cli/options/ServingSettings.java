@@ -18,10 +18,12 @@ final class ServingSettings {
 
   /// Addresses, certificates and the limits of requests keep their defaults: the start sets them.
   static ServerConfig of(ServerSettings settings) {
+    var plugins = PluginOptions.directory(settings);
     return ServerConfig.builder()
+        .plugins(plugins)
         .electionTimeout(NodeSettings.electionTimeout(settings))
         .connections(connections(settings))
-        .auth(AuthSettings.of(settings))
+        .auth(AuthSettings.of(settings, plugins))
         .httpRules(HttpSettings.of(settings))
         .slowCalls(LogOptions.of(settings).slowCalls())
         .settings(settings.describe())

@@ -12,7 +12,8 @@ import picocli.CommandLine.Model.CommandSpec;
 /// as in etcdctl.
 final class OlderAbbreviations implements IParameterPreprocessor {
   /// The shortest abbreviation of each such command.
-  private static final Map<String, String> SHORTEST = Map.of("watch", "w", "downgrade", "do");
+  private static final Map<String, String> SHORTEST =
+      Map.of("put", "p", "version", "v", "watch", "w", "downgrade", "do");
 
   /// @param words the first one is on top
   @Override

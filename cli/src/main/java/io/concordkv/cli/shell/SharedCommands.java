@@ -23,6 +23,7 @@ import io.concordkv.cli.maintenance.EndpointCommand;
 import io.concordkv.cli.maintenance.SnapshotCommand;
 import io.concordkv.cli.migrate.MigrationCommand;
 import io.concordkv.cli.mirror.MakeMirrorCommand;
+import io.concordkv.cli.plugin.PluginCommand;
 import io.concordkv.cli.tool.CompletionCommand;
 import io.concordkv.cli.tool.OptionsCommand;
 import io.concordkv.cli.tool.VersionCommand;
@@ -58,6 +59,7 @@ public final class SharedCommands {
                 new ElectCommand(),
                 new MakeMirrorCommand(),
                 new CheckCommand(),
+                new PluginCommand(),
                 new TopCommand(),
                 new VersionCommand(),
                 new OptionsCommand(),
@@ -66,6 +68,7 @@ public final class SharedCommands {
             .addSubcommand(MigrationCommand.line(root))
             .addSubcommand(engine);
     EngineCommand.forgetCluster(engine);
+    EngineCommand.loadPlugins(line, root.session());
     line.getCommandSpec().preprocessor(new OlderAbbreviations());
     return line;
   }

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 /// Users, roles and logins for administrators and the login service. Any thread may call it. All
 /// answers are linearizable.
 public final class UserAccounts {
+  /// Two logins of a user with different roles could undo each other's changes without end.
+  private static final int MAX_ENROLL_CHANGES = 256;
+
   private final RequestDispatcher requests;
   private final AccessControl access;
   private final ShardStateMachine shard;
@@ -226,6 +229,66 @@ public final class UserAccounts {
                   var user = found(auth.user(name), ErrorCode.LOGIN_FAILED);
                   return new Login(user, auth.revision(), header.get());
                 }));
+  }
+
+  /// Creates a user whom another system has authenticated, and gives it exactly those of `roles`
+  /// that exist. It checks no caller. Fails with `PERMISSION_DENIED` if no role remains, and with
+  /// `USER_EXISTS` if a local user has the name.
+  public void enroll(String name, List<String> roles, Reply<Login> reply) {
+    latest(
+        new OnBehalf<>(reply, Caller.CLUSTER),
+        caller -> enroll(name, roles, MAX_ENROLL_CHANGES, caller));
+  }
+
+  private void enroll(String name, List<String> wanted, int changes, Reply<Login> caller) {
+    var user = auth.user(name);
+    var roles =
+        wanted.stream()
+            .filter(role -> role.equals(AuthRole.ROOT) || auth.role(role) != null)
+            .toList();
+    var change = nextChange(name, user, roles);
+    if (user != null && !user.isExternal()) {
+      caller.failed(new ConcordException(ErrorCode.USER_EXISTS));
+    } else if (changes == 0) {
+      caller.failed(new ConcordException(ErrorCode.AUTH_REVISION_OLD));
+    } else if (change != null) {
+      Runnable again = () -> requests.run(() -> enroll(name, wanted, changes - 1, caller));
+      submit(
+          change,
+          new RequestStep<>(
+              caller,
+              _ -> again.run(),
+              error -> {
+                // Another login of the user may have made the same change.
+                switch (error.code()) {
+                  case USER_EXISTS, ROLE_NOT_GRANTED -> again.run();
+                  default -> caller.failed(error);
+                }
+              }));
+    } else if (user == null || roles.isEmpty()) {
+      caller.failed(new ConcordException(ErrorCode.PERMISSION_DENIED));
+    } else {
+      caller.done(new Login(user, auth.revision(), header.get()));
+    }
+  }
+
+  /// Revokes first, so that the user never has its old and its new roles together.
+  private static @Nullable AuthChange nextChange(
+      String name, @Nullable AuthUser user, List<String> roles) {
+    if (user == null) {
+      return roles.isEmpty() ? null : new AuthChange.AddUser(name, PasswordHash.EXTERNAL, false);
+    }
+    for (var role : user.roles()) {
+      if (!roles.contains(role)) {
+        return new AuthChange.RevokeRole(name, role);
+      }
+    }
+    for (var role : roles) {
+      if (!user.roles().contains(role)) {
+        return new AuthChange.GrantRole(name, role);
+      }
+    }
+    return null;
   }
 
   /// Opens a session on all members and returns its token. Fails with `AUTH_REVISION_OLD` if the

@@ -236,7 +236,7 @@ public final class AuthStore {
       var refused = loginRefusal(user, by.revision());
       if (refused == null) {
         // All sessions of a user share one copy of its name.
-        sessions.open(users.ceilingKey(user), secret.detached(), index, revision);
+        sessions.open(users.ceilingEntry(user).getValue(), secret.detached(), index, revision);
       }
       return refused;
     }

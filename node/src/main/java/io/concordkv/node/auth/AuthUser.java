@@ -16,6 +16,11 @@ public record AuthUser(
     roles = List.copyOf(roles);
   }
 
+  /// Whether another system authenticates this user.
+  public boolean isExternal() {
+    return password.equals(PasswordHash.EXTERNAL);
+  }
+
   public boolean isRoot() {
     return roles.contains(AuthRole.ROOT);
   }

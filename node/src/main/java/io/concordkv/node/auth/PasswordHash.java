@@ -7,6 +7,9 @@ public record PasswordHash(Bytes text) {
   /// No password matches it.
   public static final PasswordHash NONE = new PasswordHash(Bytes.EMPTY);
 
+  /// Marks a user whom another system authenticates. No password matches it.
+  public static final PasswordHash EXTERNAL = new PasswordHash(Bytes.of("!external"));
+
   @Override
   public String toString() {
     return "PasswordHash";

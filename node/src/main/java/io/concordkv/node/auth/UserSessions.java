@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 public final class UserSessions {
   public static final Duration DEFAULT_TTL = Duration.ofMinutes(5);
 
+  /// The session of an external user ends after this time, also while it is in use.
+  public static final Duration EXTERNAL_LIFETIME = Duration.ofMinutes(15);
+
   static final int MAX_SESSIONS = 100_000;
 
   private final Clock clock;
@@ -28,10 +31,14 @@ public final class UserSessions {
     final String user;
     final long index;
     final long revision;
+    final boolean external;
+    final long openedNanos;
     long usedNanos;
 
-    Session(String user, long index, long revision, long usedNanos) {
-      this.user = user;
+    Session(AuthUser user, long index, long revision, long usedNanos) {
+      this.user = user.name();
+      external = user.isExternal();
+      openedNanos = usedNanos;
       this.index = index;
       this.revision = revision;
       this.usedNanos = usedNanos;
@@ -60,12 +67,16 @@ public final class UserSessions {
     if (session == null || session.index != index) {
       return null;
     }
+    if (session.external && now - session.openedNanos > EXTERNAL_LIFETIME.toNanos()) {
+      sessions.remove(secret);
+      return null;
+    }
     session.usedNanos = now;
     return session.user;
   }
 
   /// @param revision revision of the users and roles at the login
-  void open(String user, Bytes secret, long index, long revision) {
+  void open(AuthUser user, Bytes secret, long index, long revision) {
     long now = clock.nanos();
     expire(now);
     if (sessions.size() >= MAX_SESSIONS) {

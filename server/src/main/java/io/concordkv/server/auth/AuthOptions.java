@@ -2,6 +2,7 @@ package io.concordkv.server.auth;
 
 import io.concordkv.node.auth.UserSessions;
 import java.time.Duration;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// How clients log in.
@@ -9,13 +10,24 @@ import org.jspecify.annotations.Nullable;
 /// @param bcryptCost logarithm of the work for the hash of a password, from 4 to 31
 /// @param sessionTtl time after which an unused session ends
 /// @param jwt signed tokens in place of sessions; null: sessions
-public record AuthOptions(int bcryptCost, Duration sessionTtl, @Nullable JwtTokens jwt) {
+/// @param external the systems that check the logins of users with a slash, by the part before it
+public record AuthOptions(
+    int bcryptCost,
+    Duration sessionTtl,
+    @Nullable JwtTokens jwt,
+    Map<String, ExternalLogins> external) {
   public static final AuthOptions DEFAULT =
       new AuthOptions(PasswordHasher.DEFAULT_COST, UserSessions.DEFAULT_TTL, null);
 
+  /// Options for local users only.
+  public AuthOptions(int bcryptCost, Duration sessionTtl, @Nullable JwtTokens jwt) {
+    this(bcryptCost, sessionTtl, jwt, Map.of());
+  }
+
   /// The options for the users of a keyspace beside the default one.
   public AuthOptions ofKeyspace(TokenKeyspace keyspace) {
-    return new AuthOptions(bcryptCost, sessionTtl, jwt == null ? null : jwt.ofKeyspace(keyspace));
+    return new AuthOptions(
+        bcryptCost, sessionTtl, jwt == null ? null : jwt.ofKeyspace(keyspace), external);
   }
 
   /// As [#ofKeyspace(TokenKeyspace)], for tokens that have the name alone.

@@ -165,6 +165,11 @@ public final class JwtTokens implements TokenVerifier {
 
   /// Returns a token for a user who has logged in, or null without a private key.
   public @Nullable String issue(String user, long revision) {
+    return issue(user, revision, ttl);
+  }
+
+  /// As [#issue(String, long)], for a token that is valid for at most `limit`.
+  public @Nullable String issue(String user, long revision, Duration limit) {
     if (signer == null) {
       return null;
     }
@@ -173,6 +178,11 @@ public final class JwtTokens implements TokenVerifier {
             .claim("username", user)
             .claim("revision", revision)
             .expirationTime(Date.from(clock.instant().plus(ttl)));
+    if (limit.compareTo(ttl) < 0) {
+      claims
+          .issueTime(Date.from(clock.instant()))
+          .expirationTime(Date.from(clock.instant().plus(limit)));
+    }
     if (!keyspace.name().isEmpty()) {
       claims.claim(KEYSPACE, keyspace.name());
     }

@@ -162,7 +162,7 @@ public final class EtcdServices implements KeyspaceStreams {
     if (auth.jwt() != null) {
       store.access().verifyTokens(auth.jwt());
     }
-    var logins = new LoginCalls(store.accounts(), process.passwords(), auth.jwt());
+    var logins = new LoginCalls(store.accounts(), process.passwords(), auth, name);
     var data =
         List.of(
             new KvService(store, limits, streams).bind(service(KVGrpc.SERVICE_NAME)),

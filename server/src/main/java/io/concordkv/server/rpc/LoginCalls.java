@@ -9,16 +9,20 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.PasswordHash;
+import io.concordkv.node.auth.UserSessions;
 import io.concordkv.proto.etcdserverpb.AuthUserAddRequest;
 import io.concordkv.proto.etcdserverpb.AuthUserAddResponse;
 import io.concordkv.proto.etcdserverpb.AuthUserChangePasswordRequest;
 import io.concordkv.proto.etcdserverpb.AuthUserChangePasswordResponse;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.AuthenticateResponse;
+import io.concordkv.server.auth.AuthOptions;
+import io.concordkv.server.auth.ExternalLogins;
 import io.concordkv.server.auth.JwtTokens;
 import io.concordkv.server.auth.PasswordHasher;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.plugin.ExternalLoginCall;
 import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -26,6 +30,7 @@ import io.grpc.Status;
 import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -47,13 +52,17 @@ final class LoginCalls {
   private final UserAccounts accounts;
   private final PasswordHasher passwords;
   private final @Nullable JwtTokens jwt;
+  private final Map<String, ExternalLogins> external;
+  private final String keyspace;
   private final SecureRandom random = new SecureRandom();
 
-  /// @param jwt signed tokens in place of sessions; null: sessions
-  LoginCalls(UserAccounts accounts, PasswordHasher passwords, @Nullable JwtTokens jwt) {
+  LoginCalls(
+      UserAccounts accounts, PasswordHasher passwords, AuthOptions options, String keyspace) {
     this.accounts = accounts;
     this.passwords = passwords;
-    this.jwt = jwt;
+    this.keyspace = keyspace;
+    jwt = options.jwt();
+    external = options.external();
   }
 
   ServiceBuilder bind(ServiceBuilder service) {
@@ -64,7 +73,21 @@ final class LoginCalls {
   }
 
   private void authenticate(AuthenticateRequest request, UnaryCall<AuthenticateResponse> call) {
-    new Attempt(request.getName(), request.getPasswordBytes().toByteArray(), call).start(TRIES);
+    var name = request.getName();
+    var attempt = new Attempt(name, request.getPasswordBytes().toByteArray(), call);
+    int slash = name.indexOf('/');
+    var system = slash < 0 ? null : external.get(name.substring(0, slash));
+    if (system == null) {
+      attempt.start(TRIES);
+    } else {
+      new ExternalLoginCall(
+              system,
+              keyspace,
+              accounts,
+              call,
+              login -> call.attemptAside(() -> attempt.open(login, 1)))
+          .start(name, request.getPassword());
+    }
   }
 
   /// One login. The password is overwritten after the last attempt.
@@ -109,7 +132,10 @@ final class LoginCalls {
 
     private void open(Login login, int tries) {
       if (jwt != null) {
-        var token = jwt.issue(user, login.revision());
+        var token =
+            login.user().isExternal()
+                ? jwt.issue(login.user().name(), login.revision(), UserSessions.EXTERNAL_LIFETIME)
+                : jwt.issue(user, login.revision());
         if (token == null) {
           fail(VERIFY_ONLY);
         } else {

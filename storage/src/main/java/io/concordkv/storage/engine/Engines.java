@@ -4,15 +4,18 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.ServiceLoader;
-import java.util.SortedMap;
 import java.util.TreeMap;
 
 /// The available engines by name.
 public final class Engines {
-  private final SortedMap<String, EngineProvider> providers = new TreeMap<>();
+  private static final Map<String, EngineProvider> REGISTERED =
+      Collections.synchronizedMap(new TreeMap<>());
+
+  private final Map<String, EngineProvider> providers = new TreeMap<>();
 
   public Engines(Iterable<EngineProvider> providers) {
     for (var provider : providers) {
@@ -24,9 +27,28 @@ public final class Engines {
     }
   }
 
-  /// The built-in engines and those of all other jars on the class path.
+  /// The built-in engines, those of all other jars on the class path, and the registered ones.
   public static Engines installed() {
+    var engines = onClassPath();
+    REGISTERED.forEach(engines.providers::put);
+    return engines;
+  }
+
+  private static Engines onClassPath() {
     return new Engines(ServiceLoader.load(EngineProvider.class, Engines.class.getClassLoader()));
+  }
+
+  /// Adds the engine of a plugin to [#installed], for the whole process. Any thread may call it.
+  ///
+  /// @throws IllegalArgumentException if another engine has its name
+  public static void register(EngineProvider provider) {
+    var other = onClassPath().providers.get(provider.name());
+    if (other == null) {
+      other = REGISTERED.putIfAbsent(provider.name(), provider);
+    }
+    if (other != null && !other.getClass().getName().equals(provider.getClass().getName())) {
+      throw new IllegalArgumentException("another engine is called " + provider.name());
+    }
   }
 
   /// Sorted.

@@ -1,0 +1,5 @@
+/// The commands for plugins and validators.
+@NullMarked
+package io.concordkv.cli.plugin;
+
+import org.jspecify.annotations.NullMarked;

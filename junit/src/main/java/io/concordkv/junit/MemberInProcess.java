@@ -1,0 +1,21 @@
+package io.concordkv.junit;
+
+import io.concordkv.cli.config.ServerSettings;
+import io.concordkv.cli.options.ServerOptions;
+import io.concordkv.cli.process.RunningServer;
+import java.util.List;
+import java.util.Map;
+
+/// Starts a member in this process. Only this class needs the module `cli`, and so Java 25.
+final class MemberInProcess {
+  private MemberInProcess() {}
+
+  static AutoCloseable start(List<String> flags) {
+    var log = System.getLogger(MemberInProcess.class.getName());
+    return RunningServer.start(
+        ServerOptions.of(ServerSettings.of(flags, Map.of(), List.of()), ""),
+        failure ->
+            log.log(System.Logger.Level.ERROR, "the server of the tests has failed", failure),
+        expulsion -> {});
+  }
+}

@@ -1,0 +1,28 @@
+package io.concordkv.plugin;
+
+import java.util.Optional;
+
+/// Checks values before they are stored. Several threads call it at the same time. A call that
+/// exceeds its time is interrupted.
+public interface WriteValidator extends AutoCloseable {
+  /// Returns the reason to refuse a value, which the client sees, or nothing to accept it. An
+  /// accepted write may still fail.
+  ///
+  /// @throws Exception if the result is unknown; the write then fails
+  Optional<String> validate(byte[] key, byte[] value) throws Exception;
+
+  /// The most heap that the check of a value of this size needs. The member reserves it first. Must
+  /// not block.
+  default long memoryBytes(int valueBytes) {
+    return 0;
+  }
+
+  /// The most heap that this object keeps between calls.
+  default long retainedBytes() {
+    return 0;
+  }
+
+  /// Called when the validator is dropped or replaced. The last checks may still run.
+  @Override
+  default void close() {}
+}

@@ -1,0 +1,15 @@
+package io.concordkv.plugin.host;
+
+import org.jspecify.annotations.Nullable;
+
+/// A plugin is missing, has failed, or has exceeded its time. The message begins with its name.
+public final class PluginException extends RuntimeException {
+  PluginException(String plugin, String problem, @Nullable Throwable cause) {
+    super("plugin " + plugin + ": " + problem, cause);
+  }
+
+  /// Whether the plugin has refused its input, such as a setting.
+  public boolean isRefusal() {
+    return getCause() instanceof IllegalArgumentException;
+  }
+}

@@ -1,0 +1,5 @@
+/// Loads and calls plugins. Plugins do not see this package.
+@NullMarked
+package io.concordkv.plugin.host;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,101 @@
+package io.concordkv.plugins.schema;
+
+import com.networknt.schema.ExecutionConfig;
+import com.networknt.schema.ExecutionContext;
+import com.networknt.schema.OutputFormat;
+import com.networknt.schema.Schema;
+import com.networknt.schema.ValidationLimitExceededException;
+import com.networknt.schema.annotation.Annotation;
+import com.networknt.schema.annotation.Annotations;
+import java.util.Collection;
+import java.util.Locale;
+import java.util.concurrent.CancellationException;
+import tools.jackson.databind.JsonNode;
+
+/// One check of a value, with limits of its steps, its depth and its memory. Nested alternatives
+/// would otherwise cost exponential time and memory.
+final class BoundedEvaluation extends ExecutionContext {
+  private static final ExecutionConfig LIMITS =
+      ExecutionConfig.builder()
+          .locale(Locale.ENGLISH)
+          .failFast(true)
+          .formatAssertionsEnabled(false)
+          .maxEvaluationSteps(2_000_000)
+          .maxEvaluationDepth(256)
+          .build();
+
+  /// A note is a mismatch in an alternative, or an annotation for `unevaluatedProperties`.
+  private static final long NOTE_BYTES = 300;
+
+  private static final String TOO_COMPLEX =
+      "the check needs too many steps: simplify the schema, or split the value";
+
+  private int notesLeft;
+
+  private final Annotations annotations =
+      new Annotations() {
+        @Override
+        public void put(Annotation annotation) {
+          note(annotation.getValue() instanceof Collection<?> names ? 1 + names.size() / 4 : 1);
+          super.put(annotation);
+        }
+      };
+
+  private BoundedEvaluation(int valueBytes) {
+    super(LIMITS);
+    notesLeft = maxNotes(valueBytes);
+  }
+
+  private static int maxNotes(int valueBytes) {
+    return Math.min(4000 + valueBytes / 2, 50_000);
+  }
+
+  static long memoryBytes(int valueBytes) {
+    return NOTE_BYTES * maxNotes(valueBytes);
+  }
+
+  /// @throws IllegalArgumentException with the first mismatch, or at a limit
+  static void check(Schema schema, JsonNode value, int valueBytes) {
+    try {
+      var errors = schema.validate(new BoundedEvaluation(valueBytes), value, OutputFormat.DEFAULT);
+      if (!errors.isEmpty()) {
+        var place = errors.getFirst().getInstanceLocation().toString();
+        throw new IllegalArgumentException(
+            (place.isEmpty() ? "" : place + ": ") + errors.getFirst().getMessage());
+      }
+    } catch (ValidationLimitExceededException e) {
+      throw new IllegalArgumentException(TOO_COMPLEX, e);
+    }
+  }
+
+  /// The member interrupts a check that exceeds its time.
+  static void stopIfInterrupted() {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new CancellationException("the check has exceeded its time");
+    }
+  }
+
+  private void note(int count) {
+    notesLeft -= count;
+    if (notesLeft < 0) {
+      throw new IllegalArgumentException(TOO_COMPLEX);
+    }
+  }
+
+  @Override
+  public void addError(com.networknt.schema.Error error) {
+    note(1);
+    super.addError(error);
+  }
+
+  @Override
+  public Annotations getAnnotations() {
+    return annotations;
+  }
+
+  @Override
+  public void evaluationPathAddLast(String keyword) {
+    stopIfInterrupted();
+    super.evaluationPathAddLast(keyword);
+  }
+}

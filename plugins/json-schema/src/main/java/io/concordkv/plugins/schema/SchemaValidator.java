@@ -1,0 +1,89 @@
+package io.concordkv.plugins.schema;
+
+import com.networknt.schema.Schema;
+import com.networknt.schema.SchemaException;
+import com.networknt.schema.SchemaLocation;
+import com.networknt.schema.SchemaRegistry;
+import com.networknt.schema.SchemaRegistryConfig;
+import com.networknt.schema.SpecificationVersion;
+import io.concordkv.plugin.WriteValidator;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/// Accepts the values that are JSON and match one schema.
+final class SchemaValidator implements WriteValidator {
+  /// The only documents that a schema may name. The library has them in its jar.
+  private static final Pattern DRAFTS =
+      Pattern.compile("https?://json-schema\\.org/draft[-/][0-9-]+/(schema|meta/[a-z-]+)#?");
+
+  private static final SchemaRegistry META = registry(new LinearPatterns());
+
+  /// The heap of a compiled schema for each character of its text, and without them.
+  private static final long CHAR_BYTES = 150;
+
+  private static final long BASE_BYTES = 64 << 10;
+
+  private final LinearPatterns patterns = new LinearPatterns();
+  private final Schema schema;
+  private final int chars;
+
+  SchemaValidator(String text) {
+    chars = text.length();
+    try {
+      var tree = StrictJson.parse(text);
+      var draft = tree.path("$schema").asString(SpecificationVersion.DRAFT_2020_12.getDialectId());
+      BoundedEvaluation.check(META.getSchema(SchemaLocation.of(draft)), tree, chars);
+      schema = registry(patterns).getSchema(tree);
+      schema.initializeValidators();
+    } catch (SchemaException | IllegalArgumentException e) {
+      var reason = e.getCause() instanceof IllegalArgumentException own ? own : e;
+      throw new IllegalArgumentException("the schema is invalid: " + reason.getMessage(), e);
+    }
+  }
+
+  static long creationBytes(String text) {
+    return BASE_BYTES + CHAR_BYTES * text.length() + LinearPatterns.MAX_BYTES;
+  }
+
+  private static SchemaRegistry registry(LinearPatterns patterns) {
+    var config =
+        SchemaRegistryConfig.builder()
+            .locale(Locale.ENGLISH)
+            .regularExpressionFactory(patterns)
+            .build();
+    return SchemaRegistry.withDefaultDialect(
+        SpecificationVersion.DRAFT_2020_12,
+        registry ->
+            registry
+                .schemaRegistryConfig(config)
+                .schemaLoader(
+                    loader -> loader.allow(iri -> DRAFTS.matcher(iri.toString()).matches())));
+  }
+
+  @Override
+  public Optional<String> validate(byte[] key, byte[] value) {
+    try {
+      var text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(value)).toString();
+      BoundedEvaluation.check(schema, StrictJson.parse(text), value.length);
+      return Optional.empty();
+    } catch (CharacterCodingException e) {
+      return Optional.of("not JSON: it is not UTF-8");
+    } catch (IllegalArgumentException e) {
+      return Optional.of(String.valueOf(e.getMessage()));
+    }
+  }
+
+  @Override
+  public long memoryBytes(int valueBytes) {
+    return StrictJson.memoryBytes(valueBytes) + BoundedEvaluation.memoryBytes(valueBytes);
+  }
+
+  @Override
+  public long retainedBytes() {
+    return BASE_BYTES + CHAR_BYTES * chars + patterns.memoryBytes();
+  }
+}

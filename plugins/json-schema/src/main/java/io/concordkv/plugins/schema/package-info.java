@@ -1,0 +1,6 @@
+/// The plugin `json-schema`. Tenants write the schemas, so each step has a limit, and no schema
+/// reaches a file or a host.
+@NullMarked
+package io.concordkv.plugins.schema;
+
+import org.jspecify.annotations.NullMarked;

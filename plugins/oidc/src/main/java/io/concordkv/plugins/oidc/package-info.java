@@ -1,0 +1,5 @@
+/// The plugin `oidc`: logins with the signed tokens of an OpenID Connect provider.
+@NullMarked
+package io.concordkv.plugins.oidc;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/// The calls that plugins take part in: external logins, and the validation of values.
+@NullMarked
+package io.concordkv.server.plugin;
+
+import org.jspecify.annotations.NullMarked;
