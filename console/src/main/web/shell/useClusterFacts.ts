@@ -30,7 +30,7 @@ export function useClusterFacts(showsFindings: boolean): void {
         if (answer.authentication && !answer.user) reportRefusedToken(keyspace, token);
         return answer;
       } catch (error) {
-        // A closed or sharded keyspace refuses all callers but the root of `default`.
+        // A closed or sharded keyspace refuses callers without a user of `default`.
         if (asApiError(error).code === "PERMISSION_DENIED") reportRefusedToken(keyspace, token);
         throw error;
       }

@@ -23,8 +23,8 @@ function LeasesPage() {
     <Page fill title="Leases and locks" description="A lease deletes its keys unless its client renews it in time.">
       {session.data?.shards ? (
         <Panel>
-          <Empty icon={Timer} title="A sharded keyspace has no leases">
-            Select another keyspace in the top bar.
+          <Empty icon={Timer} title="Each shard has its own list of leases">
+            For a sharded keyspace, use <code>concord --keyspace=NAME lease list</code>.
           </Empty>
         </Panel>
       ) : (

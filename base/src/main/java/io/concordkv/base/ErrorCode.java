@@ -165,6 +165,11 @@ public enum ErrorCode {
       Kind.FAILED_PRECONDITION,
       "concordkv: the shard in the header concord-shard does not have this key: read the shards of"
           + " the keyspace again"),
+  SHARD_IS_SPLIT(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: the shard is being split, and did not execute the call: send it again without the"
+          + " header concord-shard"),
+  CANNOT_SPLIT(Kind.FAILED_PRECONDITION, "concordkv: the shard cannot be split"),
   KEYSPACE_IS_SHARDED(
       Kind.FAILED_PRECONDITION, "concordkv: a sharded keyspace does not support this call"),
   KEYSPACE_CLOSED(

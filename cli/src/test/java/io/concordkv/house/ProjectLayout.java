@@ -137,6 +137,7 @@ record ProjectLayout(String root) {
           "node.maintenance",
           "node.transaction",
           "node.control",
+          "node.sharded",
           "node");
 
   /// The modules in which a node is a deterministic function of its inputs.

@@ -114,8 +114,7 @@ public final class KvClient {
         return scan;
       }
     }
-    var shards = calls.shards().all(range).stream().map(shard -> shard.scanned(calls)).toList();
-    return new KeyScan(shards, CallRouter::await, range);
+    return calls.shards().scan(range, calls);
   }
 
   public PutResponse put(ByteString key, ByteString value) {

@@ -10,13 +10,17 @@ import io.concordkv.proto.v1.MoveReplicaRequest;
 import io.concordkv.proto.v1.Node;
 import io.concordkv.proto.v1.PlacementGrpc;
 import io.concordkv.proto.v1.ShardState;
+import io.concordkv.proto.v1.SplitShardRequest;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 
 /// The members and shards of the cluster: which members have the replicas of the keyspaces.
 ///
 /// Changes are sent once; if the result of one is unknown, check the lists.
 public final class PlacementClient {
+  private static final long SPLIT_POLL_NANOS = 200_000_000;
+
   private final CallRouter calls;
 
   PlacementClient(CallRouter calls) {
@@ -64,6 +68,34 @@ public final class PlacementClient {
   public void move(long shard, long from, long to) {
     var request = MoveReplicaRequest.newBuilder().setShard(shard).setFrom(from).setTo(to).build();
     CallRouter.await(calls.write(PlacementGrpc.getMoveReplicaMethod(), request));
+  }
+
+  /// Begins to split a shard of a sharded keyspace, unless it is being split. Returns the ids of
+  /// the two shards that will replace it.
+  public List<Long> split(long shard) {
+    return split(SplitShardRequest.newBuilder().setShard(shard));
+  }
+
+  private List<Long> split(SplitShardRequest.Builder request) {
+    return CallRouter.await(calls.write(PlacementGrpc.getSplitShardMethod(), request.build()))
+        .getHalvesList();
+  }
+
+  /// Ends a running split. Fails if the shard is replaced already.
+  public void cancelSplit(long shard) {
+    split(SplitShardRequest.newBuilder().setShard(shard).setCancel(true));
+  }
+
+  /// Waits while a shard is being split. Returns whether it is gone; false: the split was
+  /// cancelled.
+  public boolean awaitSplit(long shard) {
+    while (true) {
+      var state = shards().stream().filter(each -> each.getId() == shard).findFirst();
+      if (state.isEmpty() || !state.get().getSplitting()) {
+        return state.isEmpty();
+      }
+      LockSupport.parkNanos(SPLIT_POLL_NANOS);
+    }
   }
 
   /// Begins a few moves that balance the members. Returns them; none if all is balanced.

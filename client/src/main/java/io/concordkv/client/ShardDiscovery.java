@@ -1,7 +1,10 @@
 package io.concordkv.client;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.client.kv.KeyScan;
 import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.client.kv.ScannedShard;
+import io.concordkv.client.kv.SplitScans;
 import io.concordkv.client.shard.ShardTable;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
@@ -25,6 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -179,12 +183,18 @@ final class ShardDiscovery {
     };
   }
 
-  /// All shards that can have keys of a range. Reads them from the cluster if they are unknown.
-  List<ShardRoute> all(PrefixRange range) {
+  /// Scans a range in all its shards. Reads them from the cluster if they are unknown or split.
+  KeyScan scan(PrefixRange range, CallRouter sender) {
     var now = now();
-    var current = now == null ? CallRouter.await(read()) : now;
-    return current.table().shards(range.key(), range.end()).stream()
-        .map(shard -> route(current, shard))
+    Supplier<List<ScannedShard>> latest = () -> scanned(CallRouter.await(read()), range, sender);
+    return new SplitScans(
+            latest, CallRouter::await, ShardRoute::saysOtherShard, sender.options().callTimeout())
+        .begin(now == null ? latest.get() : scanned(now, range, sender), range);
+  }
+
+  private List<ScannedShard> scanned(Known now, PrefixRange range, CallRouter sender) {
+    return now.table().shards(range.key(), range.end()).stream()
+        .map(shard -> route(now, shard).scanned(sender))
         .toList();
   }
 

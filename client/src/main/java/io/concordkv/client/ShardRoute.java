@@ -2,7 +2,6 @@ package io.concordkv.client;
 
 import io.concordkv.client.kv.ScannedShard;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
-import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.v1.Shard;
 import io.concordkv.proto.v1.WatchPosition;
@@ -129,7 +128,7 @@ final class ShardRoute {
     return done;
   }
 
-  private static boolean saysOtherShard(Throwable why) {
+  static boolean saysOtherShard(Throwable why) {
     return why instanceof ClientException.Rejected rejected
         && rejected.isFailedPrecondition()
         && String.valueOf(rejected.getMessage()).contains("header concord-shard");
@@ -157,16 +156,11 @@ final class ShardRoute {
     return member != 0 && member == shard.getLeader();
   }
 
-  /// The shard for a scan.
+  /// The shard for a scan. No other member serves a refused read: it would return all shards.
   ScannedShard scanned(CallRouter sender) {
     return new ScannedShard(
         position,
         request ->
-            send(
-                sender,
-                KVGrpc.getRangeMethod(),
-                request,
-                request.getSerializable() ? CallKind.LOCAL_READ : CallKind.READ,
-                RangeResponse::getHeader));
+            sender.call(KVGrpc.getRangeMethod(), request, CallKind.READ, leaderFirst, header));
   }
 }

@@ -22,6 +22,7 @@ import io.concordkv.node.api.NodeStatus;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestStep;
 import io.concordkv.node.api.WatchHandle;
+import io.concordkv.node.auth.OperationRules;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.MemberType;
@@ -32,9 +33,12 @@ import io.concordkv.node.maintenance.NodeSnapshots;
 import io.concordkv.node.members.ClusterMembership;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.requests.KeyspaceRequests;
+import io.concordkv.node.requests.RequestGuard;
 import io.concordkv.node.requests.ShardContext;
 import io.concordkv.node.requests.TransactionSteps;
 import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.node.sharded.LocalReplica;
+import io.concordkv.node.sharded.ShardedLeases;
 import io.concordkv.replica.Replica;
 import io.concordkv.transport.Frame;
 import java.util.List;
@@ -65,6 +69,7 @@ public final class HostedShard implements EtcdStore {
   private final FeatureLevels levels;
   private final KeyspaceRequests keyspace;
   private final LeaseRequests leases;
+  private final ShardedLeases shardedLeases;
 
   /// As [ShardAssembly#ShardAssembly].
   HostedShard(
@@ -79,6 +84,11 @@ public final class HostedShard implements EtcdStore {
     levels = node.levels();
     keyspace = parts.keyspace;
     leases = parts.leases.requests();
+    shardedLeases = node.leases();
+  }
+
+  LocalReplica local() {
+    return new LocalReplica(context, leases, keyspace, parts.guard);
   }
 
   /// The id of the shard and of its Raft group.
@@ -98,7 +108,11 @@ public final class HostedShard implements EtcdStore {
 
   @Override
   public void write(Mutation mutation, Reply<Answer<Result>> reply) {
-    keyspace.write(mutation, reply);
+    if (parts.sharded && OperationRules.dependsOnLeases(mutation)) {
+      context.dispatcher().start(reply, caller -> shardedLeases.write(local(), mutation, caller));
+    } else {
+      keyspace.write(mutation, reply);
+    }
   }
 
   @Override
@@ -172,6 +186,11 @@ public final class HostedShard implements EtcdStore {
 
   public Replica replica() {
     return context.replica();
+  }
+
+  /// Checks the permissions for keys. In a sharded keyspace, [#access] has no users.
+  public RequestGuard guard() {
+    return parts.guard;
   }
 
   /// The term of the last known leader.

@@ -12,6 +12,8 @@ import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.requests.NodeFrames;
+import io.concordkv.node.sharded.LocalReplica;
+import io.concordkv.node.sharded.ShardedLeases;
 import io.concordkv.node.table.Member;
 import io.concordkv.node.transaction.LocalShard;
 import io.concordkv.replica.ReplicaHost;
@@ -35,6 +37,7 @@ final class HostedShards {
   private final HostedShard defaultShard;
   private final FeatureLevels levels;
   private final ShardLimits limits;
+  private final ShardedLeases leases;
   private final ShardMapFollower follower;
   private final TreeMap<Long, HostedShard> shards = new TreeMap<>();
   private final SweepRounds<HostedShard> rounds = new SweepRounds<>(DefaultShardPace::isIdle);
@@ -61,7 +64,17 @@ final class HostedShards {
     levels =
         new FeatureLevels(
             env.clock(), identity.member(), () -> defaultShard().stateMachine(), transport);
-    var node = new NodeContext(env, bootstrap, identity, host, transport, levels);
+    leases =
+        new ShardedLeases(
+            env,
+            config,
+            identity.member(),
+            transport,
+            () -> defaultShard().stateMachine(),
+            this::replica);
+    var node =
+        new NodeContext(
+            env, bootstrap, identity, host, transport, levels, this::defaultShard, leases);
     var site = ShardSite.ofDefault(identity);
     var engine = ShardEngines.ofDefault(env, site, config.lsm());
     defaultShard = new HostedShard(node, config, site, engine, new ClusterEvents(members));
@@ -136,6 +149,16 @@ final class HostedShards {
     return limits.node();
   }
 
+  ShardedLeases leases() {
+    return leases;
+  }
+
+  /// The replica of a shard here, as splits and leases use it; null if there is none.
+  @Nullable LocalReplica replica(long id) {
+    var shard = shards.get(id);
+    return shard == null ? null : shard.local();
+  }
+
   FeatureLevels levels() {
     return levels;
   }
@@ -185,6 +208,8 @@ final class HostedShards {
       follower.removalAsked(from, frame.group(), NodeFrames.readRemoveReplica(frame.payload()));
     } else if (FrameKind.LEVEL.matches(frame)) {
       levels.receive(from, NodeFrames.readFeatureLevel(frame.payload()));
+    } else if (FrameKind.LEASE_CALL.matches(frame) || FrameKind.LEASE_RESULT.matches(frame)) {
+      leases.receive(from, frame);
     } else if (shard != null) {
       shard.receive(from, frame);
     }
@@ -199,6 +224,7 @@ final class HostedShards {
     due.forEach(HostedShard::sweep);
     follower.sweep();
     levels.sweep();
+    leases.sweep();
     limits().sweep();
     return due;
   }
@@ -220,6 +246,7 @@ final class HostedShards {
     closed = true;
     follower.stop();
     levels.close();
+    leases.close();
     limits().close();
     shards.values().forEach(HostedShard::stop);
   }

@@ -18,6 +18,8 @@ import io.concordkv.node.limits.NodeSizes;
 import io.concordkv.node.maintenance.LogLossHorizon;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.members.MemberIntroductions;
+import io.concordkv.node.sharded.ShardSplits;
+import io.concordkv.node.sharded.ShardedTransactions;
 import io.concordkv.node.transaction.LostMapVersions;
 import io.concordkv.node.transaction.TransactionDriver;
 import io.concordkv.node.transaction.Transactions;
@@ -61,6 +63,7 @@ public final class Node {
   private final HostedShards shards;
   private final HostedShard hosted;
   private final ClusterControl control;
+  private final ShardSplits splits;
   private final LostMapVersions lostVersions;
   private final TransactionDriver transactions;
   private final LogLossHorizon lossHorizon;
@@ -120,6 +123,13 @@ public final class Node {
             hosted.parts.members,
             shards.levels(),
             transactions);
+    splits =
+        new ShardSplits(
+            env,
+            config.members().splitBytes(),
+            hosted.stateMachine()::shardMap,
+            keyspaces(),
+            shards::replica);
     lostVersions = new LostMapVersions(hosted.stateMachine()::shardMap, keyspaces()::change);
     lossHorizon = new LogLossHorizon(host, hosted.replica(), hosted.stateMachine());
     introductions = new MemberIntroductions(env, id(), hosted.stateMachine()::members, transport);
@@ -211,6 +221,11 @@ public final class Node {
     return control.keyspaces();
   }
 
+  /// Splits of shards.
+  public ShardSplits splits() {
+    return splits;
+  }
+
   /// The exchange of cards between the servers of the members.
   public MemberIntroductions introductions() {
     return introductions;
@@ -218,7 +233,8 @@ public final class Node {
 
   /// Atomic commits over several keyspaces.
   public Transactions transactions() {
-    return transactions;
+    return new ShardedTransactions(
+        env.loop(), hosted.stateMachine(), shards.leases(), transactions);
   }
 
   /// The nodes and shards of the cluster, and changes of their placement.
@@ -285,6 +301,7 @@ public final class Node {
     }
     closed = true;
     transactions.close();
+    splits.close();
     shards.stop();
     host.close();
     shards.close();
@@ -307,6 +324,10 @@ public final class Node {
       introductions.sweep();
       var due = shards.sweep();
       control.sweep();
+      due.stream()
+          .filter(shard -> shard.parts.sharded)
+          .forEach(shard -> splits.sweep(shard.parts.context));
+      splits.sweep();
       due.forEach(shard -> transactions.sweep(HostedShards.local(shard)));
       due.forEach(shard -> lostVersions.sweep(HostedShards.local(shard)));
       host.afterTicks(SWEEP, this::sweep);

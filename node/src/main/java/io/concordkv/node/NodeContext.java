@@ -4,8 +4,10 @@ import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.members.MemberIdentity;
+import io.concordkv.node.sharded.ShardedLeases;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.transport.Transport;
+import java.util.function.Supplier;
 
 /// The parts of a node that all its shards share.
 record NodeContext(
@@ -14,4 +16,6 @@ record NodeContext(
     MemberIdentity identity,
     ReplicaHost host,
     Transport transport,
-    FeatureLevels levels) {}
+    FeatureLevels levels,
+    Supplier<HostedShard> defaultShard,
+    ShardedLeases leases) {}

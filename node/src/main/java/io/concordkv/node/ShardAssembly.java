@@ -51,6 +51,9 @@ final class ShardAssembly {
   final LeadershipTransfer leadershipTransfer;
   final CorruptionRepair repair;
 
+  /// Whether the shard belongs to a sharded keyspace.
+  final boolean sharded;
+
   /// Opens or creates the replica and starts it. Blocks. Called on the loop.
   ///
   /// Fails with a [CorruptionError] if the state is damaged and no other member has a copy.
@@ -97,7 +100,14 @@ final class ShardAssembly {
     maintenance = new ShardMaintenance(context, site.directory(), repair.scans());
     var quota = maintenance.quota();
     access = new AccessControl(dispatcher, state, reads);
-    guard = new CallerGuard(access, state);
+    var owner =
+        site.isDefault()
+            ? null
+            : node.defaultShard().get().stateMachine().shardMap().keyspace(site.keyspace());
+    guard =
+        owner != null && owner.isSharded()
+            ? new CallerGuard(node.defaultShard().get().access(), state, owner.name())
+            : new CallerGuard(access, state);
     accounts = new UserAccounts(dispatcher, access, state, reads, writes, quota, headers::latest);
     var keyspaceReads =
         new KeyspaceReads(env, config, site.keyspace(), state, repair::stateDamaged);
@@ -120,6 +130,17 @@ final class ShardAssembly {
             headers);
     watchStreams = new WatchStreams(env.loop(), state.watches());
     leases = new ShardLeases(context, life, guard, quota);
+    sharded = owner != null && owner.isSharded();
+    if (sharded) {
+      var split = state.tables().split();
+      context.admission().admitWhile(split::serves);
+      split.observe(() -> {
+        if (!split.serves()) {
+          watchStreams.reportProgress();
+        }
+      });
+      leases.follow(node.leases().homesOf(site.id()));
+    }
     members = new ShardMembers(context, changes, identity, node.bootstrap());
     leadershipTransfer = new LeadershipTransfer(env.clock(), config, replica);
 

@@ -2,6 +2,7 @@ package io.concordkv.node;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.control.ControlledShards;
 import io.concordkv.node.placement.LoadReport;
@@ -53,5 +54,10 @@ record ShardControlAccess(HostedShards shards, ToLongFunction<LocalShard> commit
     if (here != null) {
       here.replica().transferLeadership(to);
     }
+  }
+
+  @Override
+  public void changeUsers(AuthChange change) {
+    shards.defaultShard().accounts().change(change, Reply.ofCluster(_ -> {}, _ -> {}));
   }
 }

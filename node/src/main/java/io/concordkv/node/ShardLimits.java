@@ -1,6 +1,7 @@
 package io.concordkv.node;
 
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.SplitPlans;
 import io.concordkv.node.limits.NodeLimits;
 
 /// Puts the replicas of a node under its limits, and under the quotas of their keyspaces.
@@ -17,13 +18,13 @@ record ShardLimits(NodeLimits node, long quotaBytes) {
     node.add(shard.id(), descriptor == null ? 0 : descriptor.keyspace(), parts);
   }
 
-  /// The quota of a keyspace can change while its replicas run. Each shard gets an equal part,
-  /// which needs no messages between the shards.
+  /// The quota of a keyspace can change while its replicas run. Each shard gets a fixed part, which
+  /// needs no messages between the shards.
   void follow(HostedShard shard, ShardMap map) {
     var descriptor = map.shard(shard.id());
     var keyspace = descriptor == null ? null : map.keyspace(descriptor.keyspace());
-    if (keyspace != null) {
-      long own = Math.ceilDiv(keyspace.settings().quotaBytes(), map.shardsOf(keyspace.id()).size());
+    if (descriptor != null && keyspace != null) {
+      long own = SplitPlans.share(map, descriptor, keyspace.settings().quotaBytes());
       shard.parts.maintenance.quota().limit(own == 0 ? quotaBytes : own);
     }
   }

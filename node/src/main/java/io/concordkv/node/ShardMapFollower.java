@@ -15,8 +15,10 @@ import io.concordkv.storage.engine.lsm.LsmDirectory;
 import io.concordkv.transport.Transport;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /// Starts and removes the replicas on this node as the shard map says. On the loop.
 ///
@@ -44,6 +46,8 @@ final class ShardMapFollower {
   /// shard.
   private static final int MAX_WAITING_SWEEPS = 20;
 
+  private static final long LINGER_NANOS = 3_000_000_000L;
+
   private final NodeContext node;
   private final Env env;
   private final NodeConfig config;
@@ -62,6 +66,9 @@ final class ShardMapFollower {
 
   /// Removed replicas whose state a worker deletes.
   private final TreeSet<Long> discarding = new TreeSet<>();
+
+  /// When the replicas of split shards are removed.
+  private final TreeMap<Long, Long> lingeringUntilNanos = new TreeMap<>();
 
   private final ShardMapObservers observers;
 
@@ -128,11 +135,9 @@ final class ShardMapFollower {
       }
     }
     unopened.clear();
-    for (var shard : map.shards()) {
-      if (isMissing(shard)) {
-        unopened.add(shard.id());
-      }
-    }
+    Stream.concat(map.shards().stream(), map.reserved().stream())
+        .filter(this::isMissing)
+        .forEach(shard -> unopened.add(shard.id()));
     shards.all().forEach(shard -> limits.follow(shard, map));
     openNext();
     if (changed || observers.isDue()) {
@@ -142,10 +147,7 @@ final class ShardMapFollower {
 
   /// Whether a replica has to open here.
   private boolean isMissing(ShardDescriptor shard) {
-    return shards.get(shard.id()) == null
-        && !isBusy(shard.id())
-        && !shard.reserved()
-        && belongsHere(shard);
+    return shards.get(shard.id()) == null && !isBusy(shard.id()) && belongsHere(shard);
   }
 
   private void openNext() {
@@ -181,6 +183,10 @@ final class ShardMapFollower {
   }
 
   private void place(HostedShard shard) {
+    if (lingers(shard)) {
+      unsettled = true;
+      return;
+    }
     var descriptor = map.shard(shard.id());
     if (descriptor != null) {
       shard.place(descriptor.placement(), defaultShard.stateMachine());
@@ -192,6 +198,16 @@ final class ShardMapFollower {
     if (map.wasDropped(shard.id()) || (joins(shard) && !placed)) {
       remove(shard.id(), termOf(shard), () -> {});
     }
+  }
+
+  /// The replica of a split shard stays for a moment. Writes that are on their way then learn that
+  /// they had no effect, and can be sent to a half.
+  private boolean lingers(HostedShard shard) {
+    if (!map.wasDropped(shard.id()) || !shard.stateMachine().tables().split().isRunning()) {
+      return false;
+    }
+    long now = env.clock().nanos();
+    return now - lingeringUntilNanos.computeIfAbsent(shard.id(), _ -> now + LINGER_NANOS) < 0;
   }
 
   /// Only such a replica follows the placement alone. After a restart the map may be an old one.
@@ -266,6 +282,7 @@ final class ShardMapFollower {
   private void remove(long id, long after, Runnable done) {
     long term = Math.max(1, after);
     discarding.add(id);
+    lingeringUntilNanos.remove(id);
     var shard = shards.remove(id);
     limits.node().remove(id);
     observers.replicaChanged();

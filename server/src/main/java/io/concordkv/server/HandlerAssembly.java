@@ -30,6 +30,8 @@ import io.concordkv.server.rpc.EtcdServices;
 import io.concordkv.server.rpc.KeyspaceMembers;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.ServerServiceDefinition;
+import java.util.List;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -98,7 +100,8 @@ final class HandlerAssembly {
       case KeyspaceLocation.Sharded(var router) -> {
         var sharded = services.ofShardedKeyspace(name, router, node, membersOf(name));
         var methods = sharded.methods();
-        var ids = router.all().stream().map(ShardDescriptor::id).toList();
+        Supplier<List<Long>> ids =
+            () -> keyspaces.router(name, router).all().stream().map(ShardDescriptor::id).toList();
         var health = new ShardedHealth(shards, name, ids);
         yield new KeyspaceHandlers(methods, front(name, methods, health), null, sharded);
       }

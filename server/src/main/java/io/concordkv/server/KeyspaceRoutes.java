@@ -2,6 +2,8 @@ package io.concordkv.server;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Span;
+import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.server.call.LateCalls;
 import io.concordkv.server.call.RequestMessages;
 import io.concordkv.server.http.HttpExchange;
@@ -19,6 +21,7 @@ import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.HandlerRegistry;
 import io.grpc.ServerMethodDefinition;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -64,7 +67,15 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
   /// idle routes would only cost time.
   private final AtomicInteger dueTicks = new AtomicInteger();
 
-  private record Route(KeyspaceLocation place, KeyspaceHandlers handlers) {}
+  private record Route(KeyspaceLocation place, KeyspaceHandlers handlers) {
+    /// The handlers of a sharded keyspace, with their streams, outlast its splits.
+    boolean fits(@Nullable KeyspaceLocation now) {
+      return (place instanceof KeyspaceLocation.Sharded(var first)
+              && now instanceof KeyspaceLocation.Sharded(var latest))
+          ? first.keyspace() == latest.keyspace()
+          : place.equals(now);
+    }
+  }
 
   /// @param refusePort makes the handlers with which the listen address of a keyspace refuses all
   ///   others; null: it serves them
@@ -175,6 +186,11 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
         : keyspace;
   }
 
+  @Override
+  public List<ShardDescriptor> successors(long shard, Span span) {
+    return keyspaces.successors(shard, span);
+  }
+
   private LocalMethods local(String name) {
     var handlers = handlers(name);
     return handlers.passing() == null ? handlers.methods() : handlers.passing();
@@ -237,10 +253,13 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
     }
     var place = keyspaces.find(name);
     if (place == null) {
-      return refusal(ErrorCode.KEYSPACE_NOT_FOUND);
+      // A shard may have been split since its lookup.
+      boolean sharded =
+          keyspaces.find(ShardName.parse(name).keyspace()) instanceof KeyspaceLocation.Sharded;
+      return refusal(sharded ? ErrorCode.SHARD_OF_OTHER_KEYSPACE : ErrorCode.KEYSPACE_NOT_FOUND);
     }
     var known = routes.get(name);
-    return known != null && known.place.equals(place) ? known.handlers : open(name, place).handlers;
+    return known != null && known.fits(place) ? known.handlers : open(name, place).handlers;
   }
 
   private KeyspaceHandlers refusal(ErrorCode why) {
@@ -252,7 +271,7 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
         routes.compute(
             name,
             (_, known) -> {
-              if (known != null && known.place.equals(place)) {
+              if (known != null && known.fits(place)) {
                 return known;
               }
               stop(known);
@@ -282,7 +301,7 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
       routes.computeIfPresent(
           name,
           (_, route) -> {
-            if (!route.place.equals(keyspaces.find(name))) {
+            if (!route.fits(keyspaces.find(name))) {
               stop(route);
               return null;
             }

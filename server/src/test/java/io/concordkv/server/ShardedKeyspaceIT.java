@@ -210,13 +210,16 @@ final class ShardedKeyspaceIT {
         code,
         "concord keyspace compact",
         () -> kv(to).compact(CompactionRequest.newBuilder().setRevision(2).build()));
-    refused(code, "no leases", () -> kv(to).put(put("k", "v").toBuilder().setLease(7).build()));
+    refused(
+        Status.Code.NOT_FOUND,
+        "lease not found",
+        () -> kv(to).put(put("k", "v").toBuilder().setLease(7).build()));
     refused(
         code,
-        "no leases",
+        "the server chooses it",
         () ->
             LeaseGrpc.newBlockingStub(to)
-                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(10).build()));
+                .leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(10).build()));
     var txn = TxnRequest.newBuilder();
     for (int i = 0; i < 10; i++) {
       txn.addSuccess(RequestOp.newBuilder().setRequestPut(put("k" + i, "v")));
@@ -451,7 +454,7 @@ final class ShardedKeyspaceIT {
   }
 
   @Test
-  void only_a_root_of_the_default_keyspace_has_access() throws Exception {
+  void a_user_without_a_permission_has_no_access() throws Exception {
     try (var other =
         LiveServer.open(directory.resolve("users"), NodeConfig.DEFAULT, config -> config)) {
       var plain = NettyChannelBuilder.forAddress("127.0.0.1", other.port()).usePlaintext().build();

@@ -20,6 +20,7 @@ import io.concordkv.sim.oracle.QueueBoundsCheck;
 import io.concordkv.sim.oracle.ReadLeases;
 import io.concordkv.sim.oracle.StateCheck;
 import io.concordkv.sim.snapshot.SnapshotOperator;
+import io.concordkv.sim.split.SplitWorkload;
 import io.concordkv.sim.trace.RunStory;
 import io.concordkv.sim.transaction.BankClients;
 import io.concordkv.sim.transaction.TransactionCheck;
@@ -66,6 +67,7 @@ public final class SimRun {
   private final ShardChecks shards;
   private final KeyspaceClients keyspaces;
   private final BankClients bank;
+  private final SplitWorkload splits;
   private final SnapshotOperator operator;
   private final Nemesis nemesis;
   private final HealingPhases phases;
@@ -104,6 +106,7 @@ public final class SimRun {
     clients = new SimClients(simulation, cluster, swarm, replay);
     keyspaces = new KeyspaceClients(simulation, cluster, swarm);
     bank = new BankClients(simulation, cluster, swarm);
+    splits = new SplitWorkload(simulation, cluster, swarm);
     operator = new SnapshotOperator(simulation, cluster, swarm, replay);
     nemesis = new Nemesis(simulation, cluster, network, clients, swarm, operator);
     phases =
@@ -191,9 +194,13 @@ public final class SimRun {
       if (swarm.has(SwarmToggle.TRANSACTIONS)) {
         bank.start();
       }
+      if (swarm.has(SwarmToggle.SPLITS)) {
+        splits.start();
+      }
       nemesis.start();
       simulation.runFor(setup.chaos().plusMillis(swarm.dropMillis()));
       nemesis.rest();
+      splits.rest();
       phases.healCore();
       nemesis.healAll();
       simulation.withoutFaultSites();
@@ -202,6 +209,7 @@ public final class SimRun {
       clients.stop();
       keyspaces.stop();
       bank.stop();
+      splits.stop();
       simulation.runFor(swarm.has(SwarmToggle.LEASES) ? LEASES_END : REQUESTS_END);
       if (setup.beyond()) {
         phases.compareThoseThatAnswer();
@@ -261,6 +269,9 @@ public final class SimRun {
         phases.await(keyspaces::settled),
         "keyspace.settles",
         () -> "the replicas differ from their placement:" + keyspaces.describe());
+    if (swarm.has(SwarmToggle.SPLITS)) {
+      splits.judge(phases::await);
+    }
     var open = keyspaces.readEverything();
     Violation.unless(phases.await(open::isEmpty), "keyspace.answers", () -> "no answer: " + open);
     if (swarm.has(SwarmToggle.TRANSACTIONS)) {

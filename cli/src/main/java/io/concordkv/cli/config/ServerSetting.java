@@ -80,6 +80,7 @@ public enum ServerSetting {
   REPLACE_AFTER(
       "10m", "time of silence after which other members get a member's replicas of keyspaces"),
   BALANCING("load", "what the leader balances between members: load, count, bytes or off"),
+  SHARD_SPLIT_BYTES("0", "size above which a shard of a sharded keyspace is split; 0: never"),
   DEADLOCKS(
       "prevent",
       "prevent or detect: whether transactions over several keyspaces end before they wait for"

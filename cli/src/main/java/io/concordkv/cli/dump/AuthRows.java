@@ -32,6 +32,12 @@ final class AuthRows {
               .text("role", role)
               .bytes("key", span.key())
               .bytes("rangeEnd", span.end());
+      case AuthChange.GrantIn(var keyspace, var grant) ->
+          print(row.text("keyspace", keyspace), grant);
+      case AuthChange.RevokeIn(var keyspace, var revoke) ->
+          print(row.text("keyspace", keyspace), revoke);
+      case AuthChange.RevokeAllIn(var keyspace) ->
+          row.text("keyspace", keyspace).text("change", "revoke all permissions");
       case AuthChange.ResetRoot _ -> row.text("change", "reset root");
       case AuthChange.Login(var user, _) -> row.text("change", "login").text("user", user);
     }

@@ -57,4 +57,14 @@ abstract class OfPlacement extends ClientCommand {
       out().line(line);
     }
   }
+
+  /// The id of the shard in the first argument.
+  long shard() {
+    try {
+      return Long.parseUnsignedLong(arguments.getFirst());
+    } catch (NumberFormatException _) {
+      throw badArguments(
+          "\"" + arguments.getFirst() + "\" is no id: concord shard list prints the ids");
+    }
+  }
 }

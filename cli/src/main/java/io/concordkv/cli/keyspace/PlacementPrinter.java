@@ -74,7 +74,7 @@ record PlacementPrinter(ResultOutput out, OutputFormat format) {
               shard.getKeyspace(),
               shard.getLeader() == 0 ? "none" : names.name(shard.getLeader()),
               names.names(shard.getMembersList()),
-              names.names(target(shard)),
+              shard.getSplitting() ? "two halves" : names.names(target(shard)),
               shard.getBytes(),
               copies(shard.getCopies(), shard.getWantedCopies()));
         }

@@ -1,17 +1,21 @@
 package io.concordkv.cli.keyspace;
 
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.proto.v1.BalanceRequest.Strategy;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// Lists and moves the shards of keyspaces.
+/// Lists, moves and splits the shards of keyspaces.
 @Command(
     name = "shard",
-    description = "List, move and balance the replicas of keyspaces",
+    description = "List, move, split and balance the shards of keyspaces",
     subcommands = {
       ShardCommand.ListAll.class,
       ShardCommand.MoveReplica.class,
+      ShardCommand.Split.class,
       ShardCommand.Balance.class
     })
 public final class ShardCommand {
@@ -36,14 +40,41 @@ public final class ShardCommand {
       placement().move(shard(), member(arguments.get(1)), member(arguments.get(2)));
       tell("Shard " + shard() + " moves to " + arguments.get(2));
     }
+  }
 
-    private long shard() {
-      try {
-        return Long.parseUnsignedLong(arguments.getFirst());
-      } catch (NumberFormatException _) {
-        throw badArguments(
-            "\"" + arguments.getFirst() + "\" is no id: concord shard list prints the ids");
+  @Command(name = "split", description = "Replace a shard by two halves during service: SHARD")
+  static final class Split extends OfPlacement {
+    @Option(names = "--no-wait", description = "return as soon as the split has begun")
+    private boolean noWait;
+
+    @Option(names = "--cancel", description = "end a running split, and keep the shard")
+    private boolean cancel;
+
+    @Override
+    public void run() {
+      if (arguments.size() != 1) {
+        throw badArguments("one shard is needed: concord shard list prints the ids");
       }
+      var placement = placement();
+      if (cancel) {
+        placement.cancelSplit(shard());
+        tell("Shard " + shard() + " is not being split");
+        return;
+      }
+      var halves = placement.split(shard());
+      if (!noWait && !placement.awaitSplit(shard())) {
+        throw new ConcordException(
+            ErrorCode.CANNOT_SPLIT,
+            "the split was cancelled, and shard "
+                + shard()
+                + " serves as before. The log of its leader names the reason");
+      }
+      tell(
+          "Shard %d is %s into %s"
+              .formatted(
+                  shard(),
+                  noWait ? "being split" : "split",
+                  halves.stream().map(String::valueOf).collect(Collectors.joining(" and "))));
     }
   }
 

@@ -51,7 +51,8 @@ final class NodeSettings {
         settings.limit(ServerSetting.MAX_LEARNERS, 0, 1000),
         settings.number(ServerSetting.LEARNER_PROMOTION_MARGIN, 0, 1_000_000),
         settings.duration(ServerSetting.REPLACE_AFTER),
-        PlacementSettings.balancing(settings));
+        PlacementSettings.balancing(settings),
+        settings.number(ServerSetting.SHARD_SPLIT_BYTES, 0, Long.MAX_VALUE));
   }
 
   private static LeaderRules leaders(ServerSettings settings) {

@@ -141,6 +141,7 @@ public final class RunningServer implements AutoCloseable {
     node.observeDamage(problem -> LOG.error("data {}", problem));
     node.placement().observeShortages(ShortageLog::write);
     node.observeLimits(LOG::warn);
+    node.splits().observe(LOG::info);
     node.defaultShard().whenReady(() -> node.placement().publish(options.labels()));
     var whole = new CompletableFuture<Boolean>();
     node.whenStatePresent(() -> whole.complete(true));

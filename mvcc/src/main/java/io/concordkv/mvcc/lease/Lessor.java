@@ -122,6 +122,15 @@ public final class Lessor {
     }
   }
 
+  /// Sets the remaining time of a lease, also of an expired one.
+  public void reschedule(long id, long seconds) {
+    var known = held.get(id);
+    if (known != null) {
+      known.deadlineNanos = clock.nanos() + seconds * NANOS;
+      requeue(known);
+    }
+  }
+
   /// The remaining time in seconds, rounded down; -1 if the lease does not exist.
   public long remainingSeconds(long id) {
     var lease = held.get(id);

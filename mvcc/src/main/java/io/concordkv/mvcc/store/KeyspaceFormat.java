@@ -7,6 +7,7 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.browse.BrowsePage;
+import io.concordkv.mvcc.index.LiveEntry;
 import io.concordkv.storage.engine.Cursor;
 import io.concordkv.storage.engine.KeyRange;
 
@@ -49,6 +50,10 @@ final class KeyspaceFormat {
   record Version(boolean tombstone, long createRevision, long version, long lease, Bytes value) {
     static final Version TOMBSTONE = new Version(true, 0, 0, 0, Bytes.EMPTY);
 
+    LiveEntry entry(DataKey at) {
+      return new LiveEntry(at.key, createRevision, at.main, at.sub, version, lease, value.length());
+    }
+
     KeyValue pair(Bytes key, long modRevision) {
       return new KeyValue(key, createRevision, modRevision, version, lease, value);
     }
@@ -72,6 +77,9 @@ final class KeyspaceFormat {
   record Meta(
       long revision, long compactRevision, long previousCompactRevision, long purgedRevision) {
     static final Meta EMPTY = new Meta(1, -1, -1, -1);
+
+    /// Of a keyspace that still receives a copy. Its versions are above its revision.
+    static final Meta INCOMPLETE = new Meta(1, -1, -2, -1);
   }
 
   Bytes dataKey(Bytes key, long main, int sub) {

@@ -37,6 +37,12 @@ final class LeaseTable {
     leases.put(lease.id(), new Granted(lease, new TreeSet<>()));
   }
 
+  /// As [#grant]. A known lease keeps its keys.
+  void redefine(StoredLease lease) {
+    var known = leases.get(lease.id());
+    leases.put(lease.id(), new Granted(lease, known == null ? new TreeSet<>() : known.keys));
+  }
+
   void revoke(long id) {
     var granted = leases.remove(id);
     attached -= granted == null ? 0 : memoryBytes(granted.keys);

@@ -16,7 +16,6 @@ import io.concordkv.mvcc.RangeRead;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Revision;
 import io.concordkv.mvcc.Span;
-import io.concordkv.mvcc.index.LiveEntry;
 import io.concordkv.mvcc.lease.LeasePage;
 import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.mvcc.store.KeyspaceFormat.HistoryKey;
@@ -56,13 +55,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// All methods are called on the loop. The returned suppliers and readings run once, on any thread.
 public final class MvccStore {
-  private final Engine engine;
+  final Engine engine;
   private final MvccOptions options;
-  private final KeyspaceFormat format;
-  private ResidentKeyspace keyspace;
+  final KeyspaceFormat format;
+  ResidentKeyspace keyspace;
 
   // Incremented when the content is replaced. Results from the old content are then invalid.
-  private long era;
+  long era;
 
   // Whether the content of the engine was replaced and is not in memory yet.
   private boolean reloading;
@@ -73,6 +72,8 @@ public final class MvccStore {
 
   // Whether all rows that the latest compaction made unreadable are certainly still stored.
   private boolean unpurged;
+
+  private boolean keepsRows;
 
   private MvccStore(Engine engine, MvccOptions options) {
     this.engine = engine;
@@ -154,7 +155,7 @@ public final class MvccStore {
           mostBytes);
     }
     var entries = live.entries(query.span(), fetches);
-    var pairs = values ? recent(entries) : keysOnly(entries);
+    var pairs = values ? keyspace.recent(entries) : ResidentKeyspace.keysOnly(entries);
     return pairs == null
         ? new LatestReading(
             query, revision(), count, entries, null, engine.view(), format, mostBytes)
@@ -171,27 +172,6 @@ public final class MvccStore {
       }
       keyspace.recent.addAll(compact);
     }
-  }
-
-  /// The pairs of `entries` if all of them are in memory, otherwise null.
-  private @Nullable List<KeyValue> recent(List<LiveEntry> entries) {
-    var pairs = new ArrayList<KeyValue>(entries.size());
-    for (var entry : entries) {
-      var pair = keyspace.recent.find(entry);
-      if (pair == null) {
-        return null;
-      }
-      pairs.add(pair);
-    }
-    return pairs;
-  }
-
-  private static List<KeyValue> keysOnly(List<LiveEntry> entries) {
-    var pairs = new ArrayList<KeyValue>(entries.size());
-    for (var entry : entries) {
-      pairs.add(entry.keyOnly());
-    }
-    return pairs;
   }
 
   /// Like [#range], for a guarded commit that writes nothing (ranges and compares only). Its branch
@@ -351,7 +331,7 @@ public final class MvccStore {
   /// The next step that deletes rows below the last compact revision; null once none are left.
   public @Nullable PurgeStep purgeStep() {
     long target = keyspace.compactRevision;
-    if (reloading || keyspace.purgedRevision >= target) {
+    if (reloading || keepsRows || keyspace.purgedRevision >= target) {
       return null;
     }
     var after = purging == target ? purgedTo : null;
@@ -370,7 +350,9 @@ public final class MvccStore {
   /// As [#purge(PurgeStep)]. With `shortens`, long keys end it early: see [PurgeRows#step()].
   public @Nullable Supplier<PurgeRows> purge(PurgeStep step, boolean shortens) {
     Check.that(!reloading, "no row is purged while the store reloads");
-    if (step.target() != keyspace.compactRevision || keyspace.purgedRevision >= step.target()) {
+    if (keepsRows
+        || step.target() != keyspace.compactRevision
+        || keyspace.purgedRevision >= step.target()) {
       return null;
     }
     long kept = Math.max(0, Math.max(keyspace.previousCompactRevision, keyspace.purgedRevision));
@@ -468,6 +450,16 @@ public final class MvccStore {
   /// Whether the content of the engine was replaced and is still being read.
   public boolean reloading() {
     return reloading;
+  }
+
+  /// Whether a [CopyReceiver] has begun and not ended.
+  public boolean isIncomplete() {
+    return keyspace.isIncomplete();
+  }
+
+  /// Stops or resumes the purge, for a [PartialCopy]. All replicas must do so at the same entry.
+  public void keepRows(boolean keep) {
+    keepsRows = keep;
   }
 
   /// A counter that grows whenever the content of the engine is replaced.

@@ -3,6 +3,7 @@ package io.concordkv.mvcc.store;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.Operation;
@@ -15,6 +16,7 @@ import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.mvcc.store.KeyspaceFormat.Meta;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +28,7 @@ final class ResidentKeyspace {
   final LiveIndex live;
   final RecentPairs recent;
   final LeaseTable leases = new LeaseTable();
-  final RevisionAuthority revisions;
+  RevisionAuthority revisions;
   long compactRevision;
   long previousCompactRevision;
   long purgedRevision;
@@ -37,6 +39,14 @@ final class ResidentKeyspace {
   private ResidentKeyspace(Meta meta, MvccOptions options) {
     live = new LiveIndex(options.pageKeys());
     recent = new RecentPairs(options.recentPairs());
+    setMeta(meta);
+  }
+
+  boolean isIncomplete() {
+    return previousCompactRevision == Meta.INCOMPLETE.previousCompactRevision();
+  }
+
+  void setMeta(Meta meta) {
     revisions = new RevisionAuthority(meta.revision());
     compactRevision = meta.compactRevision();
     previousCompactRevision = meta.previousCompactRevision();
@@ -129,21 +139,13 @@ final class ResidentKeyspace {
       boolean more = cursor.next();
       while (more) {
         var at = format.readDataKey(cursor.key());
-        if (at.main() > revision()) {
+        if (at.main() > revision() && !isIncomplete()) {
           throw new CorruptionError(
               "key " + at.key() + " has revision " + at.main() + ", the keyspace " + revision());
         }
         var version = format.readVersion(cursor.value());
         if (!version.tombstone()) {
-          live.put(
-              new LiveEntry(
-                  at.key(),
-                  version.createRevision(),
-                  at.main(),
-                  at.sub(),
-                  version.version(),
-                  version.lease(),
-                  version.value().length()));
+          live.put(version.entry(at));
           if (version.lease() != 0) {
             Check.that(leases.get(version.lease()) != null, "a stored key's lease is stored too");
             leases.move(at.key(), 0, version.lease());
@@ -152,5 +154,26 @@ final class ResidentKeyspace {
         more = format.nextKey(cursor, at.key());
       }
     }
+  }
+
+  /// The pairs of `entries` if all of them are in memory, otherwise null.
+  @Nullable List<KeyValue> recent(List<LiveEntry> entries) {
+    var pairs = new ArrayList<KeyValue>(entries.size());
+    for (var entry : entries) {
+      var pair = recent.find(entry);
+      if (pair == null) {
+        return null;
+      }
+      pairs.add(pair);
+    }
+    return pairs;
+  }
+
+  static List<KeyValue> keysOnly(List<LiveEntry> entries) {
+    var pairs = new ArrayList<KeyValue>(entries.size());
+    for (var entry : entries) {
+      pairs.add(entry.keyOnly());
+    }
+    return pairs;
   }
 }

@@ -6,6 +6,7 @@ import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthStore;
+import io.concordkv.node.auth.KeyspaceRights;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.requests.LinearizableReads;
 import io.concordkv.node.requests.RequestDispatcher;
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 /// 2. The user needs a permission. Reads are checked against the state that they read. Writes are
 ///    checked by every member when they are applied, since permissions may change before that.
 public final class AccessControl {
+  /// The longest time for which a revoked permission in a sharded keyspace admits new calls.
+  private static final long SHARDED_STALENESS_NANOS = 5_000_000_000L;
+
   private final RequestDispatcher requests;
   private final ShardStateMachine shard;
   private final AuthStore auth;
@@ -84,6 +88,33 @@ public final class AccessControl {
                 caller, () -> decide(caller, auth.rootRefusal(caller.caller().principal()), next)));
   }
 
+  /// The permissions of these users in a sharded keyspace.
+  public KeyspaceRights rightsIn(String keyspace) {
+    return new KeyspaceRights(auth, keyspace);
+  }
+
+  /// Runs `next` if the caller has any permission in a sharded keyspace, otherwise fails `reply`.
+  /// Only the role `root` needs no recent contact with the leader. Any thread may call it.
+  ///
+  /// @param writes whether it must be a permission to write
+  public void requirePermissionIn(String keyspace, boolean writes, Reply<?> reply, Runnable next) {
+    requests.start(
+        reply, caller -> prove(caller, () -> admitTo(rightsIn(keyspace), writes, caller, next)));
+  }
+
+  private void admitTo(KeyspaceRights rights, boolean writes, Reply<?> reply, Runnable next) {
+    var user = reply.caller().principal();
+    Runnable decide = () -> decide(reply, rights.entryRefusal(user, writes), next);
+    if (auth.rootRefusal(user) == null || user.equals(Principal.NOBODY)) {
+      decide.run();
+    } else if (rights.entryRefusal(user, writes) == null) {
+      reads.awaitWithin(SHARDED_STALENESS_NANOS, reply, decide);
+    } else {
+      // The first permission may be on its way to this member.
+      reads.await(reply, decide);
+    }
+  }
+
   /// As [#requireRoot], after all changes that were acknowledged before the call. It is for
   /// requests that no replica checks again.
   public void requireLatestRoot(Reply<?> reply, Runnable next) {
@@ -121,11 +152,17 @@ public final class AccessControl {
   }
 
   /// As [#check], at once: a session that this member does not know yet counts as invalid.
-  @Nullable ErrorCode refusal(Caller caller, Supplier<@Nullable ErrorCode> refusal) {
+  ///
+  /// @param latest whether a signed token must be newer than all changes of users
+  @Nullable ErrorCode refusal(
+      Caller caller, boolean latest, Supplier<@Nullable ErrorCode> refusal) {
     if (!auth.enabled()) {
       return null;
     }
-    var why = proveNow(caller) ? outdated(caller) : ErrorCode.INVALID_AUTH_TOKEN;
+    if (!proveNow(caller)) {
+      return ErrorCode.INVALID_AUTH_TOKEN;
+    }
+    var why = latest ? outdated(caller) : null;
     return why == null ? refusal.get() : why;
   }
 

@@ -7,26 +7,43 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.auth.AuthRole;
 import io.concordkv.node.auth.AuthStore;
+import io.concordkv.node.auth.KeyspaceRights;
 import io.concordkv.node.auth.OperationRules;
 import io.concordkv.node.requests.NodeFrames.Question;
 import io.concordkv.node.requests.RequestGuard;
 import io.concordkv.node.shard.ShardStateMachine;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Checks requests for keys and leases by the users and roles of the shard.
+///
+/// The shards of a sharded keyspace use those of the default keyspace. Their logs have no changes
+/// of users, so only the member that receives a write checks it.
 public final class CallerGuard implements RequestGuard {
   private final AccessControl access;
   private final ShardStateMachine shard;
   private final AuthStore auth;
   private final OperationRules rules;
+  private final KeyspaceRights rights;
+  private final boolean sharded;
 
   public CallerGuard(AccessControl access, ShardStateMachine shard) {
+    this(access, shard, AuthRole.OWN_KEYSPACE);
+  }
+
+  /// For a shard of the sharded keyspace with the name `keyspace`.
+  ///
+  /// @param access that of the default keyspace
+  public CallerGuard(AccessControl access, ShardStateMachine shard, String keyspace) {
     this.access = access;
     this.shard = shard;
-    auth = shard.auth();
-    rules = shard.rules();
+    rights = access.rightsIn(keyspace);
+    auth = rights.auth();
+    rules = new OperationRules(rights, shard.store()::leaseKeys);
+    sharded = !keyspace.isEmpty();
   }
 
   @Override
@@ -36,18 +53,20 @@ public final class CallerGuard implements RequestGuard {
 
   @Override
   public void range(Span span, Reply<?> reply, Runnable next) {
-    access.check(reply, () -> auth.readRefusal(reply.caller().principal(), span), next);
+    check(reply, () -> rights.readRefusal(reply.caller().principal(), span), next);
   }
 
   @Override
   public void read(Operation.GuardedCommit commit, Reply<?> reply, Runnable next) {
-    access.check(reply, () -> rules.refusal(reply.caller().principal(), commit), next);
+    check(reply, () -> rules.refusal(reply.caller().principal(), commit), next);
   }
 
   @Override
   public void write(Mutation mutation, Reply<?> reply, Runnable next) {
-    if (mutation instanceof Operation) {
-      access.check(reply, () -> null, next);
+    if (sharded) {
+      check(reply, () -> rules.refusal(reply.caller().principal(), mutation), next);
+    } else if (mutation instanceof Operation) {
+      check(reply, () -> null, next);
     } else {
       access.prove(reply, next);
     }
@@ -60,9 +79,10 @@ public final class CallerGuard implements RequestGuard {
   public void ask(Question question, long lease, Reply<?> reply, Runnable next) {
     Runnable decide =
         () -> AccessControl.decide(reply, refusal(question, lease, reply.caller()), next);
-    switch (question) {
-      case TIME_TO_LIVE -> access.prove(reply, decide);
-      case KEEP_ALIVE, TIME_TO_LIVE_AND_KEYS -> access.proveLatest(reply, decide);
+    if (sharded || question == Question.TIME_TO_LIVE) {
+      access.prove(reply, decide);
+    } else {
+      access.proveLatest(reply, decide);
     }
   }
 
@@ -81,7 +101,7 @@ public final class CallerGuard implements RequestGuard {
   @Override
   public @Nullable ErrorCode keysRefusal(List<Bytes> keys, Caller caller) {
     for (var key : keys) {
-      var refused = auth.readRefusal(caller.principal(), Span.of(key));
+      var refused = rights.readRefusal(caller.principal(), Span.of(key));
       if (refused != null) {
         return refused;
       }
@@ -110,7 +130,7 @@ public final class CallerGuard implements RequestGuard {
 
   @Override
   public @Nullable String watchRefusal(Span span, Caller caller) {
-    var why = access.refusal(caller, () -> auth.readRefusal(caller.principal(), span));
+    var why = access.refusal(caller, !sharded, () -> rights.readRefusal(caller.principal(), span));
     return why == null ? null : "rpc error: code = " + kind(why) + " desc = " + why.message();
   }
 
@@ -121,5 +141,15 @@ public final class CallerGuard implements RequestGuard {
       case PERMISSION_DENIED -> "PermissionDenied";
       default -> "InvalidArgument";
     };
+  }
+
+  /// In a sharded keyspace, a signed token outlasts changes of other users: members use it again
+  /// when a shard moves or splits.
+  private void check(Reply<?> reply, Supplier<@Nullable ErrorCode> refusal, Runnable next) {
+    if (sharded) {
+      access.prove(reply, () -> AccessControl.decide(reply, refusal.get(), next));
+    } else {
+      access.check(reply, refusal, next);
+    }
   }
 }

@@ -13,18 +13,29 @@ import org.jspecify.annotations.Nullable;
 /// @param promotionMargin a learner that lacks fewer entries is promoted automatically; 0: never
 /// @param replaceAfter time of silence after which other nodes get the replicas of a node
 /// @param balancing what the leader balances; null: it moves no replica to balance nodes
+/// @param splitBytes the size above which this node splits the shards that it leads; 0: none
 public record MemberRules(
     boolean strict,
     int maxLearners,
     long promotionMargin,
     Duration replaceAfter,
-    @Nullable BalancingStrategy balancing) {
+    @Nullable BalancingStrategy balancing,
+    long splitBytes) {
   public static final Duration REPLACE_AFTER = Duration.ofMinutes(10);
 
   public static final MemberRules DEFAULT = new MemberRules(true, 1, 0);
 
   public MemberRules(boolean strict, int maxLearners, long promotionMargin) {
     this(strict, maxLearners, promotionMargin, REPLACE_AFTER, BalancingStrategy.LOAD);
+  }
+
+  public MemberRules(
+      boolean strict,
+      int maxLearners,
+      long promotionMargin,
+      Duration replaceAfter,
+      @Nullable BalancingStrategy balancing) {
+    this(strict, maxLearners, promotionMargin, replaceAfter, balancing, 0);
   }
 
   public MemberRules {

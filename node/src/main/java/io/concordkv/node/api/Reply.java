@@ -36,7 +36,22 @@ public interface Reply<T> {
   }
 
   static <T> Reply<T> from(Consumer<T> done, Consumer<ConcordException> failed) {
+    return of(Caller.NOBODY, done, failed);
+  }
+
+  /// For a request of the cluster itself, which needs no permission.
+  static <T> Reply<T> ofCluster(Consumer<T> done, Consumer<ConcordException> failed) {
+    return of(Caller.CLUSTER, done, failed);
+  }
+
+  private static <T> Reply<T> of(
+      Caller caller, Consumer<T> done, Consumer<ConcordException> failed) {
     return new Reply<>() {
+      @Override
+      public Caller caller() {
+        return caller;
+      }
+
       @Override
       public void done(T answer) {
         done.accept(answer);

@@ -28,6 +28,18 @@ public sealed interface AuthChange {
 
   record RevokePermission(String role, Span span) implements AuthChange {}
 
+  /// A change of the permissions in a sharded keyspace. Only the default keyspace applies it.
+  sealed interface OfSharded extends AuthChange {
+    String keyspace();
+  }
+
+  record GrantIn(String keyspace, GrantPermission grant) implements OfSharded {}
+
+  record RevokeIn(String keyspace, RevokePermission revoke) implements OfSharded {}
+
+  /// Takes the permissions in a keyspace that is being dropped from all roles.
+  record RevokeAllIn(String keyspace) implements OfSharded {}
+
   /// Gives the user `root` a password and the role `root`, enables authentication, and ends all
   /// tokens. The user need not exist.
   record ResetRoot(PasswordHash password) implements AuthChange {}

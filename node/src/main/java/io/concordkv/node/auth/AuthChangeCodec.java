@@ -20,6 +20,9 @@ public final class AuthChangeCodec {
   private static final int REVOKE_PERMISSION = 11;
   private static final int LOGIN = 12;
   private static final int RESET_ROOT = 13;
+  private static final int GRANT_IN = 20;
+  private static final int REVOKE_IN = 21;
+  private static final int REVOKE_ALL_IN = 22;
 
   private AuthChangeCodec() {}
 
@@ -40,6 +43,11 @@ public final class AuthChangeCodec {
           writePermission(out.u8(GRANT_PERMISSION).text(role), permission);
       case AuthChange.RevokePermission(var role, var span) ->
           out.u8(REVOKE_PERMISSION).text(role).bytes(span.key()).bytes(span.end());
+      case AuthChange.GrantIn(var keyspace, AuthChange.GrantPermission(var role, var permission)) ->
+          writePermission(out.u8(GRANT_IN).text(keyspace).text(role), permission);
+      case AuthChange.RevokeIn(var keyspace, AuthChange.RevokePermission(var role, var span)) ->
+          out.u8(REVOKE_IN).text(keyspace).text(role).bytes(span.key()).bytes(span.end());
+      case AuthChange.RevokeAllIn(var keyspace) -> out.u8(REVOKE_ALL_IN).text(keyspace);
       case AuthChange.ResetRoot(var password) -> out.u8(RESET_ROOT).bytes(password.text());
       case AuthChange.Login(var user, var secret) -> out.u8(LOGIN).text(user).bytes(secret);
     }
@@ -58,9 +66,11 @@ public final class AuthChangeCodec {
       case REVOKE_ROLE -> new AuthChange.RevokeRole(in.text(), in.text());
       case ADD_ROLE -> new AuthChange.AddRole(in.text());
       case DELETE_ROLE -> new AuthChange.DeleteRole(in.text());
-      case GRANT_PERMISSION -> new AuthChange.GrantPermission(in.text(), readPermission(in));
-      case REVOKE_PERMISSION ->
-          new AuthChange.RevokePermission(in.text(), new Span(in.bytes(), in.bytes()));
+      case GRANT_PERMISSION -> readGrant(in);
+      case REVOKE_PERMISSION -> readRevoke(in);
+      case GRANT_IN -> new AuthChange.GrantIn(in.text(), readGrant(in));
+      case REVOKE_IN -> new AuthChange.RevokeIn(in.text(), readRevoke(in));
+      case REVOKE_ALL_IN -> new AuthChange.RevokeAllIn(in.text());
       case RESET_ROOT -> new AuthChange.ResetRoot(new PasswordHash(in.bytes()));
       case LOGIN -> new AuthChange.Login(in.text(), in.bytes());
       default -> throw new CorruptionError("a change of users of the unknown kind " + kind);
@@ -73,5 +83,13 @@ public final class AuthChangeCodec {
 
   static RolePermission readPermission(ByteReader in) {
     return new RolePermission(in.u32(), new Span(in.bytes(), in.bytes()));
+  }
+
+  private static AuthChange.GrantPermission readGrant(ByteReader in) {
+    return new AuthChange.GrantPermission(in.text(), readPermission(in));
+  }
+
+  private static AuthChange.RevokePermission readRevoke(ByteReader in) {
+    return new AuthChange.RevokePermission(in.text(), new Span(in.bytes(), in.bytes()));
   }
 }

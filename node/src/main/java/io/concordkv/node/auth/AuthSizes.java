@@ -1,5 +1,6 @@
 package io.concordkv.node.auth;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The approximate sizes of users and roles in bytes. They stay in memory, and count towards the
@@ -17,6 +18,7 @@ public final class AuthSizes {
       case AuthChange.AddRole(var name) -> of(name);
       case AuthChange.GrantRole(var _, var role) -> of(role);
       case AuthChange.GrantPermission(var _, var permission) -> of(permission);
+      case AuthChange.GrantIn(var keyspace, var grant) -> of(keyspace) + cost(grant);
       // A client may send any text as the hash. One of the usual size replaces another.
       case AuthChange.ChangePassword(var _, var password) ->
           Math.max(0, password.text().length() - ITEM_BYTES);
@@ -26,6 +28,8 @@ public final class AuthSizes {
           AuthChange.DeleteRole _,
           AuthChange.RevokeRole _,
           AuthChange.RevokePermission _,
+          AuthChange.RevokeIn _,
+          AuthChange.RevokeAllIn _,
           AuthChange.ResetRoot _,
           AuthChange.Login _ ->
           0;
@@ -43,7 +47,15 @@ public final class AuthSizes {
   static long of(@Nullable AuthRole role) {
     return role == null
         ? 0
-        : of(role.name()) + role.permissions().stream().mapToLong(AuthSizes::of).sum();
+        : of(role.name())
+            + of(role.permissions())
+            + role.sharded().entrySet().stream()
+                .mapToLong(each -> of(each.getKey()) + of(each.getValue()))
+                .sum();
+  }
+
+  private static long of(List<RolePermission> permissions) {
+    return permissions.stream().mapToLong(AuthSizes::of).sum();
   }
 
   /// The size of `count` items without their texts.

@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The replicated users, roles and permissions of a shard, and whether they are enforced.
@@ -20,20 +21,14 @@ import org.jspecify.annotations.Nullable;
 public final class AuthStore {
   private static final long FIRST_REVISION = 1;
 
-  /// The cached rights may always have this many permissions. Many roles permit more.
-  private static final int MAX_CACHED_PERMISSIONS = 1 << 15;
-
   private final UserSessions sessions;
   private final TreeMap<String, AuthUser> users = new TreeMap<>();
   private final TreeMap<String, AuthRole> roles = new TreeMap<>();
 
-  /// The rights of users, computed on demand after each change.
-  private final TreeMap<String, UserRights> rights = new TreeMap<>();
+  private final RightsCache rights = new RightsCache(roles);
 
-  /// The size of the users and roles, and the number of permissions in [#rights].
+  /// The size of the users and roles.
   private long bytes;
-
-  private long cachedPermissions;
 
   private boolean enabled;
   private long revision = FIRST_REVISION;
@@ -48,7 +43,7 @@ public final class AuthStore {
   public void load(Engine engine) {
     users.clear();
     roles.clear();
-    forgetRights();
+    rights.clear();
     bytes = 0;
     var stored = engine.get(StoredAuth.SWITCH);
     var state =
@@ -115,12 +110,7 @@ public final class AuthStore {
 
   /// The approximate memory for them, for the cached rights and for the sessions.
   public long memoryBytes() {
-    return 2 * bytes + AuthSizes.ofItems(2L * sessions.size() + cachedPermissions);
-  }
-
-  private void forgetRights() {
-    rights.clear();
-    cachedPermissions = 0;
+    return 2 * bytes + AuthSizes.ofItems(2L * sessions.size() + rights.items());
   }
 
   public UserSessions sessions() {
@@ -160,15 +150,15 @@ public final class AuthStore {
 
   /// Whether `by` may read `span`.
   public @Nullable ErrorCode readRefusal(Principal by, Span span) {
-    return refusal(by, span, false);
+    return refusal(by, AuthRole.OWN_KEYSPACE, granted -> granted.read(span));
   }
 
   /// Whether `by` may write `span`.
   public @Nullable ErrorCode writeRefusal(Principal by, Span span) {
-    return refusal(by, span, true);
+    return refusal(by, AuthRole.OWN_KEYSPACE, granted -> granted.write(span));
   }
 
-  private @Nullable ErrorCode refusal(Principal by, Span span, boolean write) {
+  @Nullable ErrorCode refusal(Principal by, String keyspace, Predicate<UserRights> suffice) {
     if (!enabled || by.equals(Principal.CLUSTER)) {
       return null;
     }
@@ -185,29 +175,12 @@ public final class AuthStore {
     if (user.isRoot()) {
       return null;
     }
-    var granted = rights(user);
-    return (write ? granted.write(span) : granted.read(span)) ? null : ErrorCode.PERMISSION_DENIED;
+    return suffice.test(rights.of(user, keyspace, bytes)) ? null : ErrorCode.PERMISSION_DENIED;
   }
 
-  private UserRights rights(AuthUser user) {
-    // Many users may share a role with many permissions.
-    if (cachedPermissions > MAX_CACHED_PERMISSIONS
-        && AuthSizes.ofItems(cachedPermissions) > 4 * bytes) {
-      forgetRights();
-    }
-    return rights.computeIfAbsent(
-        user.name(),
-        _ -> {
-          var all = new ArrayList<RolePermission>();
-          for (var name : user.roles()) {
-            var role = roles.get(name);
-            if (role != null) {
-              all.addAll(role.permissions());
-            }
-          }
-          cachedPermissions += all.size();
-          return new UserRights(all);
-        });
+  /// Whether a role has a permission in a sharded keyspace.
+  public boolean hasPermissionsIn(String keyspace) {
+    return roles.values().stream().anyMatch(role -> role.sharded().containsKey(keyspace));
   }
 
   /// Whether `by` has the role `root`.
@@ -243,7 +216,7 @@ public final class AuthStore {
     var refused = rootRefusal(by);
     if (refused == null) {
       refused = apply(change, batch);
-      forgetRights();
+      rights.clear();
     }
     return refused;
   }
@@ -276,8 +249,14 @@ public final class AuthStore {
       case AuthChange.AddRole(var name) -> addRole(name, batch);
       case AuthChange.DeleteRole(var name) -> deleteRole(name, batch);
       case AuthChange.GrantPermission(var role, var permission) ->
-          grantPermission(role, permission, batch);
-      case AuthChange.RevokePermission(var role, var span) -> revokePermission(role, span, batch);
+          grantPermission(role, AuthRole.OWN_KEYSPACE, permission, batch);
+      case AuthChange.RevokePermission(var role, var span) ->
+          revokePermission(role, AuthRole.OWN_KEYSPACE, span, batch);
+      case AuthChange.GrantIn(var keyspace, var grant) ->
+          grantPermission(grant.role(), keyspace, grant.permission(), batch);
+      case AuthChange.RevokeIn(var keyspace, var revoke) ->
+          revokePermission(revoke.role(), keyspace, revoke.span(), batch);
+      case AuthChange.RevokeAllIn(var keyspace) -> revokeAll(keyspace, batch);
       case AuthChange.ResetRoot(var password) -> resetRoot(password, batch);
       case AuthChange.Login _ -> null;
     };
@@ -423,10 +402,8 @@ public final class AuthStore {
     return null;
   }
 
-  /// A permission for the same span gets the new type only if it is the first one of its key.
-  /// Otherwise etcd adds another permission.
   private @Nullable ErrorCode grantPermission(
-      String name, RolePermission permission, WriteBatch batch) {
+      String name, String keyspace, RolePermission permission, WriteBatch batch) {
     var span = permission.span();
     if (span.key().isEmpty() || span.isEmpty()) {
       return ErrorCode.INVALID_AUTH_MANAGEMENT;
@@ -435,32 +412,32 @@ public final class AuthStore {
     if (role == null) {
       return ErrorCode.ROLE_NOT_FOUND;
     }
-    var all = new ArrayList<>(role.permissions());
-    int place = 0;
-    while (place < all.size() && all.get(place).span().key().compareTo(span.key()) < 0) {
-      place++;
-    }
-    if (place < all.size() && all.get(place).span().equals(span)) {
-      all.set(place, permission);
-    } else {
-      all.add(permission);
-      all.sort(Comparator.comparing(each -> each.span().key()));
-    }
-    put(new AuthRole(name, all), batch);
+    put(role.grant(keyspace, permission), batch);
     changed(batch);
     return null;
   }
 
-  private @Nullable ErrorCode revokePermission(String name, Span span, WriteBatch batch) {
+  private @Nullable ErrorCode revokePermission(
+      String name, String keyspace, Span span, WriteBatch batch) {
     var role = roles.get(name);
     if (role == null) {
       return ErrorCode.ROLE_NOT_FOUND;
     }
-    var rest = role.permissions().stream().filter(each -> !each.span().equals(span)).toList();
-    if (rest.size() == role.permissions().size()) {
+    var rest = role.revoke(keyspace, span);
+    if (rest.equals(role)) {
       return ErrorCode.PERMISSION_NOT_GRANTED;
     }
-    put(new AuthRole(name, rest), batch);
+    put(rest, batch);
+    changed(batch);
+    return null;
+  }
+
+  private @Nullable ErrorCode revokeAll(String keyspace, WriteBatch batch) {
+    for (var role : List.copyOf(roles.values())) {
+      if (role.sharded().containsKey(keyspace)) {
+        put(role.with(keyspace, List.of()), batch);
+      }
+    }
     changed(batch);
     return null;
   }

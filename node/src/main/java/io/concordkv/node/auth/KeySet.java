@@ -80,4 +80,8 @@ final class KeySet {
     var otherUpper = other.upper();
     return upper == null || (otherUpper != null && otherUpper.compareTo(upper) <= 0);
   }
+
+  boolean isEmpty() {
+    return spans.isEmpty();
+  }
 }

@@ -22,11 +22,18 @@ import org.jspecify.annotations.Nullable;
 /// | grant of a lease, compaction | none here: the API checks the caller |
 public final class OperationRules {
   private final AuthStore auth;
+  private final KeyspaceRights rights;
   private final LongFunction<List<Bytes>> leaseKeys;
 
   /// @param leaseKeys returns the keys of a lease; none if it does not exist
   public OperationRules(AuthStore auth, LongFunction<List<Bytes>> leaseKeys) {
-    this.auth = auth;
+    this(new KeyspaceRights(auth, AuthRole.OWN_KEYSPACE), leaseKeys);
+  }
+
+  /// As [#OperationRules(AuthStore, LongFunction)], for any keyspace.
+  public OperationRules(KeyspaceRights rights, LongFunction<List<Bytes>> leaseKeys) {
+    auth = rights.auth();
+    this.rights = rights;
     this.leaseKeys = leaseKeys;
   }
 
@@ -49,7 +56,7 @@ public final class OperationRules {
   /// Returns the reason why `by` may not read the keys of a lease, or null.
   public @Nullable ErrorCode readLease(Principal by, long lease) {
     for (var key : leaseKeys.apply(lease)) {
-      var refused = auth.readRefusal(by, Span.of(key));
+      var refused = rights.readRefusal(by, Span.of(key));
       if (refused != null) {
         return refused;
       }
@@ -63,7 +70,7 @@ public final class OperationRules {
       return null;
     }
     for (var key : leaseKeys.apply(lease)) {
-      var refused = auth.writeRefusal(by, Span.of(key));
+      var refused = rights.writeRefusal(by, Span.of(key));
       if (refused != null) {
         return refused;
       }
@@ -93,7 +100,7 @@ public final class OperationRules {
 
   private @Nullable ErrorCode operation(Principal by, Operation operation) {
     return switch (operation) {
-      case Operation.Range(var query) -> auth.readRefusal(by, query.span());
+      case Operation.Range(var query) -> rights.readRefusal(by, query.span());
       case Operation.Put put -> put(by, put);
       case Operation.DeleteRange delete -> delete(by, delete);
       case Operation.GuardedCommit commit -> commit(by, commit);
@@ -102,21 +109,21 @@ public final class OperationRules {
 
   private @Nullable ErrorCode put(Principal by, Operation.Put put) {
     var key = Span.of(put.key());
-    var refused = auth.writeRefusal(by, key);
+    var refused = rights.writeRefusal(by, key);
     if (refused == null && put.lease() != 0) {
       refused = writeLease(by, put.lease());
     }
-    return refused == null && put.previous() ? auth.readRefusal(by, key) : refused;
+    return refused == null && put.previous() ? rights.readRefusal(by, key) : refused;
   }
 
   private @Nullable ErrorCode delete(Principal by, Operation.DeleteRange delete) {
-    var refused = auth.writeRefusal(by, delete.span());
-    return refused == null && delete.previous() ? auth.readRefusal(by, delete.span()) : refused;
+    var refused = rights.writeRefusal(by, delete.span());
+    return refused == null && delete.previous() ? rights.readRefusal(by, delete.span()) : refused;
   }
 
   private @Nullable ErrorCode commit(Principal by, Operation.GuardedCommit commit) {
     for (var compare : commit.compares()) {
-      var refused = auth.readRefusal(by, compare.span());
+      var refused = rights.readRefusal(by, compare.span());
       if (refused != null) {
         return refused;
       }

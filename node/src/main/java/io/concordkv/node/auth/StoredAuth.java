@@ -4,6 +4,8 @@ import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.storage.engine.KeyRange;
+import java.util.List;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// The keys and values of users and roles in the engine of a shard. They are in the table of shard
@@ -84,16 +86,23 @@ public final class StoredAuth {
   }
 
   static Bytes encode(AuthRole role) {
-    return new ByteWriter()
-        .text(role.name())
-        .list(role.permissions(), AuthChangeCodec::writePermission)
-        .finish();
+    var out =
+        new ByteWriter()
+            .text(role.name())
+            .list(role.permissions(), AuthChangeCodec::writePermission);
+    role.sharded()
+        .forEach((keyspace, all) -> out.text(keyspace).list(all, AuthChangeCodec::writePermission));
+    return out.finish();
   }
 
   static AuthRole decodeRole(Bytes encoded) {
     var in = new ByteReader(encoded);
-    var role = new AuthRole(in.text(), in.list(AuthChangeCodec::readPermission));
-    in.end();
-    return role;
+    var name = in.text();
+    var own = in.list(AuthChangeCodec::readPermission);
+    var sharded = new TreeMap<String, List<RolePermission>>();
+    while (in.remaining() > 0) {
+      sharded.put(in.text(), in.list(AuthChangeCodec::readPermission));
+    }
+    return new AuthRole(name, own, sharded);
   }
 }

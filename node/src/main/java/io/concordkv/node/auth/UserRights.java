@@ -24,4 +24,8 @@ final class UserRights {
   boolean write(Span span) {
     return writable.contains(span);
   }
+
+  boolean hasAny(boolean writes) {
+    return !writable.isEmpty() || (!writes && !readable.isEmpty());
+  }
 }

@@ -1,5 +1,6 @@
 package io.concordkv.node.cluster;
 
+import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
 import java.util.List;
 
@@ -7,10 +8,10 @@ import java.util.List;
 ///
 /// @param id never used again after the shard is dropped
 /// @param to the exclusive end of the range; empty: no end
-/// @param epoch how often the shard was split
+/// @param epoch the number of splits from which the shard results. Its own range never changes
 /// @param historyShard the shard id in the keys of history rows
-/// @param parent the shard that this one was split off; 0: none
-/// @param startIndex the index of the log entry behind which the log of the shard begins
+/// @param parent the shard of which this one is a half; 0: none
+/// @param startIndex in a half: its [#firstCopies]
 /// @param founders the nodes that start the Raft group, before it has a leader
 /// @param placement the nodes that should have a replica
 /// @param reserved whether the shard does not exist yet: a split is in progress
@@ -57,5 +58,24 @@ public record ShardDescriptor(
         founders,
         nodes,
         reserved);
+  }
+
+  /// The number of replicas that each shard had at the creation of the keyspace.
+  public int firstCopies() {
+    return startIndex == 0 ? founders.size() : (int) startIndex;
+  }
+
+  /// The first bucket, in a keyspace that is sharded by hash.
+  public int firstBucket() {
+    return from.isEmpty() ? 0 : new ByteReader(from).u16();
+  }
+
+  /// The number of its buckets.
+  public int buckets() {
+    return (to.isEmpty() ? HashBuckets.COUNT : new ByteReader(to).u16()) - firstBucket();
+  }
+
+  public boolean hasBucket(int bucket) {
+    return bucket >= firstBucket() && bucket - firstBucket() < buckets();
   }
 }

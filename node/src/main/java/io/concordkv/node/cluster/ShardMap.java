@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// An immutable copy of the table of all keyspaces, shards and node labels. Any thread may read it.
@@ -115,13 +116,19 @@ public final class ShardMap {
     return index.keyspaces.get(id);
   }
 
+  /// The shards that have replicas but no keys yet, in order of id. Only [#shard] also finds them.
+  public Collection<ShardDescriptor> reserved() {
+    return Collections.unmodifiableCollection(index.reserved.values());
+  }
+
   /// All shards, in order of id.
   public Collection<ShardDescriptor> shards() {
     return Collections.unmodifiableCollection(index.shards.values());
   }
 
   public @Nullable ShardDescriptor shard(long id) {
-    return index.shards.get(id);
+    var shard = index.shards.get(id);
+    return shard == null ? index.reserved.get(id) : shard;
   }
 
   /// The shards of a keyspace, in order of id. An etcd keyspace has one.
@@ -132,7 +139,7 @@ public final class ShardMap {
   /// Whether the shard existed once and exists no more. False for shards that this copy is too old
   /// to know.
   public boolean wasDropped(long shard) {
-    return shard < head.nextShard() && !index.shards.containsKey(shard);
+    return shard < head.nextShard() && shard(shard) == null;
   }
 
   /// Whether the keyspace of the shard is being dropped.
@@ -289,9 +296,9 @@ public final class ShardMap {
     var rows = new ArrayList<Row>();
     rows.add(new Row(ShardMapFormat.keyspaceKey(keyspace.id()), Bytes.EMPTY));
     declarations().of(keyspace.id()).forEach(each -> rows.add(each.deletion()));
-    for (var shard : shardsOf(keyspace.id())) {
-      rows.add(new Row(ShardMapFormat.shardKey(shard.id()), Bytes.EMPTY));
-    }
+    Stream.concat(shardsOf(keyspace.id()).stream(), reserved().stream())
+        .filter(shard -> shard.keyspace() == keyspace.id())
+        .forEach(shard -> rows.add(new Row(ShardMapFormat.shardKey(shard.id()), Bytes.EMPTY)));
     return new ShardMapUpdate(version(), rows);
   }
 
@@ -348,7 +355,7 @@ public final class ShardMap {
         if (!deletes) {
           var _ = ShardMapFormat.shard(id, value);
         }
-        boolean known = index.shards.containsKey(id) && id != DEFAULT_SHARD;
+        boolean known = shard(id) != null && id != DEFAULT_SHARD;
         yield known || (!deletes && isNext(id, head.nextShard(), rows))
             ? null
             : ErrorCode.BAD_SHARD_MAP;

@@ -14,6 +14,10 @@ import org.jspecify.annotations.Nullable;
 final class ShardMapIndex {
   final TreeMap<Integer, KeyspaceDescriptor> keyspaces;
   final TreeMap<Long, ShardDescriptor> shards;
+
+  /// The reserved shards, which no other table has.
+  final TreeMap<Long, ShardDescriptor> reserved = new TreeMap<>();
+
   final TreeMap<Long, NodeDescriptor> nodes;
   final TreeMap<String, KeyspaceDescriptor> byName;
 
@@ -51,6 +55,7 @@ final class ShardMapIndex {
   ShardMapIndex(ShardMapIndex other) {
     keyspaces = new TreeMap<>(other.keyspaces);
     shards = new TreeMap<>(other.shards);
+    reserved.putAll(other.reserved);
     nodes = new TreeMap<>(other.nodes);
     byName = new TreeMap<>(other.byName);
     declarations.putAll(other.declarations);
@@ -105,6 +110,11 @@ final class ShardMapIndex {
   void put(List<ShardDescriptor> changed) {
     var touched = new TreeMap<Integer, SortedMap<Long, ShardDescriptor>>();
     for (var shard : changed) {
+      if (shard.reserved()) {
+        reserved.put(shard.id(), shard);
+        continue;
+      }
+      reserved.remove(shard.id());
       var old = shards.put(shard.id(), shard);
       if (old != null && old.keyspace() != shard.keyspace()) {
         touched.computeIfAbsent(old.keyspace(), this::shardsOf).remove(old.id());
@@ -117,6 +127,7 @@ final class ShardMapIndex {
   void removeShards(List<Long> ids) {
     var touched = new TreeMap<Integer, SortedMap<Long, ShardDescriptor>>();
     for (long id : ids) {
+      reserved.remove(id);
       var old = shards.remove(id);
       if (old != null) {
         touched.computeIfAbsent(old.keyspace(), this::shardsOf).remove(id);

@@ -32,9 +32,24 @@ public final class ShardRouter {
     }
   }
 
+  /// The id of the keyspace.
+  public int keyspace() {
+    return shards.firstEntry().getValue().keyspace();
+  }
+
+  /// Whether the keyspace has one shard, which is never split.
+  public boolean isWhole() {
+    return buckets == null && shards.size() == 1;
+  }
+
   /// All shards, in the order of their ranges.
   public List<ShardDescriptor> all() {
     return List.copyOf(shards.values());
+  }
+
+  /// The shard that grants, renews and ends a lease.
+  public ShardDescriptor home(long lease) {
+    return shards.floorEntry(HashBuckets.place(ShardedLeaseIds.bucket(lease))).getValue();
   }
 
   /// The shard of a key.

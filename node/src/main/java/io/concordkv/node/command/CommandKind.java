@@ -36,6 +36,9 @@ public enum CommandKind {
   /// As [#UPDATE_SHARD_MAP], with a closed or a ranked keyspace. An older release must stop at this
   /// command: it would refuse the row, and go on with another map than that of the other members.
   CLOSED_SHARD_MAP(21, ClusterFeature.CLOSED_KEYSPACES),
+  ENABLE_SHARD_GROWTH(36, ClusterFeature.GROWING_SHARDS),
+  ADVANCE_SPLIT(37, ClusterFeature.GROWING_SHARDS),
+  FILL_HALF(38, ClusterFeature.GROWING_SHARDS),
   /// As [#CLOSED_SHARD_MAP], with the row of a declaration.
   DECLARING_SHARD_MAP(42, ClusterFeature.DECLARATIONS);
 
@@ -111,6 +114,9 @@ public enum CommandKind {
               new ShardMapUpdate(
                   in.varint(),
                   in.list(each -> new ShardMapUpdate.Row(each.bytes(), each.bytes()))));
+      case ENABLE_SHARD_GROWTH -> new EnableShardGrowth();
+      case ADVANCE_SPLIT -> new SplitCommand.Advance(in.u64(), SplitCommand.Phase.read(in));
+      case FILL_HALF -> SplitCommand.Fill.read(in);
       case PREPARE -> TransactionCodec.readPrepare(in);
       case DECIDE -> TransactionCodec.readDecide(in);
       case RESOLVE -> TransactionCodec.readResolve(in);

@@ -2,6 +2,7 @@ package io.concordkv.node.control;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.shard.ShardStateMachine;
@@ -29,4 +30,7 @@ public interface ControlledShards {
 
   /// Lets the node `to` lead `shard`, if this node leads it.
   void transferLeadership(long shard, long to);
+
+  /// Sends a change of the users of the default keyspace, which may be lost.
+  void changeUsers(AuthChange change);
 }

@@ -4,18 +4,21 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
+import io.concordkv.node.command.EnableShardGrowth;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.placement.PlacementNode;
 import io.concordkv.node.placement.PlacementRules;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.transaction.TransactionDriver;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
@@ -182,6 +185,31 @@ public final class KeyspaceChanges {
   /// As [#drop], but deletes the keyspace even if outcomes are lost with it.
   public void dropByForce(String name, Reply<ForcedDrop> reply) {
     removal.drop(name, true, reply);
+  }
+
+  /// Runs `task` on the loop when sharded keyspaces may have permissions, leases and splits. The
+  /// first call needs all members.
+  public void whenGrowthEnabled(Runnable task, Consumer<ConcordException> failed) {
+    env.loop()
+        .post(() -> {
+          if (shards.cluster().tables().uses(ClusterFeature.GROWING_SHARDS)) {
+            task.run();
+          } else {
+            shards.submit(new EnableShardGrowth(), task, failed);
+          }
+        });
+  }
+
+  /// Whether no role has a permission in a closing keyspace. Otherwise it revokes them, so that
+  /// they do not apply to the next keyspace with this name. On the loop.
+  boolean ensureNoPermissions(KeyspaceDescriptor keyspace) {
+    boolean granted =
+        keyspace.equals(shards.cluster().shardMap().keyspace(keyspace.id()))
+            && shards.cluster().auth().hasPermissionsIn(keyspace.name());
+    if (granted) {
+      shards.changeUsers(new AuthChange.RevokeAllIn(keyspace.name()));
+    }
+    return !granted;
   }
 
   KeyspaceRemoval removal() {

@@ -115,8 +115,11 @@ final class KeyspaceRemoval {
         survey.voters().stream()
             .allMatch(node -> !survey.isAlive(node) || survey.reports().version(node) >= version);
     var obstacle = closing.obstacle();
-    if (!late && (obstacle != null || !followed)) {
+    boolean revoked = keyspaces.ensureNoPermissions(closing.keyspace);
+    if (!late && (obstacle != null || !followed || !revoked)) {
       env.loop().after(LoadSurvey.RETRY, () -> await(closing, forced, reply));
+    } else if (!revoked) {
+      reply.failed(new ConcordException(ErrorCode.TIMEOUT));
     } else if (obstacle == null || forced) {
       List<TransactionId> unsettled = obstacle == null ? List.of() : closing.check.unsettled();
       delete(
@@ -165,6 +168,7 @@ final class KeyspaceRemoval {
       if (keyspace.closing()) {
         long since = closingSinceNanos.computeIfAbsent(keyspace.id(), _ -> now);
         if (now - since > ABANDONED.toNanos()
+            && keyspaces.ensureNoPermissions(keyspace)
             && resumed.computeIfAbsent(keyspace.id(), _ -> new Closing(map, keyspace)).obstacle()
                 == null) {
           return keyspace;

@@ -1,5 +1,6 @@
 package io.concordkv.node.intent;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.InvariantError;
 import io.concordkv.mvcc.CommitObstacle;
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | step | condition | result |
 /// |---|---|---|
-/// | prepare, decide | it is meant for another version of the shard | `Moved` |
+/// | prepare, decide | a split has paused the transactions of the shard | `Moved` |
 /// | decide | it stores one of the [KeptRecords] | `Done`, despite any alarm |
 /// | decide | the idempotency key is known | `CommittedEarlier` or `Failed` |
 /// | decide | a participant has failed | `Failed`, and the outcome is stored |
@@ -69,6 +70,7 @@ public final class StoredTransactions implements TransactionState {
   private final List<Runnable> releaseObservers = new ArrayList<>();
   private final LinkedHashSet<Runnable> releaseTasks = new LinkedHashSet<>();
   private ReadBarriers barriers = (_, _, _) -> {};
+  private Predicate<Boolean> paused = _ -> false;
   private TransactionTables tables;
   private long excludedChanges;
 
@@ -159,6 +161,22 @@ public final class StoredTransactions implements TransactionState {
     return ErrorCode.LOCK_TIMEOUT;
   }
 
+  /// Refuses to prepare and decide while `paused` holds. It learns whether the step only stores one
+  /// of the [KeptRecords].
+  public void pauseWhile(Predicate<Boolean> paused) {
+    this.paused = paused;
+  }
+
+  /// Whether no other shard waits for this one in a transaction.
+  public boolean isDrained() {
+    return !tables.hasIntents() && tables.records().isEmpty();
+  }
+
+  /// Adds an outcome or a kept record of the shard that was split, with the log entry `index`.
+  public void inherit(Bytes key, Bytes value, long index, WriteBatch batch) {
+    tables.inherit(key, value, index, batch);
+  }
+
   /// Whether any key is locked.
   public boolean hasIntents() {
     return tables.hasIntents();
@@ -204,7 +222,7 @@ public final class StoredTransactions implements TransactionState {
   }
 
   private @Nullable StepResult early(CommandEnvelope envelope, Command.Decide decide) {
-    if (envelope.shardEpoch() != 0) {
+    if (envelope.shardEpoch() != 0 || paused.test(KeptRecords.isKept(decide.participants()))) {
       return new StepResult.Moved();
     }
     if (KeptRecords.isKept(decide.participants())) {
@@ -218,8 +236,8 @@ public final class StoredTransactions implements TransactionState {
   }
 
   private @Nullable StepResult early(CommandEnvelope envelope, Operation.GuardedCommit part) {
-    // Shards are never divided, so all of them have the epoch 0.
-    if (envelope.shardEpoch() != 0) {
+
+    if (envelope.shardEpoch() != 0 || paused.test(false)) {
       return new StepResult.Moved();
     }
     var refused = refusal(envelope.by(), part);

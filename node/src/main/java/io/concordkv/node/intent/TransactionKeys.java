@@ -24,8 +24,8 @@ public final class TransactionKeys {
   private static final int PREFIX_BYTES = 1 + 4;
 
   static final KeyRange INTENTS = table(INTENT, INTENT + 1);
-  static final KeyRange RECORDS = table(RECORD, RECORD + 1);
-  static final KeyRange OUTCOMES = table(OUTCOME, OUTCOME + 1);
+  public static final KeyRange RECORDS = table(RECORD, RECORD + 1);
+  public static final KeyRange OUTCOMES = table(OUTCOME, OUTCOME + 1);
 
   /// All rows of transactions.
   public static final KeyRange ALL = table(INTENT, OUTCOME + 1);

@@ -175,6 +175,20 @@ final class TransactionTables {
     batch.put(TransactionKeys.outcome(index), TransactionKeys.encode(idempotencyKey, committed));
   }
 
+  /// Outcomes expire by the log of this shard. Those of one entry differ by their idempotency keys.
+  void inherit(Bytes key, Bytes value, long index, WriteBatch batch) {
+    boolean outcome = TransactionKeys.OUTCOMES.contains(key);
+    if (outcome && outcomes.size() == CommitOutcomes.MAX_KEYS) {
+      removeOutcomes(outcomes.oldest(), batch);
+    }
+    var own =
+        outcome
+            ? TransactionKeys.outcome(index).plus(value.slice(0, CommitOutcomes.KEY_BYTES))
+            : key;
+    add(own, value);
+    batch.put(own, value);
+  }
+
   /// Deletes the outcomes of the decisions up to `index`.
   void removeOutcomes(long index, WriteBatch batch) {
     if (!outcomes.isEmpty() && outcomes.oldest() <= index) {

@@ -14,8 +14,10 @@ import io.concordkv.node.command.Command;
 import io.concordkv.node.requests.PendingWrites;
 import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.node.table.SplitTable;
 import java.time.Duration;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// Revokes expired leases through the log, on the leader. A lease is proposed again only after a
 /// failure.
@@ -35,6 +37,8 @@ public final class LeaseExpiry implements ShardComponent {
   private final Lessor lessor;
   private final MvccStore store;
   private final PendingWrites writes;
+  private final SplitTable split;
+  private @Nullable LeaseCopies copies;
   private final TreeMap<Long, Long> retryNanosByLease = new TreeMap<>();
 
   /// The unfinished revocations of the current batch.
@@ -49,6 +53,11 @@ public final class LeaseExpiry implements ShardComponent {
     lessor = shard.lessor();
     store = shard.store();
     this.writes = writes;
+    split = shard.tables().split();
+  }
+
+  void follow(LeaseHomes homes) {
+    copies = new LeaseCopies(lessor, homes);
   }
 
   @Override
@@ -65,6 +74,9 @@ public final class LeaseExpiry implements ShardComponent {
       return;
     }
     retryNanosByLease.values().removeIf(retry -> retry - now <= 0);
+    if (copies != null && split.serves()) {
+      copies.sweep();
+    }
     boolean late = now - batchNanos >= RETRY.toNanos();
     if (!pausing && (open == 0 || late)) {
       revokeNext();
@@ -72,6 +84,10 @@ public final class LeaseExpiry implements ShardComponent {
   }
 
   private void revokeNext() {
+    // Clients cannot renew their leases now.
+    if (!split.serves()) {
+      return;
+    }
     batch++;
     batchNanos = env.clock().nanos();
     open = 0;
@@ -79,6 +95,9 @@ public final class LeaseExpiry implements ShardComponent {
     for (long lease : lessor.expired(BATCH + retryNanosByLease.size())) {
       if (open == BATCH) {
         return;
+      }
+      if (copies != null && copies.needsHome(lease)) {
+        continue;
       }
       if (retryNanosByLease.putIfAbsent(lease, retryNanos) == null) {
         open++;

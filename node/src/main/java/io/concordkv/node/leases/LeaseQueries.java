@@ -164,6 +164,9 @@ public final class LeaseQueries implements ShardComponent {
     long now = clock.nanos();
     if (question.reply.cancelled()) {
       cancel(question);
+    } else if (!shard.tables().split().serves()) {
+      asked.remove(question.ask.sequence());
+      question.reply.failed(new ConcordException(ErrorCode.SHARD_IS_SPLIT));
     } else if (leadership.here()) {
       // The replica always answers.
       question.retryNanos = now + config.requestTimeout().toNanos();
@@ -197,7 +200,7 @@ public final class LeaseQueries implements ShardComponent {
   }
 
   private @Nullable LeaseState state(Question question, long lease) {
-    if (!checkpoints.tracks()) {
+    if (!checkpoints.tracks() || !shard.tables().split().serves()) {
       return null;
     }
     if (question == Question.KEEP_ALIVE) {

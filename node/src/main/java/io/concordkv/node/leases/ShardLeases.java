@@ -47,4 +47,9 @@ public final class ShardLeases {
   public int openQuestions() {
     return queries.size();
   }
+
+  /// Lets the copies of leases end with their originals.
+  public void follow(LeaseHomes homes) {
+    expiry.follow(homes);
+  }
 }

@@ -16,6 +16,7 @@ import io.concordkv.transport.Transport;
 import java.time.Duration;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 
 /// Knows how many replicas each member can hold, and refuses placements beyond that. On the loop.
 ///
@@ -116,7 +117,9 @@ public final class ReplicaCapacity {
   }
 
   private static long replicas(ShardMap map, long node) {
-    return map.shards().stream().filter(shard -> shard.placement().contains(node)).count();
+    return Stream.concat(map.shards().stream(), map.reserved().stream())
+        .filter(shard -> shard.placement().contains(node))
+        .count();
   }
 
   private ConcordException refusal(long node, long wanted, long most) {

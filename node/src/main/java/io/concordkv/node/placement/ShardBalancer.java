@@ -2,6 +2,7 @@ package io.concordkv.node.placement;
 
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.SplitPlans;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -82,7 +83,10 @@ public final class ShardBalancer {
 
   /// The shards that may get another placement.
   private List<ShardDescriptor> movable() {
-    return map.shards().stream().filter(this::isMovable).toList();
+    return map.shards().stream()
+        .filter(this::isMovable)
+        .filter(shard -> SplitPlans.halves(map, shard.id()).isEmpty())
+        .toList();
   }
 
   private boolean isMovable(ShardDescriptor shard) {

@@ -31,7 +31,10 @@ public enum ClusterFeature {
   /// their rows.
   CLOSED_KEYSPACES(7),
   /// Declarations of indexes, time series and validators. An older release cannot read their rows.
-  DECLARATIONS(10);
+  DECLARATIONS(10),
+  /// Permissions, leases and splits in sharded keyspaces. An older release would end the copies of
+  /// a lease early, and serve a shard that was split.
+  GROWING_SHARDS(11);
 
   /// The newest feature that this release knows.
   public static final ClusterFeature NEWEST = values()[values().length - 1];

@@ -75,7 +75,10 @@ public enum FrameKind {
   ATTEMPT_LIMIT(99),
   REVISIONS(100),
   INQUIRY(101),
-  FINDINGS(102);
+  FINDINGS(102),
+  /// A request about a lease of a sharded keyspace, for any replica of a shard.
+  LEASE_CALL(121),
+  LEASE_RESULT(122);
 
   private static final @Nullable FrameKind[] BY_NUMBER = new FrameKind[256];
 

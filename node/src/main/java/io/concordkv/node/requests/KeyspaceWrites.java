@@ -40,6 +40,10 @@ public final class KeyspaceWrites {
       reply.failed(new ConcordException(ErrorCode.NOT_SUPPORTED_FOR_WITNESS));
       return;
     }
+    if (!writes.isServing()) {
+      reply.failed(new ConcordException(ErrorCode.SHARD_IS_SPLIT));
+      return;
+    }
     if (!guard.admits(mutation, reply)) {
       return;
     }

@@ -24,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +68,7 @@ public final class PendingWrites implements ShardComponent {
 
   private @Nullable StoredTransactions transactions;
   private LongSupplier appliedTerm = () -> 0;
+  private BooleanSupplier serving = () -> true;
 
   private KnownLeader leadership = KnownLeader.UNKNOWN;
   private long leaderLostNanos;
@@ -137,8 +139,14 @@ public final class PendingWrites implements ShardComponent {
   /// Repeats the changes that locks in `shard` exclude, and those that were lost with their leader.
   public void follow(ShardStateMachine shard) {
     appliedTerm = () -> shard.applied().last().term();
+    serving = shard.tables().split()::serves;
     transactions = shard.transactions();
     transactions.observeReleases(this::retryLocked);
+  }
+
+  /// False while a split lets the shard refuse all changes of keys.
+  boolean isServing() {
+    return serving.getAsBoolean();
   }
 
   private void retryLocked() {

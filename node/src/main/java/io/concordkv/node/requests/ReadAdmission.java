@@ -11,6 +11,7 @@ public final class ReadAdmission {
   private final Replica replica;
   private final LinearizableReads linearizable;
   private final BooleanSupplier witness;
+  private BooleanSupplier serves = () -> true;
 
   /// @param witness whether this member is a witness, which has no data
   public ReadAdmission(Replica replica, LinearizableReads linearizable, BooleanSupplier witness) {
@@ -19,9 +20,22 @@ public final class ReadAdmission {
     this.witness = witness;
   }
 
+  /// Refuses reads while a split keeps `serves` false.
+  public void admitWhile(BooleanSupplier serves) {
+    this.serves = serves;
+  }
+
   /// Runs `read` at once if it is serializable, otherwise as soon as it is linearizable. Fails
   /// `reply` if this member has no data. The caller may accept a bounded staleness.
-  public void admit(boolean serializable, Reply<?> reply, Runnable read) {
+  public void admit(boolean serializable, Reply<?> reply, Runnable wanted) {
+    Runnable read =
+        () -> {
+          if (serves.getAsBoolean()) {
+            wanted.run();
+          } else {
+            reply.failed(new ConcordException(ErrorCode.SHARD_IS_SPLIT));
+          }
+        };
     if (replica.lacksState()) {
       reply.failed(new ConcordException(ErrorCode.UNHEALTHY));
     } else if (witness.getAsBoolean()) {

@@ -45,6 +45,12 @@ public final class WatchStreams implements ShardComponent {
     open.clear();
   }
 
+  /// Tells all streams their revision. Idle watches of a split shard continue from there, also if
+  /// their last event is compacted.
+  public void reportProgress() {
+    open.forEach(Posted::progress);
+  }
+
   private final class Posted implements WatchHandle {
     private final Function<Span, @Nullable String> refusal;
     private @Nullable WatchStream stream;

@@ -11,6 +11,7 @@ import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
+import io.concordkv.node.command.SplitCommand;
 import io.concordkv.node.intent.StepPlan;
 import io.concordkv.node.table.MembershipEntry;
 import io.concordkv.node.table.SpaceCost;
@@ -127,6 +128,7 @@ final class ApplyBatch {
       }
     }
     return step != null
+        || (tableCommand != null && tableCommand.command() instanceof SplitCommand.Fill)
         || (tableCommand != null
             && tableCommand.command() instanceof Command.Auth(var change)
             && AuthSizes.cost(change) > 0);

@@ -188,6 +188,9 @@ final class CommandApplier {
         && purges.find(purge, rows -> finish(run, LoadedValues.NOTHING, rows), this::interrupt)) {
       return;
     }
+    if (!tables.split().serves()) {
+      run.refuse(_ -> ErrorCode.SHARD_IS_SPLIT);
+    }
     run.refuse(tables.notices()::refusal);
     if (transactions.hasIntents()) {
       run.refuse(transactions::refusal);

@@ -86,6 +86,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     transactions.load(engine.view()).get().run();
     watches = new WatchHub(store, env, watch, listener::damaged);
     lessor = new Lessor(env.clock());
+    tables.split().connect(store, transactions, this::resume);
     var observers = new ArrayList<>(tables.observers());
     observers.add(new WatchFeed(watches));
     var target = new CommandApplier.Target(engine, store, tables, transactions, rules, lessor);
@@ -270,12 +271,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     listener.restored();
     listener.membersChanged();
     listener.shardMapChanged();
-    // A leader may have repaired its state: it must continue to track all leases.
-    if (lessor.primary()) {
-      lessor.demote();
-      lessor.promote(store.leases(), leaseGrace);
-    }
-    watches.restored();
+    resume();
     transactions.tellReleases();
     pace().restored();
     done.run();
@@ -284,5 +280,14 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   public void close() {
     applier.close();
     engine.close();
+  }
+
+  /// Lets the timers of leases and the watches continue with a repaired, copied or reopened state.
+  private void resume() {
+    if (lessor.primary()) {
+      lessor.demote();
+      lessor.promote(store.leases(), leaseGrace);
+    }
+    watches.restored();
   }
 }

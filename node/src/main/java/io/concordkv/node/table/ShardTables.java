@@ -23,6 +23,7 @@ public final class ShardTables {
   private final MemberTable members = add(new MemberTable());
   private final ClusterNotices notices = add(new ClusterNotices());
   private final ShardMapTable shardMap = add(new ShardMapTable());
+  private final SplitTable split = add(new SplitTable(notices));
   private final LeaseTimes leaseTimes;
   private final AuthTable auth;
 
@@ -31,6 +32,7 @@ public final class ShardTables {
   /// @param clock ends the sessions of users, which are not stored
   /// @param leaseExists whether a lease exists in the state to which commands are applied
   public ShardTables(Clock clock, LongPredicate leaseExists) {
+    all.add(new ShardGrowthTable());
     leaseTimes = add(new LeaseTimes(leaseExists));
     auth = add(new AuthTable(new AuthStore(new UserSessions(clock))));
   }
@@ -50,6 +52,10 @@ public final class ShardTables {
 
   public ShardMap shardMap() {
     return shardMap.current();
+  }
+
+  public SplitTable split() {
+    return split;
   }
 
   public LeaseTimes leaseTimes() {

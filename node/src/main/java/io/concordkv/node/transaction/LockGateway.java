@@ -271,6 +271,9 @@ final class LockGateway {
     for (var request : List.copyOf(pending.values())) {
       if (request.reply.cancelled()) {
         fail(request, new ConcordException(ErrorCode.CANCELED));
+      } else if (map.get().wasDropped(request.part().shard())) {
+        // Locks are hints, and end with a shard that is split.
+        answered(request.number, new LockAnswer.Granted());
       } else if (now - request.endNanos >= 0) {
         fail(request, error(ErrorCode.LOCK_HELD, "no answer from the leader of a shard"));
       } else if (now - request.nextNanos >= 0) {

@@ -58,7 +58,7 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
   private static int copies(ShardMap map, int id) {
     var keyspace = map.keyspace(id);
     return keyspace != null && keyspace.ranked()
-        ? map.shardsOf(id).getFirst().founders().size()
+        ? map.shardsOf(id).getFirst().firstCopies()
         : Integer.MAX_VALUE;
   }
 

@@ -17,8 +17,6 @@ import java.util.TreeMap;
 
 /// The conditions and writes of a commit in one shard, while they are collected.
 final class ShardPart {
-  private static final String NO_LEASES =
-      ": it has no leases. Use a key of an etcd keyspace, or delete the key yourself";
 
   private final long shard;
   private final int keyspace;
@@ -72,10 +70,7 @@ final class ShardPart {
       place++;
     }
     for (var write : requested.writes()) {
-      if (write instanceof Operation.Put put && put.lease() != 0) {
-        throw new ConcordException(
-            ErrorCode.KEYSPACE_IS_SHARDED, ErrorCode.KEYSPACE_IS_SHARDED.message() + NO_LEASES);
-      }
+
       for (var shard : shards(router, span(write))) {
         of(shard, parts, requested).writes.add(write);
       }

@@ -6,9 +6,11 @@ import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Reply;
 import io.concordkv.server.auth.CallPermission;
 import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -76,16 +78,23 @@ public final class PermissionRule {
   /// As [#guard], with a handler that depends on the proved caller.
   public <Q, A> ServerCallHandler<Q, A> guardFor(
       CallPermission permission, Function<Caller, ServerCallHandler<Q, A>> handler) {
+    return permission == CallPermission.ANYBODY
+        ? handler.apply(Caller.NOBODY)
+        : guardWith((reply, next) -> admit(permission, reply, next), handler);
+  }
+
+  /// As [#guardFor], with a `check` that runs its task or fails its reply.
+  public <Q, A> ServerCallHandler<Q, A> guardWith(
+      BiConsumer<Reply<?>, Runnable> check, Function<Caller, ServerCallHandler<Q, A>> handler) {
     return (call, headers) -> {
-      if (!enforced || permission == CallPermission.ANYBODY) {
+      if (!enforced) {
         return handler.apply(Caller.NOBODY).startCall(call, headers);
       }
       var late = new LateListener<Q>();
       var sender = new CallSender(call, headers);
-      admit(
-          permission,
+      check.accept(
           new StartReply(call, sender),
-          () -> late.start(handler.apply(sender).startCall(call, headers)));
+          Context.current().wrap(() -> late.start(handler.apply(sender).startCall(call, headers))));
       return late;
     };
   }

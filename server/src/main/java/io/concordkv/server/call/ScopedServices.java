@@ -44,11 +44,12 @@ public final class ScopedServices {
       case CLUSTER -> RefusedCalls.WHOLE_CLUSTER;
       case KEYSPACE -> sharded("it does not have this call");
       case LEASES ->
-          sharded("it has no leases, and so no locks and elections. Use an etcd keyspace for them");
+          sharded(
+              "locks and elections need one order of all changes. Use an etcd keyspace for them");
       case USERS ->
           sharded(
-              "it has no users of its own. With authentication in the default keyspace, a user of"
-                  + " that keyspace with the role root has access");
+              "it has no users of its own. Add users and roles in the default keyspace, and grant"
+                  + " permissions with `concord --keyspace=NAME role grant-permission`");
       case SHARD ->
           sharded(
               "it concerns one shard, which the header concord-shard selects. The default keyspace"

@@ -6,18 +6,24 @@ import io.concordkv.server.keyspace.ShardName;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// The health of a sharded keyspace: the first problem of its shards, in their order.
 public final class ShardedHealth implements KeyspaceHealth {
   private static final int SHARDS_AT_ONCE = 32;
 
   private final KeyspaceMethods methods;
-  private final List<String> shards;
+  private final Supplier<List<String>> names;
   private final SharedRuns<String> runs;
 
   public ShardedHealth(KeyspaceMethods methods, String keyspace, List<Long> shards) {
+    this(methods, keyspace, () -> shards);
+  }
+
+  /// @param shards returns the present shards
+  public ShardedHealth(KeyspaceMethods methods, String keyspace, Supplier<List<Long>> shards) {
     this.methods = methods;
-    this.shards = shards.stream().map(id -> ShardName.of(keyspace, id)).toList();
+    names = () -> shards.get().stream().map(id -> ShardName.of(keyspace, id)).toList();
     runs =
         new SharedRuns<>(
             (name, then) -> Thread.startVirtualThread(() -> then.accept(problem(name))),
@@ -30,11 +36,12 @@ public final class ShardedHealth implements KeyspaceHealth {
   }
 
   private String problem(String name) {
+    var shards = names.get();
     for (int from = 0; from < shards.size(); from += SHARDS_AT_ONCE) {
       var part = shards.subList(from, Math.min(shards.size(), from + SHARDS_AT_ONCE));
       for (var result : part.stream().map(shard -> start(shard, name)).toList()) {
         var problem = result.join();
-        if (!problem.isEmpty()) {
+        if (!problem.isEmpty() && !problem.contains(ErrorCode.SHARD_IS_SPLIT.message())) {
           return problem;
         }
       }

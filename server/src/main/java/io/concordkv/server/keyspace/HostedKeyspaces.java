@@ -2,6 +2,7 @@ package io.concordkv.server.keyspace;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Span;
 import io.concordkv.node.EtcdStore;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
@@ -11,6 +12,7 @@ import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardRange;
 import io.concordkv.node.cluster.ShardRouter;
+import io.concordkv.node.cluster.SplitPlans;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.server.auth.TokenKeyspace;
 import io.concordkv.server.metrics.MetricSamples;
@@ -23,6 +25,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +56,9 @@ public final class HostedKeyspaces implements MetricSource {
   /// The keyspaces whose replica here is not open yet. They have no place until then.
   private volatile Set<String> opening = Set.of();
 
+  /// The shards that were split while this process ran, as long as their keyspace exists.
+  private final Map<Long, ShardDescriptor> parents = new ConcurrentHashMap<>();
+
   private volatile Runnable changed = () -> {};
   private volatile Consumer<String> revoked = _ -> {};
 
@@ -67,6 +73,9 @@ public final class HostedKeyspaces implements MetricSource {
     /// False while the replica arrives or leaves. Only the loop uses it.
     private boolean votes = true;
 
+    /// Whether it is a half that has not applied all rows of its parent yet.
+    private boolean filling;
+
     Replica(HostedShard shard, TokenKeyspace tokens) {
       this.tokens = tokens;
       this.shard = shard;
@@ -75,6 +84,15 @@ public final class HostedKeyspaces implements MetricSource {
         changed.run();
       });
       shard.access().observeResets(() -> revoked.accept(tokens.name()));
+      shard
+          .stateMachine()
+          .tables()
+          .split()
+          .observe(() -> {
+            if (filling) {
+              node.inspect(() -> map, Reply.from(HostedKeyspaces.this::follow, _ -> {}));
+            }
+          });
       shard.observeMemberType(type -> {
         if (votes != (type == MemberType.VOTER)) {
           votes = !votes;
@@ -121,11 +139,19 @@ public final class HostedKeyspaces implements MetricSource {
         next.add(keyspace, map.shardsOf(keyspace.id()));
       }
     }
+    var split =
+        this.map.shards().stream()
+            .filter(shard -> map.wasDropped(shard.id()) && map.keyspace(shard.keyspace()) != null)
+            .toList();
+    split.forEach(shard -> parents.put(shard.id(), shard));
+    parents.values().removeIf(shard -> map.keyspace(shard.keyspace()) == null);
     replicas = next.replicas;
     places = next.places;
     opening = next.opening;
     this.map = map;
     version = map.version();
+    // Their watches continue in the halves.
+    split.forEach(shard -> revoked.accept(ShardName.of(name(shard.keyspace()), shard.id())));
     changed.run();
     var due = waiting.stream().filter(each -> each.version <= version).toList();
     waiting.removeAll(due);
@@ -177,10 +203,15 @@ public final class HostedKeyspaces implements MetricSource {
                         name, shard.keyspace(), afterDrop ? Instant.now() : Instant.MIN));
         replicas.put(name, replica);
         // A replica without a vote may lack all data, so the other nodes serve the calls.
+        replica.filling = shard.parent() != 0 && !hosted.stateMachine().tables().split().isFilled();
         var others =
-            replica.votes
+            replica.votes && !replica.filling
                 ? List.<Long>of()
                 : shard.placement().stream().filter(id -> id != node.id()).toList();
+        if (replica.filling && others.isEmpty()) {
+          opening.add(name);
+          return;
+        }
         places.put(
             name, others.isEmpty() ? here.apply(hosted) : new KeyspaceLocation.Elsewhere(others));
       } else if (shard.placement().contains(node.id())) {
@@ -296,6 +327,27 @@ public final class HostedKeyspaces implements MetricSource {
         ? null
         : new KeyspaceShards(
             keyspace.id(), new ShardRouter(keyspace, current.shardsOf(keyspace.id())));
+  }
+
+  /// The descendants of a split shard that may have keys of `span`; none if it is not split.
+  public List<ShardDescriptor> successors(long shard, Span span) {
+    var current = map;
+    var parent = parents.get(shard);
+    var keyspace =
+        parent == null || !current.wasDropped(shard) ? null : current.keyspace(parent.keyspace());
+    return parent == null || keyspace == null
+        ? List.of()
+        : SplitPlans.successors(current, parent).stream()
+            .filter(each -> ShardRange.of(keyspace, each).mayHave(span))
+            .toList();
+  }
+
+  /// The present shards of the sharded keyspace `name`; `first` after its drop.
+  public ShardRouter router(String name, ShardRouter first) {
+    return places.get(name) instanceof KeyspaceLocation.Sharded(var now)
+            && now.keyspace() == first.keyspace()
+        ? now
+        : first;
   }
 
   /// Whether a keyspace admits the cluster's root only, or is unknown.

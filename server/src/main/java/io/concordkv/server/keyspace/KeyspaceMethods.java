@@ -2,7 +2,10 @@ package io.concordkv.server.keyspace;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Span;
+import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.server.local.LocalMethods;
+import java.util.List;
 import java.util.function.Consumer;
 
 /// The methods of all keyspaces, for calls of this process. They serve keyspaces on other nodes,
@@ -13,6 +16,11 @@ public final class KeyspaceMethods {
     /// @param found gets the methods, which take encoded requests and answer with messages
     /// @param refused gets the error if there is no such keyspace
     void find(String name, Consumer<LocalMethods> found, Consumer<ConcordException> refused);
+
+    /// As [HostedKeyspaces#successors].
+    default List<ShardDescriptor> successors(long shard, Span span) {
+      return List.of();
+    }
 
     /// Returns the keyspace whose users may use the keyspace `name`.
     default String usersOf(String name) {
@@ -37,5 +45,10 @@ public final class KeyspaceMethods {
   /// As [Search#usersOf].
   public String usersOf(String name) {
     return search.usersOf(name);
+  }
+
+  /// As [Search#successors].
+  public List<ShardDescriptor> successors(long shard, Span span) {
+    return search.successors(shard, span);
   }
 }

@@ -40,7 +40,12 @@ public final class OneAnswer<A> implements LocalCall.Receiver {
       done.accept((A) answer);
     }
     answer = null;
-    whenSent.accept(sent);
+    // A refused request may be repeated many times for one call.
+    if (status.isOk()) {
+      whenSent.accept(sent);
+    } else {
+      sent.run();
+    }
   }
 
   @Override

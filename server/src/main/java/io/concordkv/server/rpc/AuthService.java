@@ -1,14 +1,9 @@
 package io.concordkv.server.rpc;
 
-import com.google.protobuf.ByteString;
-import io.concordkv.base.Bytes;
-import io.concordkv.base.ErrorCode;
-import io.concordkv.mvcc.Span;
 import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.AuthRole;
-import io.concordkv.node.auth.RolePermission;
 import io.concordkv.proto.etcdserverpb.AuthDisableRequest;
 import io.concordkv.proto.etcdserverpb.AuthDisableResponse;
 import io.concordkv.proto.etcdserverpb.AuthEnableRequest;
@@ -42,19 +37,12 @@ import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.wire.AnswerHeaders;
-import io.concordkv.server.wire.ByteStrings;
-import io.concordkv.server.wire.ErrorStatuses;
+import io.concordkv.server.wire.RoleMessages;
 import io.grpc.ServerServiceDefinition;
-import java.util.List;
 import java.util.function.Function;
 
 /// Users, roles and permissions. [LoginCalls] has the calls with passwords.
 final class AuthService {
-  private static final io.concordkv.proto.authpb.Permission EVERYTHING =
-      io.concordkv.proto.authpb.Permission.newBuilder()
-          .setPermType(io.concordkv.proto.authpb.Permission.Type.READWRITE)
-          .setRangeEnd(ByteString.copyFrom(new byte[1]))
-          .build();
 
   private final UserAccounts accounts;
   private final LoginCalls logins;
@@ -164,28 +152,7 @@ final class AuthService {
 
   private void role(AuthRoleGetRequest request, UnaryCall<AuthRoleGetResponse> call) {
     accounts.role(
-        request.getRole(),
-        call.reply(answer ->
-            AuthRoleGetResponse.newBuilder()
-                .setHeader(AnswerHeaders.of(answer.header()))
-                .addAllPerm(permissions(request.getRole(), answer.value()))
-                .build()));
-  }
-
-  /// As etcd, shows the implicit permission of the role `root` instead of granted ones.
-  private static List<io.concordkv.proto.authpb.Permission> permissions(
-      String name, AuthRole role) {
-    return name.equals(AuthRole.ROOT)
-        ? List.of(EVERYTHING)
-        : role.permissions().stream().map(AuthService::message).toList();
-  }
-
-  private static io.concordkv.proto.authpb.Permission message(RolePermission permission) {
-    return io.concordkv.proto.authpb.Permission.newBuilder()
-        .setPermTypeValue(permission.type())
-        .setKey(ByteStrings.of(permission.span().key()))
-        .setRangeEnd(ByteStrings.of(permission.span().end()))
-        .build();
+        request.getRole(), call.reply(answer -> RoleMessages.role(answer, AuthRole.OWN_KEYSPACE)));
   }
 
   private void roles(AuthRoleListRequest request, UnaryCall<AuthRoleListResponse> call) {
@@ -206,16 +173,8 @@ final class AuthService {
 
   private void grantPermission(
       AuthRoleGrantPermissionRequest request, UnaryCall<AuthRoleGrantPermissionResponse> call) {
-    if (!request.hasPerm()) {
-      call.fail(ErrorStatuses.of(ErrorCode.PERMISSION_NOT_GIVEN));
-      return;
-    }
-    var given = request.getPerm();
     change(
-        new AuthChange.GrantPermission(
-            request.getName(),
-            new RolePermission(
-                given.getPermTypeValue(), span(given.getKey(), given.getRangeEnd()))),
+        RoleMessages.grant(request),
         call,
         header -> AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build());
   }
@@ -223,14 +182,8 @@ final class AuthService {
   private void revokePermission(
       AuthRoleRevokePermissionRequest request, UnaryCall<AuthRoleRevokePermissionResponse> call) {
     change(
-        new AuthChange.RevokePermission(
-            request.getRole(), span(request.getKey(), request.getRangeEnd())),
+        RoleMessages.revoke(request),
         call,
         header -> AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build());
-  }
-
-  /// A copy, because the bytes of a request belong to its message.
-  private static Span span(ByteString key, ByteString end) {
-    return new Span(Bytes.wrap(key.toByteArray()), Bytes.wrap(end.toByteArray()));
   }
 }

@@ -52,6 +52,7 @@ import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.sharded.ShardAccess;
 import io.concordkv.server.sharded.ShardedCalls;
+import io.concordkv.server.sharded.ShardedRoles;
 import io.concordkv.server.sharded.ShardedRules;
 import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.store.StoreGateway;
@@ -201,9 +202,15 @@ public final class EtcdServices implements KeyspaceStreams {
         cluster.bind(service(ClusterGrpc.SERVICE_NAME)),
         cluster.bindOwn(service(MembersGrpc.SERVICE_NAME)),
         new KeyspaceService(
-                node.keyspaces(), node.placement(), keyspaces, gateway.methods(), () -> closeNew)
+                node.keyspaces(),
+                node.placement(),
+                keyspaces,
+                gateway.methods(),
+                () -> closeNew,
+                node.defaultShard().access())
             .bind(service(KeyspacesGrpc.SERVICE_NAME)),
-        new PlacementService(node.placement()).bind(service(PlacementGrpc.SERVICE_NAME)),
+        new PlacementService(node.placement(), node.splits())
+            .bind(service(PlacementGrpc.SERVICE_NAME)),
         new SnapshotService(node.defaultShard().snapshots())
             .bind(service(SnapshotsGrpc.SERVICE_NAME)));
   }
@@ -248,7 +255,7 @@ public final class EtcdServices implements KeyspaceStreams {
   /// @param name of the shard
   public EtcdServices ofShard(
       String name, HostedShard store, ShardRange range, KeyspaceMembers members) {
-    var calls = shardAccess();
+    var calls = shardAccess(ShardName.parse(name).keyspace());
     return ofKeyspace(name, store, members, (_, service) -> calls.guard(service, range));
   }
 
@@ -257,7 +264,8 @@ public final class EtcdServices implements KeyspaceStreams {
       String name, ShardRouter router, Node node, KeyspaceMembers members) {
     return new ShardedServices(
         definitions,
-        new ShardedRules(router),
+        new ShardedRules(() -> gateway.keyspaces().router(name, router)),
+        node.keyspaces(),
         new ShardedCalls(gateway.methods(), name),
         new KeyspaceClusterService(node.defaultShard().membership(), members),
         new StoreService(
@@ -269,7 +277,7 @@ public final class EtcdServices implements KeyspaceStreams {
         limits,
         service ->
             ServerInterceptors.intercept(
-                AuditedCalls.of(shardAccess().guard(service), audit, name),
+                AuditedCalls.of(guardSharded(name, service), audit, name),
                 new MemberHeader(node.id())));
   }
 
@@ -280,8 +288,20 @@ public final class EtcdServices implements KeyspaceStreams {
         .orElseThrow();
   }
 
-  private ShardAccess shardAccess() {
-    return new ShardAccess(permissionRule, named(AuthGrpc.SERVICE_NAME, definitions));
+  /// The calls for permissions are those of the default keyspace, with its checks.
+  private ServerServiceDefinition guardSharded(String keyspace, ServerServiceDefinition service) {
+    var guarded = shardAccess(keyspace).guard(service);
+    return service.getServiceDescriptor().getName().equals(AuthGrpc.SERVICE_NAME)
+        ? new ShardedRoles(node, keyspace).addTo(guarded, service(AuthGrpc.SERVICE_NAME))
+        : guarded;
+  }
+
+  private ShardAccess shardAccess(String keyspace) {
+    return new ShardAccess(
+        permissionRule,
+        named(AuthGrpc.SERVICE_NAME, definitions),
+        node.defaultShard().access(),
+        keyspace);
   }
 
   private EtcdServices ofKeyspace(

@@ -5,10 +5,12 @@ import static io.concordkv.server.auth.CallPermission.ROOT;
 import static io.concordkv.server.spec.MethodScope.CLUSTER;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.SplitPlans;
 import io.concordkv.node.control.ClusterPlacement;
 import io.concordkv.node.control.ForcedDrop;
 import io.concordkv.node.control.KeyspaceChanges;
@@ -26,9 +28,11 @@ import io.concordkv.proto.v1.ListKeyspacesRequest;
 import io.concordkv.proto.v1.ListKeyspacesResponse;
 import io.concordkv.proto.v1.ResetRootRequest;
 import io.concordkv.proto.v1.ResetRootResponse;
+import io.concordkv.server.auth.CallPermission;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.keyspace.HostedKeyspaces;
+import io.concordkv.server.keyspace.KeyspaceLocation;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.local.OneAnswer;
 import io.concordkv.server.sharded.ShardCompaction;
@@ -52,7 +56,10 @@ final class KeyspaceService {
           .audits("name", "replicas", "quota_bytes", "transactions", "closed", "shards");
 
   private static final MethodSpec<ListKeyspacesRequest, ListKeyspacesResponse> LIST =
-      MethodSpec.reads(KeyspacesGrpc.getListMethod(), ROOT).in(CLUSTER).audits("name");
+      MethodSpec.reads(KeyspacesGrpc.getListMethod(), ROOT)
+          .permittedBy(request -> request.getName().isEmpty() ? ROOT : CallPermission.USER)
+          .in(CLUSTER)
+          .audits("name");
 
   private static final MethodSpec<AlterKeyspaceRequest, KeyspaceResponse> ALTER =
       MethodSpec.writes(KeyspacesGrpc.getAlterMethod(), LATEST_ROOT)
@@ -70,9 +77,6 @@ final class KeyspaceService {
   static final MethodSpec<ResetRootRequest, ResetRootResponse> RESET_ROOT =
       MethodSpec.writes(KeyspacesGrpc.getResetRootMethod(), LATEST_ROOT).in(CLUSTER).audits("name");
 
-  /// Limit of the shards of a keyspace. Each costs memory on its members, even if it is idle.
-  private static final int MAX_SHARDS = 1024;
-
   /// Maximum number of transactions that the answer to a forced drop names.
   private static final int MAX_UNSETTLED = 1000;
 
@@ -83,6 +87,7 @@ final class KeyspaceService {
   private final ClusterPlacement placement;
   private final KeyspaceMethods methods;
   private final BooleanSupplier closeNew;
+  private final AccessControl users;
 
   /// @param closeNew whether new keyspaces are closed while the default one has authentication
   KeyspaceService(
@@ -90,7 +95,9 @@ final class KeyspaceService {
       ClusterPlacement placement,
       HostedKeyspaces hosted,
       KeyspaceMethods methods,
-      BooleanSupplier closeNew) {
+      BooleanSupplier closeNew,
+      AccessControl users) {
+    this.users = users;
     this.methods = methods;
     this.closeNew = closeNew;
     this.keyspaces = keyspaces;
@@ -121,7 +128,7 @@ final class KeyspaceService {
       // The caller has a name exactly if the default keyspace has authentication.
       boolean closed = closeNew.getAsBoolean() && !call.principal().name().isEmpty();
       keyspaces.create(name, KeyspaceMessages.changed(defaults.withClosed(closed), wanted), reply);
-    } else if (shards < 1 || shards > MAX_SHARDS) {
+    } else if (shards < 1 || shards > SplitPlans.MAX_SHARDS) {
       call.fail(ErrorCode.BAD_SHARD_COUNT);
     } else if (wanted.hasClosed() && !wanted.getClosed()) {
       call.fail(ErrorCode.KEYSPACE_HAS_CLUSTER_USERS);
@@ -220,7 +227,19 @@ final class KeyspaceService {
     hosted.whenFollowed(result.map(), () -> call.answer(response));
   }
 
+  /// The users of a sharded keyspace need its shards to send their calls to the leaders.
   private void list(ListKeyspacesRequest request, UnaryCall<ListKeyspacesResponse> call) {
+    if (request.getName().isEmpty()) {
+      describe(request, call);
+    } else if (hosted.find(request.getName()) instanceof KeyspaceLocation.Sharded) {
+      users.requirePermissionIn(
+          request.getName(), false, call.handle(_ -> {}), () -> describe(request, call));
+    } else {
+      users.requireRoot(call.handle(_ -> {}), () -> describe(request, call));
+    }
+  }
+
+  private void describe(ListKeyspacesRequest request, UnaryCall<ListKeyspacesResponse> call) {
     keyspaces.map(
         call.handle(map -> {
           var all = chosen(map, request.getName());

@@ -5,10 +5,15 @@ import static io.concordkv.server.spec.MethodScope.CLUSTER;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.NodeDescriptor;
+import io.concordkv.node.cluster.ShardDescriptor;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.SplitPlans;
 import io.concordkv.node.control.ClusterPlacement;
 import io.concordkv.node.placement.BalancingStrategy;
 import io.concordkv.node.placement.ShardBalancer;
+import io.concordkv.node.sharded.ShardSplits;
 import io.concordkv.proto.v1.AlterNodeRequest;
 import io.concordkv.proto.v1.AlterNodeResponse;
 import io.concordkv.proto.v1.BalanceRequest;
@@ -24,6 +29,9 @@ import io.concordkv.proto.v1.MoveReplicaResponse;
 import io.concordkv.proto.v1.Node;
 import io.concordkv.proto.v1.PlacementGrpc;
 import io.concordkv.proto.v1.ShardState;
+import io.concordkv.proto.v1.SplitShardRequest;
+import io.concordkv.proto.v1.SplitShardResponse;
+import io.concordkv.server.auth.CallPermission;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.spec.MethodSpec;
@@ -51,12 +59,19 @@ final class PlacementService {
   private static final MethodSpec<BalanceRequest, BalanceResponse> BALANCE =
       MethodSpec.writes(PlacementGrpc.getBalanceMethod(), ROOT).in(CLUSTER).audits("strategy");
 
+  private static final MethodSpec<SplitShardRequest, SplitShardResponse> SPLIT_SHARD =
+      MethodSpec.writes(PlacementGrpc.getSplitShardMethod(), CallPermission.LATEST_ROOT)
+          .in(CLUSTER)
+          .audits("shard", "cancel");
+
   private static final int MAX_LABELS = 16;
   private static final int MAX_LABEL_LENGTH = 100;
 
   private final ClusterPlacement placement;
+  private final ShardSplits splits;
 
-  PlacementService(ClusterPlacement placement) {
+  PlacementService(ClusterPlacement placement, ShardSplits splits) {
+    this.splits = splits;
     this.placement = placement;
   }
 
@@ -66,6 +81,7 @@ final class PlacementService {
         .unary(ALTER_NODE, this::alterNode)
         .unary(LIST_SHARDS, this::listShards)
         .unary(MOVE_REPLICA, this::move)
+        .unary(SPLIT_SHARD, this::split)
         .unary(BALANCE, this::balance)
         .build();
   }
@@ -127,14 +143,15 @@ final class PlacementService {
         call.handle(shards ->
             call.answer(
                 ListShardsResponse.newBuilder()
-                    .addAllShards(shards.stream().map(PlacementService::message).toList())
+                    .addAllShards(shards.stream().map(this::message).toList())
                     .build())));
   }
 
-  private static ShardState message(ClusterPlacement.ShardState state) {
+  private ShardState message(ClusterPlacement.ShardState state) {
     return ShardState.newBuilder()
         .setId(state.shard().id())
         .setKeyspace(state.keyspace())
+        .setSplitting(splits.isSplit(state.shard().id()))
         .setLeader(state.leader())
         .addAllPlacement(state.shard().placement())
         .addAllMembers(state.members())
@@ -150,6 +167,21 @@ final class PlacementService {
         request.getFrom(),
         request.getTo(),
         call.handle(_ -> call.answer(MoveReplicaResponse.getDefaultInstance())));
+  }
+
+  private void split(SplitShardRequest request, UnaryCall<SplitShardResponse> call) {
+    long shard = request.getShard();
+    Reply<ShardMap> reply =
+        call.reply(map ->
+            SplitShardResponse.newBuilder()
+                .addAllHalves(
+                    SplitPlans.halves(map, shard).stream().map(ShardDescriptor::id).toList())
+                .build());
+    if (request.getCancel()) {
+      splits.cancel(shard, reply);
+    } else {
+      splits.begin(shard, reply);
+    }
   }
 
   private void balance(BalanceRequest request, UnaryCall<BalanceResponse> call) {

@@ -1,5 +1,6 @@
 package io.concordkv.server.rpc;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
@@ -42,6 +43,9 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
           "concordkv: the cursor does not belong to the shards of this range: read the range, and"
               + " begin a new watch without a cursor");
 
+  private static final Status MEMBER_BEHIND =
+      Status.UNAVAILABLE.withDescription(
+          "concordkv: this member does not know the split shards in the cursor yet: try again");
   private static final Status EMPTY_RANGE =
       Status.INVALID_ARGUMENT.withDescription("concordkv: the watched range is empty");
 
@@ -59,6 +63,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
   private final MemoryReservation memory;
 
   private final List<WatchPosition> begun = new ArrayList<>();
+  private final AtomicInteger missing = new AtomicInteger();
   private final CountDownLatch all = new CountDownLatch(1);
   private volatile @Nullable ShardRequests requests;
 
@@ -107,38 +112,89 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
             .setRangeEnd(range.getRangeEnd())
             .setPrevKv(request.getPrevKv())
             .setProgressNotify(true);
-    var missing = new AtomicInteger(shards.size());
+    missing.set(shards.size());
     var works = new ArrayList<Work>();
     for (var shard : shards) {
       var start = firstRevision(request.getCursorList(), keyspace.id(), shard);
-      if (start == null) {
-        end(OTHER_KEYSPACE);
+      boolean ahead = isAhead(request.getCursorList(), keyspace.id(), shard);
+      if (ahead || start == null) {
+        end(ahead ? MEMBER_BEHIND : OTHER_KEYSPACE);
         return;
       }
-      var one = new ShardWatches(requests, shard.id());
+      var one =
+          new ShardWatches(
+              requests,
+              shard.id(),
+              half -> {
+                memory.charge(KeyspaceMemory.STREAM_BYTES / 2);
+                start(half::run);
+              });
       works.add(one::run);
-      one.add(
-          1,
-          watch.setStartRevision(start).build(),
-          (response, revision) -> {
-            var position = position(keyspace.id(), shard, revision);
-            if (response.getCanceled()) {
-              throw canceled(response).asException();
-            } else if (response.getCreated()) {
-              awaitAll(position, missing);
-            } else {
-              sendPaced(
-                  WatchRangeResponse.newBuilder()
-                      .addAllEvents(response.getEventsList())
-                      .addCursor(position)
-                      .build());
-            }
-          });
+      one.add(1, watch.setStartRevision(start).build(), new Part(keyspace.id(), shard));
     }
     if (works.isEmpty()) {
       end(EMPTY_RANGE);
     }
     works.forEach(this::start);
+  }
+
+  /// Sends the responses of one shard.
+  private final class Part implements ShardWatches.Sink {
+    private final int keyspace;
+    private final ShardDescriptor shard;
+
+    Part(int keyspace, ShardDescriptor shard) {
+      this.keyspace = keyspace;
+      this.shard = shard;
+    }
+
+    @Override
+    public void accept(WatchResponse response, long revision) throws StatusException {
+      var position = position(keyspace, shard, revision);
+      if (response.getCanceled()) {
+        throw canceled(response).asException();
+      } else if (response.getCreated()) {
+        awaitAll(position);
+      } else {
+        sendPaced(
+            WatchRangeResponse.newBuilder()
+                .addAllEvents(response.getEventsList())
+                .addCursor(position)
+                .build());
+      }
+    }
+
+    /// One response has the positions of all halves: the first one replaces that of the parent.
+    @Override
+    public List<ShardWatches.Sink> divide(List<ShardDescriptor> halves, long revision)
+        throws StatusException {
+      if (revision < 0) {
+        missing.addAndGet(halves.size() - 1);
+      } else {
+        var cursor = halves.stream().map(half -> position(keyspace, half, revision)).toList();
+        sendPaced(WatchRangeResponse.newBuilder().addAllCursor(cursor).build());
+      }
+      return halves.stream().<ShardWatches.Sink>map(half -> new Part(keyspace, half)).toList();
+    }
+  }
+
+  private static boolean covers(Bytes from, Bytes to, Bytes innerFrom, Bytes innerTo) {
+    return from.compareTo(innerFrom) <= 0
+        && (to.isEmpty() || (!innerTo.isEmpty() && innerTo.compareTo(to) <= 0));
+  }
+
+  /// Whether the cursor has a position of a part of `shard`.
+  private static boolean isAhead(List<WatchPosition> cursor, int keyspace, ShardDescriptor shard) {
+    return cursor.stream()
+        .anyMatch(each ->
+            each.getKeyspace() == keyspace
+                && each.getRevision() > 0
+                && !each.equals(position(keyspace, shard, each.getRevision()))
+                && covers(
+                    shard.from(),
+                    shard.to(),
+                    ByteStrings.of(each.getFrom()),
+                    ByteStrings.of(each.getTo())));
   }
 
   /// The first revision to watch in a shard; 0: from now on. Null: the cursor does not fit.
@@ -147,15 +203,18 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
     if (cursor.isEmpty()) {
       return 0L;
     }
-    for (var position : cursor) {
-      if (position.getKeyspace() == keyspace
-          && position.getRevision() > 0
-          && ByteStrings.of(position.getFrom()).equals(shard.from())
-          && ByteStrings.of(position.getTo()).equals(shard.to())) {
-        return position.getRevision() + 1;
-      }
-    }
-    return null;
+    // The position of an ancestor holds, too. Revisions only grow, so the highest is the latest.
+    return cursor.stream()
+        .filter(each -> each.getKeyspace() == keyspace && each.getRevision() > 0)
+        .filter(each ->
+            covers(
+                ByteStrings.of(each.getFrom()),
+                ByteStrings.of(each.getTo()),
+                shard.from(),
+                shard.to()))
+        .map(each -> each.getRevision() + 1)
+        .max(Long::compare)
+        .orElse(null);
   }
 
   private static WatchPosition position(int keyspace, ShardDescriptor shard, long revision) {
@@ -168,7 +227,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
   }
 
   /// Waits until all shards have begun. The first response has all positions.
-  private void awaitAll(WatchPosition position, AtomicInteger missing) throws StatusException {
+  private void awaitAll(WatchPosition position) throws StatusException {
     synchronized (begun) {
       begun.add(position);
     }

@@ -1,8 +1,10 @@
 package io.concordkv.server.rpc;
 
 import io.concordkv.node.command.MemberType;
+import io.concordkv.node.control.KeyspaceChanges;
 import io.concordkv.proto.etcdserverpb.ClusterGrpc;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
@@ -21,6 +23,7 @@ import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.sharded.ShardedCalls;
 import io.concordkv.server.sharded.ShardedKvService;
+import io.concordkv.server.sharded.ShardedLeaseService;
 import io.concordkv.server.sharded.ShardedMaintenance;
 import io.concordkv.server.sharded.ShardedRules;
 import io.concordkv.server.sharded.ShardedWatchCall;
@@ -53,6 +56,7 @@ public final class ShardedServices implements KeyspaceStreams {
   ShardedServices(
       List<ServerServiceDefinition> defaults,
       ShardedRules rules,
+      KeyspaceChanges keyspaces,
       ShardedCalls calls,
       KeyspaceClusterService members,
       StoreService store,
@@ -75,6 +79,8 @@ public final class ShardedServices implements KeyspaceStreams {
                         new ShardedWatchCall(call, headers, streams, rules, calls, memory.watches())
                             .begin())
                 .build(),
+            new ShardedLeaseService(rules, calls, keyspaces, streams)
+                .bind(service(LeaseGrpc.SERVICE_NAME)),
             members.bind(service(ClusterGrpc.SERVICE_NAME)),
             store.bind(service(StoreGrpc.SERVICE_NAME)),
             new ShardedMaintenance(rules, calls).bind(service(MaintenanceGrpc.SERVICE_NAME)),

@@ -3,6 +3,7 @@ package io.concordkv.server.rpc;
 import static io.concordkv.server.auth.CallPermission.CONTENT;
 import static io.concordkv.server.auth.CallPermission.ROOT;
 import static io.concordkv.server.spec.MethodScope.CLUSTER;
+import static io.concordkv.server.spec.MethodTrait.CHECKS_KEYS;
 import static io.concordkv.server.spec.MethodTrait.NAMES_KEYSPACES;
 import static io.concordkv.server.spec.MethodTrait.RESERVES_ANSWER;
 import static io.concordkv.server.spec.MethodTrait.WAITS;
@@ -30,6 +31,7 @@ import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.sharded.SplitRetries;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.store.KeyspaceCalls;
 import io.concordkv.server.store.LockedRead;
@@ -47,21 +49,24 @@ import java.util.function.Consumer;
 final class StoreService {
   /// Each keyspace checks the user of its part, also in the following methods.
   private static final MethodSpec<ReadRequest, ReadResponse> READ =
-      MethodSpec.reads(StoreGrpc.getReadMethod(), CONTENT).that(NAMES_KEYSPACES, RESERVES_ANSWER);
+      MethodSpec.reads(StoreGrpc.getReadMethod(), CONTENT)
+          .that(CHECKS_KEYS, NAMES_KEYSPACES, RESERVES_ANSWER);
 
   private static final MethodSpec<CommitRequest, CommitResponse> COMMIT =
       MethodSpec.writes(StoreGrpc.getCommitMethod(), CONTENT)
-          .that(NAMES_KEYSPACES)
+          .that(CHECKS_KEYS, NAMES_KEYSPACES)
           .audits("version");
 
   private static final MethodSpec<WatchRangeRequest, WatchRangeResponse> WATCH =
-      MethodSpec.reads(StoreGrpc.getWatchMethod(), CONTENT).that(NAMES_KEYSPACES, WAITS);
+      MethodSpec.reads(StoreGrpc.getWatchMethod(), CONTENT)
+          .that(CHECKS_KEYS, NAMES_KEYSPACES, WAITS);
 
   private static final MethodSpec<LockRequest, LockResponse> LOCK =
-      MethodSpec.writes(StoreGrpc.getLockMethod(), CONTENT).that(NAMES_KEYSPACES, RESERVES_ANSWER);
+      MethodSpec.writes(StoreGrpc.getLockMethod(), CONTENT)
+          .that(CHECKS_KEYS, NAMES_KEYSPACES, RESERVES_ANSWER);
 
   private static final MethodSpec<ReleaseRequest, ReleaseResponse> RELEASE =
-      MethodSpec.writes(StoreGrpc.getReleaseMethod(), CONTENT);
+      MethodSpec.writes(StoreGrpc.getReleaseMethod(), CONTENT).that(CHECKS_KEYS);
 
   /// It shows keys of all keyspaces.
   private static final MethodSpec<ListTransactionsRequest, ListTransactionsResponse>
@@ -69,7 +74,7 @@ final class StoreService {
 
   /// Members call it for each other.
   private static final MethodSpec<IdentifyRequest, IdentifyResponse> IDENTIFY =
-      MethodSpec.reads(StoreGrpc.getIdentifyMethod(), CONTENT).at();
+      MethodSpec.reads(StoreGrpc.getIdentifyMethod(), CONTENT).that(CHECKS_KEYS).at();
 
   /// The time limit of a commit without a deadline.
   private static final long COMMIT_MILLIS = 10_000;
@@ -118,16 +123,21 @@ final class StoreService {
   }
 
   private void read(ReadRequest request, UnaryCall<ReadResponse> call) {
-    read(request, call, call.assemble());
+    read(request, call, call.assemble(), new SplitRetries(call::ended));
   }
 
-  private void read(ReadRequest request, UnaryCall<ReadResponse> call, AssembledAnswer memory) {
+  private void read(
+      ReadRequest request,
+      UnaryCall<ReadResponse> call,
+      AssembledAnswer memory,
+      SplitRetries splits) {
     var context = Context.current();
     Consumer<Status> failed =
         status -> {
-          if (memory.lacks()) {
+          if (memory.lacks() || SplitRetries.isRefusal(status)) {
             var _ =
-                Thread.startVirtualThread(context.wrap(() -> retry(request, call, memory, status)));
+                Thread.startVirtualThread(
+                    context.wrap(() -> retry(request, call, memory, splits, status)));
           } else {
             call.fail(status);
           }
@@ -153,10 +163,18 @@ final class StoreService {
   }
 
   private void retry(
-      ReadRequest request, UnaryCall<ReadResponse> call, AssembledAnswer memory, Status failure) {
+      ReadRequest request,
+      UnaryCall<ReadResponse> call,
+      AssembledAnswer memory,
+      SplitRetries splits,
+      Status failure) {
     try {
-      memory.awaitRetry(failure);
-      read(request, call, memory);
+      if (SplitRetries.isRefusal(failure)) {
+        splits.await(failure);
+      } else {
+        memory.awaitRetry(failure);
+      }
+      read(request, call, memory, splits);
     } catch (StatusException e) {
       call.fail(e.getStatus());
     }

@@ -35,7 +35,7 @@ public final class MergedDelete {
       throws StatusException {
     List<DeleteRangeResponse> answers;
     try {
-      answers = requests.all(shards, KVGrpc.getDeleteRangeMethod(), request, memory);
+      answers = requests.each(shards, KVGrpc.getDeleteRangeMethod(), request, memory);
     } catch (StatusException e) {
       var status = e.getStatus();
       throw status

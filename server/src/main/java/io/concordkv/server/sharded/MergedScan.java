@@ -114,6 +114,7 @@ final class MergedScan implements AutoCloseable {
 
   /// The pages of one shard.
   private final class Pages {
+    private final long shard;
     private final ShardRead read;
     private RangeRequest request;
     private AssembledAnswer.Part part;
@@ -122,6 +123,7 @@ final class MergedScan implements AutoCloseable {
     private boolean more;
 
     Pages(long shard, RangeRequest request) {
+      this.shard = shard;
       read = new ShardRead(requests, shard);
       this.request = request;
       part = send();
@@ -192,7 +194,33 @@ final class MergedScan implements AutoCloseable {
           part.release();
         }
         part = send();
-        turn(receive());
+        proceed();
+      }
+    }
+
+    /// Takes the next page. The halves of a split shard have its history, so they continue the
+    /// read.
+    private void proceed() throws StatusException {
+      var retries = new SplitRetries(requests::ended);
+      var present = List.of(shard);
+      while (present.contains(shard)) {
+        try {
+          turn(receive());
+          return;
+        } catch (StatusException e) {
+          retries.await(e.getStatus());
+          part.release();
+        }
+        present = requests.present(shard);
+        if (present.contains(shard)) {
+          part = send();
+        }
+      }
+      for (long half : present) {
+        var pages = new Pages(half, request);
+        all.add(pages);
+        pages.proceed();
+        enqueue(pages);
       }
     }
   }

@@ -1,9 +1,13 @@
 package io.concordkv.server.sharded;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.cluster.ShardRange;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.etcdserverpb.LeaseGrpc;
+import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
 import io.concordkv.server.auth.CallPermission;
 import io.concordkv.server.call.CallCredentials;
@@ -25,28 +29,51 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// The rules for calls to a sharded keyspace and to its shards.
 ///
 /// - The keyspace has no users of its own. While the default keyspace enforces permissions, a call
-///   needs one of its users with the role `root`, who logs in with a password.
+///   needs one of its users, who logs in with a password. A call for keys or leases needs a
+///   permission in the keyspace, and the shards check its keys. Other calls need the role `root`.
 /// - A shard refuses the keys of other shards. Otherwise a client with an outdated shard map would
 ///   write a key that no other client finds.
 public final class ShardAccess {
   private static final Attributes.Key<String> USER =
       Attributes.Key.create("io.concordkv.shard-user");
 
+  /// The services of etcd whose keys the node checks.
+  private static final Set<String> CHECKED =
+      Set.of(KVGrpc.SERVICE_NAME, WatchGrpc.SERVICE_NAME, LeaseGrpc.SERVICE_NAME);
+
   private final PermissionRule permissions;
   private final ServerServiceDefinition logins;
+  private final @Nullable AccessControl users;
+  private final String keyspace;
+
+  /// Admits only the role `root`.
+  public ShardAccess(PermissionRule permissions, ServerServiceDefinition logins) {
+    this(permissions, logins, null, "");
+  }
 
   /// @param permissions those of the default keyspace
   /// @param logins the service `Auth` of the default keyspace
-  public ShardAccess(PermissionRule permissions, ServerServiceDefinition logins) {
+  /// @param users those of the default keyspace
+  /// @param keyspace the name of the sharded keyspace
+  public ShardAccess(
+      PermissionRule permissions,
+      ServerServiceDefinition logins,
+      @Nullable AccessControl users,
+      String keyspace) {
     this.permissions = permissions;
     this.logins = logins;
+    this.users = users;
+    this.keyspace = keyspace;
   }
 
-  /// Returns `service` with calls that need the role `root` of the default keyspace.
+  /// Returns `service` with calls that need a user of the default keyspace.
   public ServerServiceDefinition guard(ServerServiceDefinition service) {
     var name = service.getServiceDescriptor().getName();
     if (name.equals(AuthGrpc.SERVICE_NAME)) {
@@ -55,7 +82,7 @@ public final class ShardAccess {
     return name.equals(HealthGrpc.SERVICE_NAME)
         ? service
         : CallCredentials.withoutCertificates(
-            ServerInterceptors.intercept(service, new RootOnly(permissions)));
+            ServerInterceptors.intercept(service, new Admission()));
   }
 
   private ServerServiceDefinition onlyLogins() {
@@ -76,13 +103,30 @@ public final class ShardAccess {
     return Objects.requireNonNullElse(call.getAttributes().get(USER), "");
   }
 
-  private record RootOnly(PermissionRule permissions) implements ServerInterceptor {
+  private static boolean isForUsers(MethodSpec<?, ?> spec) {
+    return switch (spec.permission()) {
+      case ROOT, LATEST_ROOT -> false;
+      case USER -> true;
+      case ANYBODY, CONTENT ->
+          spec.has(MethodTrait.CHECKS_KEYS) || CHECKED.contains(spec.method().getServiceName());
+    };
+  }
+
+  private final class Admission implements ServerInterceptor {
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-      boolean waits = MethodSpec.of(call.getMethodDescriptor()).has(MethodTrait.WAITS);
+      var spec = MethodSpec.of(call.getMethodDescriptor());
+      Function<Caller, ServerCallHandler<Q, A>> handler =
+          caller -> spec.has(MethodTrait.WAITS) ? named(caller, next) : next;
+      var known = users;
+      if (known == null || !isForUsers(spec)) {
+        return permissions.guardFor(CallPermission.ROOT, handler).startCall(call, headers);
+      }
+      boolean writes = spec.scope() == MethodScope.LEASES;
       return permissions
-          .<Q, A>guardFor(CallPermission.ROOT, caller -> waits ? named(caller, next) : next)
+          .guardWith(
+              (reply, start) -> known.requirePermissionIn(keyspace, writes, reply, start), handler)
           .startCall(call, headers);
     }
 

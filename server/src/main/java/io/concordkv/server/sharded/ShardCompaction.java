@@ -19,6 +19,14 @@ public final class ShardCompaction {
 
   /// Blocks, so use it on a virtual thread.
   public static void run(ShardRequests requests, List<Long> shards) throws StatusException {
+    var _ =
+        requests.acrossSplits(() -> {
+          compact(requests, shards.stream().map(requests::present).flatMap(List::stream).toList());
+          return true;
+        });
+  }
+
+  private static void compact(ShardRequests requests, List<Long> shards) throws StatusException {
     var counts = requests.all(shards, KVGrpc.getRangeMethod(), COUNT);
     for (int i = 0; i < shards.size(); i++) {
       var request =

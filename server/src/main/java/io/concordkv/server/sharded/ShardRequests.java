@@ -1,7 +1,11 @@
 package io.concordkv.server.sharded;
 
 import com.google.protobuf.MessageLite;
+import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Span;
+import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.proto.v1.IdentifyRequest;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.server.keyspace.KeyspaceMethods;
@@ -19,6 +23,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -174,6 +179,94 @@ public final class ShardRequests {
       return answers;
     } finally {
       sent.forEach(Answers::close);
+    }
+  }
+
+  /// Work that finds its shards itself.
+  public interface Attempt<T> {
+    T run() throws StatusException;
+  }
+
+  /// Runs `attempt` again while one of its shards is being split. Blocks.
+  public <T> T acrossSplits(Attempt<T> attempt) throws StatusException {
+    var retries = new SplitRetries(this::ended);
+    while (true) {
+      try {
+        return attempt.run();
+      } catch (StatusException e) {
+        retries.await(e.getStatus());
+      }
+    }
+  }
+
+  /// The descendants of a split shard that may have keys of `span`; none if it is not split.
+  List<ShardDescriptor> successors(long shard, Span span) {
+    return methods.successors(shard, span);
+  }
+
+  /// The shard, or all its descendants if it is split.
+  List<Long> present(long shard) {
+    var found = successors(shard, Span.prefix(Bytes.EMPTY));
+    return found.isEmpty() ? List.of(shard) : found.stream().map(ShardDescriptor::id).toList();
+  }
+
+  /// Executes a request once in each shard, or in its descendants. The answers have any order.
+  <A> List<A> each(
+      List<Long> shards, MethodDescriptor<?, A> method, MessageLite request, AssembledAnswer memory)
+      throws StatusException {
+    var answers = new ArrayList<A>();
+    var retries = new SplitRetries(this::ended);
+    var left = shards;
+    while (true) {
+      left =
+          round(
+              left.stream().map(this::present).flatMap(List::stream).toList(),
+              method,
+              request,
+              memory,
+              answers);
+      if (left.isEmpty()) {
+        return answers;
+      }
+      retries.await(ErrorStatuses.of(ErrorCode.SHARD_IS_SPLIT));
+    }
+  }
+
+  /// Returns the shards that refuse the request because of a split.
+  private <A> List<Long> round(
+      List<Long> shards,
+      MethodDescriptor<?, A> method,
+      MessageLite request,
+      AssembledAnswer memory,
+      List<A> answers)
+      throws StatusException {
+    var sent = new LinkedHashMap<Long, Answers<A>>();
+    var refused = new ArrayList<Long>();
+    try {
+      for (long shard : shards) {
+        noteRefusal(
+            shard,
+            refused,
+            () -> sent.put(shard, start(shard, method, request, memory.part())) == null);
+      }
+      for (var each : sent.entrySet()) {
+        noteRefusal(each.getKey(), refused, () -> answers.add(each.getValue().next()));
+      }
+      return refused;
+    } finally {
+      sent.values().forEach(Answers::close);
+    }
+  }
+
+  private static void noteRefusal(long shard, List<Long> refused, Attempt<Boolean> attempt)
+      throws StatusException {
+    try {
+      var _ = attempt.run();
+    } catch (StatusException e) {
+      if (!SplitRetries.isRefusal(e.getStatus())) {
+        throw e;
+      }
+      refused.add(shard);
     }
   }
 

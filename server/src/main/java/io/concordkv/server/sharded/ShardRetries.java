@@ -13,11 +13,14 @@ final class ShardRetries {
   private static final Duration PAUSE = Duration.ofMillis(100);
 
   private final ShardRequests requests;
+  private final boolean splits;
 
   /// When the shard failed first; 0: it works.
   private long failingSinceNanos;
 
-  ShardRetries(ShardRequests requests) {
+  /// @param splits whether the caller also waits for the end of a split
+  ShardRetries(ShardRequests requests, boolean splits) {
+    this.splits = splits;
     this.requests = requests;
   }
 
@@ -31,7 +34,9 @@ final class ShardRetries {
     if (failingSinceNanos == 0) {
       failingSinceNanos = now;
     }
-    boolean mayPass = failed.getStatus().getCode() == Status.Code.UNAVAILABLE;
+    boolean mayPass =
+        failed.getStatus().getCode() == Status.Code.UNAVAILABLE
+            || (splits && SplitRetries.isRefusal(failed.getStatus()));
     if (!mayPass || requests.ended() || now - failingSinceNanos > PATIENCE.toNanos()) {
       throw failed;
     }

@@ -1,26 +1,38 @@
 package io.concordkv.server.sharded;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.proto.etcdserverpb.WatchCancelRequest;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.concordkv.server.wire.ErrorStatuses;
+import io.concordkv.server.wire.WatchMessages;
 import io.grpc.StatusException;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The watches of one client stream in one shard. They share a call and a thread. If the member
 /// that serves them stops, or the shard moves, they continue at another one, without a lost or
-/// repeated event. Any thread may call it.
+/// repeated event. After a split they continue in its halves. Any thread may call it.
 public final class ShardWatches {
   /// Takes the responses of a watch, in order. It may block.
   public interface Sink {
     /// @param position the revision up to which the sink has all events, with this response
     void accept(WatchResponse response, long position) throws StatusException;
+
+    /// The watch continues in `halves`. Returns their sinks, in this order.
+    ///
+    /// @param position negative: the watch has not begun, so each half sends a first response
+    default List<Sink> divide(List<ShardDescriptor> halves, long position) throws StatusException {
+      return Collections.nCopies(halves.size(), this);
+    }
   }
 
   private static final class Watch {
@@ -51,7 +63,23 @@ public final class ShardWatches {
   /// Whether a part of a revision has arrived. A watch cannot continue in the middle of it.
   private boolean torn;
 
+  /// Runs the watches of a half on a thread of their own.
+  private final Consumer<ShardWatches> starter;
+
+  /// The successors after a split, by their shards.
+  private final Map<Long, ShardWatches> halves = new LinkedHashMap<>();
+
+  /// Whether the shard is split and [#run] has ended.
+  private boolean retired;
+
+  /// A split ends `requests`.
   public ShardWatches(ShardRequests requests, long shard) {
+    this(requests, shard, _ -> requests.end(SplitRetries.INTERRUPTED));
+  }
+
+  /// @param starter calls [#run] of its argument on another thread, after a split
+  public ShardWatches(ShardRequests requests, long shard, Consumer<ShardWatches> starter) {
+    this.starter = starter;
     this.requests = requests;
     this.shard = shard;
   }
@@ -60,13 +88,21 @@ public final class ShardWatches {
   ///
   /// @param id positive, and never used again
   public synchronized void add(long id, WatchCreateRequest request, Sink sink) {
-    var watch = new Watch(id, request, sink);
-    watches.put(id, watch);
+    add(new Watch(id, request, sink));
+  }
+
+  private synchronized void add(Watch watch) {
+    watches.put(watch.id, watch);
     create(watch);
+    if (retired) {
+      retired = false;
+      starter.accept(this);
+    }
   }
 
   /// Ends a watch. Its sink may still get one response.
   synchronized void cancel(long id) {
+    halves.values().forEach(half -> half.cancel(id));
     if (watches.remove(id) != null && stream != null) {
       var cancel = WatchCancelRequest.newBuilder().setWatchId(id);
       stream.send(WatchRequest.newBuilder().setCancelRequest(cancel).build());
@@ -86,8 +122,8 @@ public final class ShardWatches {
 
   /// Passes the responses on until a request fails for good. Blocks, so use it on a virtual thread.
   public void run() throws StatusException {
-    var attempts = new ShardRetries(requests);
-    while (true) {
+    var attempts = new ShardRetries(requests, true);
+    while (!isSplit()) {
       try (var answers = requests.open(shard, WatchGrpc.getWatchMethod())) {
         connect(answers);
         while (true) {
@@ -99,9 +135,48 @@ public final class ShardWatches {
         if (torn) {
           throw ErrorStatuses.of(ErrorCode.LEADER_CHANGED).asException();
         }
-        attempts.await(e);
+        if (!isSplit()) {
+          attempts.await(e);
+        }
       }
     }
+    for (var watch = nextToDivide(); watch != null; watch = nextToDivide()) {
+      divide(watch);
+    }
+  }
+
+  private boolean isSplit() {
+    return !requests.present(shard).contains(shard);
+  }
+
+  private synchronized @Nullable Watch nextToDivide() {
+    retired = watches.isEmpty();
+    return retired ? null : watches.values().iterator().next();
+  }
+
+  /// Both halves have the history of the parent, so the position holds in each.
+  private void divide(Watch watch) throws StatusException {
+    var shards = requests.successors(shard, WatchMessages.create(watch.request).span());
+    if (shards.isEmpty()) {
+      throw ErrorStatuses.of(ErrorCode.KEYSPACE_NOT_FOUND).asException();
+    }
+    var sinks = watch.sink.divide(shards, watch.position);
+    synchronized (this) {
+      if (watches.remove(watch.id) == null) {
+        return;
+      }
+      for (int i = 0; i < shards.size(); i++) {
+        var part = new Watch(watch.id, watch.request, sinks.get(i));
+        part.position = watch.position;
+        halves.computeIfAbsent(shards.get(i).id(), this::start).add(part);
+      }
+    }
+  }
+
+  private ShardWatches start(long half) {
+    var next = new ShardWatches(requests, half, starter);
+    starter.accept(next);
+    return next;
   }
 
   private synchronized void connect(ShardRequests.@Nullable Answers<WatchResponse> next) {
@@ -115,6 +190,13 @@ public final class ShardWatches {
     long position;
     torn = response.getFragment();
     synchronized (this) {
+      if (response.getWatchId() < 0 && !response.getCreated()) {
+        // All watches that have begun have all events up to this revision.
+        watches.values().stream()
+            .filter(each -> !creating.contains(each))
+            .forEach(each -> follow(each, response));
+        return;
+      }
       watch = response.getCreated() ? creating.poll() : watches.get(response.getWatchId());
       if (watch == null || !watches.containsKey(watch.id)) {
         return;

@@ -1,6 +1,5 @@
 package io.concordkv.server.sharded;
 
-import com.google.protobuf.MessageLite;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
@@ -14,7 +13,6 @@ import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.etcdserverpb.RangeStreamResponse;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.TxnResponse;
-import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.KeyHistoryRequest;
 import io.concordkv.proto.v1.KeyHistoryResponse;
 import io.concordkv.proto.v1.ListKeysRequest;
@@ -24,7 +22,6 @@ import io.concordkv.server.call.PacedCall;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
-import io.concordkv.server.local.OneAnswer;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.spec.EtcdMethods;
@@ -35,7 +32,6 @@ import io.concordkv.server.wire.RequestChecks;
 import io.concordkv.server.wire.RequestLimits;
 import io.concordkv.server.wire.StreamedRanges;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
@@ -54,11 +50,6 @@ public final class ShardedKvService {
   private final RequestLimits limits;
   private final OpenStreams streams;
   private final MemoryAccount answers;
-
-  /// The work of a call that needs several shards. It blocks.
-  private interface Work<A> {
-    A run(ShardRequests requests, AssembledAnswer memory) throws StatusException;
-  }
 
   public ShardedKvService(
       ShardedRules rules,
@@ -89,77 +80,56 @@ public final class ShardedKvService {
 
   private void range(RangeRequest request, UnaryCall<RangeResponse> call) {
     RequestChecks.check(request);
-    var shards = rules.shards(request.getKey(), request.getRangeEnd());
-    if (shards.size() == 1) {
-      pass(shards.getFirst(), KVGrpc.getRangeMethod(), request, call);
-    } else {
-      ShardedRules.check(request);
-      work(call, (requests, memory) -> MergedRange.read(requests, shards, request, memory));
-    }
+    new RoutedCall<>(calls, call, request)
+        .to(
+            () -> rules.shards(request.getKey(), request.getRangeEnd()),
+            (requests, shards, memory) -> {
+              ShardedRules.check(request);
+              return MergedRange.read(requests, shards, request, memory);
+            });
   }
 
   /// Serves `Inspection/ListKeys`.
   public void listKeys(ListKeysRequest request, UnaryCall<ListKeysResponse> call) {
-    var shards = rules.shards(BrowseMessages.query(request).span());
-    if (shards.size() == 1) {
-      pass(shards.getFirst(), InspectionGrpc.getListKeysMethod(), request, call);
-    } else {
-      ShardedRules.check(RangeRequest.newBuilder().setRevision(request.getRevision()).build());
-      work(call, (requests, memory) -> MergedListing.read(requests, shards, request, memory));
-    }
+    new RoutedCall<>(calls, call, request)
+        .to(
+            () -> rules.shards(BrowseMessages.query(request).span()),
+            (requests, shards, memory) -> {
+              ShardedRules.check(
+                  RangeRequest.newBuilder().setRevision(request.getRevision()).build());
+              return MergedListing.read(requests, shards, request, memory);
+            });
   }
 
   /// Serves `Inspection/KeyHistory`.
   public void keyHistory(KeyHistoryRequest request, UnaryCall<KeyHistoryResponse> call) {
-    var shards = rules.shards(BrowseMessages.query(request).span());
-    pass(shards.getFirst(), InspectionGrpc.getKeyHistoryMethod(), request, call);
+    new RoutedCall<>(calls, call, request)
+        .to(() -> rules.shards(BrowseMessages.query(request).span()).getFirst());
   }
 
   private void put(PutRequest request, UnaryCall<PutResponse> call) {
     RequestChecks.check(request, limits.keyBytes());
     ShardedRules.check(request);
-    pass(rules.shard(request.getKey()), KVGrpc.getPutMethod(), request, call);
+    new RoutedCall<>(calls, call, request).to(() -> rules.shard(request.getKey()));
   }
 
   private void delete(DeleteRangeRequest request, UnaryCall<DeleteRangeResponse> call) {
     RequestChecks.check(request);
-    var shards = rules.shards(request.getKey(), request.getRangeEnd());
-    if (shards.size() == 1) {
-      pass(shards.getFirst(), KVGrpc.getDeleteRangeMethod(), request, call);
-    } else {
-      work(call, (requests, memory) -> MergedDelete.run(requests, shards, request, memory));
-    }
+    new RoutedCall<>(calls, call, request)
+        .to(
+            () -> rules.shards(request.getKey(), request.getRangeEnd()),
+            (requests, shards, memory) -> MergedDelete.run(requests, shards, request, memory));
   }
 
   private void txn(TxnRequest request, UnaryCall<TxnResponse> call) {
     RequestChecks.check(request, limits.txnOperations(), limits.keyBytes());
-    pass(rules.shard(request), KVGrpc.getTxnMethod(), request, call);
-  }
-
-  private <A> void pass(
-      long shard, MethodDescriptor<?, A> method, MessageLite request, UnaryCall<A> call) {
-    var requests = calls.of(call);
-    requests.pass(
-        shard, method, request, new OneAnswer<>(call::answer, call::fail, call::whenSent));
-  }
-
-  private <A> void work(UnaryCall<A> call, Work<A> work) {
-    var requests = calls.of(call);
-    var memory = call.assemble();
-    call.attemptAside(() -> {
-      try {
-        var answer = work.run(requests, memory);
-        memory.trim();
-        call.answer(answer);
-      } catch (StatusException e) {
-        call.fail(e.getStatus());
-      }
-    });
+    new RoutedCall<>(calls, call, request).to(() -> rules.shard(request));
   }
 
   private final class RangeStream extends PacedCall<RangeRequest, RangeStreamResponse> {
     private final ShardRequests requests;
     private final AssembledAnswer memory = new AssembledAnswer(answers);
+    private boolean begun;
 
     RangeStream(
         ServerCall<ReceivedMessage<RangeRequest>, RangeStreamResponse> call, Metadata headers) {
@@ -187,22 +157,46 @@ public final class ShardedKvService {
         }
         open();
         start(() -> {
-          read(request, shards);
-          end(Status.OK);
+          end(requests.acrossSplits(() -> attempt(request, shards.size() == 1)));
         });
       } catch (ConcordException e) {
         end(ErrorStatuses.of(e));
       }
     }
 
+    /// Only a stream without a message can begin again.
+    ///
+    /// @param single whether the request was checked for one shard
+    private Status attempt(RangeRequest request, boolean single) throws StatusException {
+      var shards = rules.shards(request.getKey(), request.getRangeEnd());
+      if (single && shards.size() > 1) {
+        return SplitRetries.INTERRUPTED;
+      }
+      try {
+        memory.clear();
+        read(request, shards);
+        return Status.OK;
+      } catch (StatusException e) {
+        if (begun && SplitRetries.isRefusal(e.getStatus())) {
+          return SplitRetries.INTERRUPTED;
+        }
+        throw e;
+      }
+    }
+
+    private void pass(RangeStreamResponse message) throws StatusException {
+      begun = true;
+      sendPaced(message);
+    }
+
     private void read(RangeRequest request, List<Long> shards) throws StatusException {
       if (shards.size() > 1) {
-        RangeChunks.read(requests, shards, request, memory, this::sendPaced);
+        RangeChunks.read(requests, shards, request, memory, this::pass);
         return;
       }
       try (var pages = requests.start(shards.getFirst(), KVGrpc.getRangeStreamMethod(), request)) {
         while (true) {
-          sendPaced(pages.next());
+          pass(pages.next());
         }
       } catch (StatusException e) {
         if (!e.getStatus().isOk()) {

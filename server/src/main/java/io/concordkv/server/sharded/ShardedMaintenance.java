@@ -30,7 +30,9 @@ public final class ShardedMaintenance {
     var _ =
         Thread.startVirtualThread(() -> {
           try {
-            var answers = requests.all(rules.all(), MaintenanceGrpc.getAlarmMethod(), request);
+            var answers =
+                requests.acrossSplits(
+                    () -> requests.all(rules.all(), MaintenanceGrpc.getAlarmMethod(), request));
             call.answer(
                 AlarmResponse.newBuilder()
                     .setHeader(ResponseHeader.getDefaultInstance())

@@ -6,14 +6,15 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardRouter;
+import io.concordkv.node.cluster.ShardedLeaseIds;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
-import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.server.wire.KvRequests;
 import io.concordkv.server.wire.WatchMessages;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the shards of requests, and refuses requests that a sharded keyspace cannot serve. Each
@@ -22,13 +23,20 @@ public final class ShardedRules {
   private static final String NO_REVISION =
       "each shard has revisions of its own, so a range over several shards has none. ";
 
-  private static final String NO_LEASES =
-      "it has no leases. Use a key of an etcd keyspace, or delete the key yourself";
-
-  private final ShardRouter router;
+  private final Supplier<ShardRouter> router;
 
   public ShardedRules(ShardRouter router) {
+    this(() -> router);
+  }
+
+  /// @param router returns the present shards, which splits change
+  public ShardedRules(Supplier<ShardRouter> router) {
     this.router = router;
+  }
+
+  /// The shard that grants, renews and ends a lease.
+  long home(long lease) {
+    return router.get().home(lease).id();
   }
 
   /// An error with a reason.
@@ -39,12 +47,12 @@ public final class ShardedRules {
 
   /// All shards, in the order of their buckets.
   public List<Long> all() {
-    return router.all().stream().map(ShardDescriptor::id).toList();
+    return router.get().all().stream().map(ShardDescriptor::id).toList();
   }
 
   /// The shard of a single key.
   public long shard(ByteString key) {
-    return router.shard(KvRequests.span(key, ByteString.EMPTY).key()).id();
+    return router.get().shard(KvRequests.span(key, ByteString.EMPTY).key()).id();
   }
 
   /// The shards that may have keys of a range, at least one.
@@ -53,9 +61,9 @@ public final class ShardedRules {
   }
 
   List<Long> shards(Span span) {
-    var found = router.shards(span);
+    var found = router.get().shards(span);
     return found.isEmpty()
-        ? List.of(router.all().getFirst().id())
+        ? List.of(router.get().all().getFirst().id())
         : found.stream().map(ShardDescriptor::id).toList();
   }
 
@@ -77,9 +85,10 @@ public final class ShardedRules {
     }
   }
 
+  /// Fails for a lease that was not granted in the whole keyspace.
   public static void check(PutRequest request) {
-    if (request.getLease() != 0) {
-      throw refusal(NO_LEASES);
+    if (request.getLease() != 0 && !ShardedLeaseIds.isSharded(request.getLease())) {
+      throw new ConcordException(ErrorCode.LEASE_NOT_FOUND);
     }
   }
 
@@ -102,9 +111,10 @@ public final class ShardedRules {
 
   /// Returns the shard of all keys in a transaction, and fails if there are several.
   public long shard(TxnRequest request) {
-    checkLeases(request);
+    // One router for all keys: a split may complete meanwhile.
+    var now = new ShardedRules(router.get());
     var shards =
-        RequestSpans.of(request).stream().map(this::shards).flatMap(List::stream).distinct();
+        RequestSpans.of(request).stream().map(now::shards).flatMap(List::stream).distinct();
     var first = shards.limit(2).toList();
     if (first.size() > 1) {
       throw refusal(
@@ -112,19 +122,6 @@ public final class ShardedRules {
               + " keyspace with --by=hash:tag, or use a transaction of ConcordKV, such as"
               + " client.transact");
     }
-    return first.isEmpty() ? router.all().getFirst().id() : first.getFirst();
-  }
-
-  private static void checkLeases(TxnRequest request) {
-    request.getSuccessList().forEach(ShardedRules::checkLease);
-    request.getFailureList().forEach(ShardedRules::checkLease);
-  }
-
-  private static void checkLease(RequestOp operation) {
-    if (operation.hasRequestPut()) {
-      check(operation.getRequestPut());
-    } else if (operation.hasRequestTxn()) {
-      checkLeases(operation.getRequestTxn());
-    }
+    return first.isEmpty() ? router.get().all().getFirst().id() : first.getFirst();
   }
 }

@@ -5,6 +5,7 @@ import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
@@ -18,6 +19,7 @@ import io.concordkv.server.wire.WatchMessages;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.StatusException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -143,7 +145,14 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
   }
 
   private ShardWatches follow(long shard) {
-    var part = new ShardWatches(requests, shard);
+    var part =
+        new ShardWatches(
+            requests,
+            shard,
+            half -> {
+              memory.charge(KeyspaceMemory.STREAM_BYTES / 2);
+              start(half::run);
+            });
     start(part::run);
     return part;
   }
@@ -183,7 +192,7 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
   }
 
   /// One watch of the client.
-  private final class Watching {
+  private final class Watching implements ShardWatches.Sink {
     private final long id;
     private final long partId;
     private final List<Long> shards;
@@ -192,40 +201,56 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
     private final CountDownLatch created = new CountDownLatch(1);
     private boolean canceled;
 
+    /// Whether it has one shard, and so the revisions of etcd.
+    private volatile boolean single;
+
     Watching(long id, long partId, List<Long> shards, long bytes) {
       this.id = id;
       this.partId = partId;
       this.shards = shards;
       this.bytes = bytes;
       missing = new AtomicInteger(shards.size());
+      single = shards.size() == 1;
     }
 
     /// Returns when the client has the first answer.
     void begin(WatchCreateRequest request) throws StatusException {
       requests.checkAccess();
-      ShardWatches.Sink sink = (response, _) -> received(response);
+
       var all =
           shards.stream()
               .map(shard -> parts.computeIfAbsent(shard, ShardedWatchCall.this::follow))
               .toList();
       synchronized (this) {
-        all.forEach(part -> part.add(partId, request, sink));
+        all.forEach(part -> part.add(partId, request, this));
       }
       awaitCreated();
     }
 
-    private void received(WatchResponse response) throws StatusException {
+    @Override
+    public List<ShardWatches.Sink> divide(List<ShardDescriptor> halves, long position) {
+      if (halves.size() > 1) {
+        single = false;
+      }
+      if (position < 0) {
+        missing.addAndGet(halves.size() - 1);
+      }
+      return Collections.nCopies(halves.size(), this);
+    }
+
+    @Override
+    public void accept(WatchResponse response, long position) throws StatusException {
       if (response.getCanceled()) {
         end(response);
       } else if (response.getCreated()) {
         // The client must miss no event after this answer, and get none before it.
         if (missing.decrementAndGet() == 0) {
           var all = WatchResponse.newBuilder().setHeader(CREATED).setCreated(true).build();
-          pass(shards.size() == 1 ? response : all);
+          pass(single ? response : all);
           created.countDown();
         }
         awaitCreated();
-      } else if (shards.size() == 1) {
+      } else if (single) {
         pass(response);
       } else if (response.getEventsCount() > 0) {
         pass(response.toBuilder().clearHeader().clearFragment().build());

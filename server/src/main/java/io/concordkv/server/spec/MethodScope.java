@@ -4,7 +4,7 @@ package io.concordkv.server.spec;
 public enum MethodScope {
   /// All keyspaces.
   KEYSPACE,
-  /// Keyspaces with leases: all but the sharded ones.
+  /// Leases, locks and elections. Of these, sharded keyspaces serve only the service `Lease`.
   LEASES,
   /// Keyspaces with users of their own: all but the sharded ones.
   USERS,

@@ -15,6 +15,9 @@ public enum MethodTrait {
   /// The report of a slow call shows the keys of the request. Not for requests with passwords,
   /// because the request stays in memory until the call ends.
   REPORTS_KEYS,
+  /// The node checks each key of a call, with the guard of its shard. Without this trait, a method
+  /// of `concordkv.v1` needs the role `root` in a sharded keyspace.
+  CHECKS_KEYS,
   /// The audit log leaves the calls out.
   NOT_AUDITED
 }

@@ -138,7 +138,7 @@ public final class PointRead {
   /// The shards that can have keys of a range, at least one.
   private List<Long> shards(KeyRange range) {
     var router = Objects.requireNonNull(routers.get(keyspace(range)));
-    if (router.all().size() == 1) {
+    if (router.isWhole()) {
       return List.of(ShardQueries.ONLY);
     }
     var span = KvRequests.span(range.getKey(), range.getRangeEnd());

@@ -163,7 +163,7 @@ public record SwarmConfig(
   public boolean has(SwarmToggle toggle) {
     boolean possible =
         switch (toggle) {
-          case TRANSACTIONS, SHARDS -> has(SwarmToggle.KEYSPACES);
+          case TRANSACTIONS, SHARDS, SPLITS -> has(SwarmToggle.KEYSPACES);
           case LOCKS, DROPS -> has(SwarmToggle.TRANSACTIONS);
           default -> true;
         };

@@ -75,6 +75,9 @@ public enum SwarmToggle {
   /// Keyspaces with one or two copies take part in transactions, lose their quorum, and are
   /// dropped. Only with transactions.
   DROPS(2),
+  /// The shards of a keyspace with leases and transactions are split. Only with keyspaces, and only
+  /// on request.
+  SPLITS(0),
   /// Seeds with keyspaces keep [#ROT] and [#MEMBERS]. No seed draws this toggle, so recorded seeds
   /// keep their runs.
   ALL_FAULTS(0);

@@ -23,6 +23,7 @@ import io.concordkv.sim.cluster.SimCluster;
 import io.concordkv.sim.cluster.SimNode;
 import io.concordkv.sim.cluster.SwarmConfig;
 import io.concordkv.sim.cluster.SwarmToggle;
+import io.concordkv.sim.split.SplitWorkload;
 import io.concordkv.sim.transaction.BankClients;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.testkit.Simulation;
@@ -133,7 +134,7 @@ public final class KeyspaceClients {
       var placement = map.shardsOf(keyspace.id()).getFirst().placement();
       var nodes = chance.nextBoolean() ? someNodes() : adjacent(placement);
       node.keyspaces().place(keyspace.name(), withSpared(nodes), ignored);
-    } else {
+    } else if (!keyspace.name().equals(SplitWorkload.KEYSPACE)) {
       call(map, keyspace, up.get(chance.nextInt(up.size())), kind < 60);
     }
   }
@@ -167,9 +168,10 @@ public final class KeyspaceClients {
     }
   }
 
-  /// The keyspaces with accounts stay until the end.
+  /// The keyspaces with accounts or splits stay until the end.
   private static boolean isOwn(KeyspaceDescriptor keyspace) {
-    return !keyspace.name().startsWith(BankClients.PREFIX);
+    return !keyspace.name().startsWith(BankClients.PREFIX)
+        && !keyspace.name().equals(SplitWorkload.KEYSPACE);
   }
 
   /// A placement with one node more or less. So replicas often return soon after their removal,
@@ -257,7 +259,7 @@ public final class KeyspaceClients {
     var value = Bytes.of(value(shard, register, number));
     shard.write(
         new Operation.Put(Bytes.of(register.key), value, 0, false, false, false),
-        Reply.from(
+        Reply.ofCluster(
             (Answer<Result> _) -> {
               register.acknowledged = number;
               register.writes = false;
@@ -270,7 +272,7 @@ public final class KeyspaceClients {
     shard.range(
         RangeQuery.of(Span.of(Bytes.of(register.key))),
         false,
-        Reply.from(
+        Reply.ofCluster(
             (Answer<Result.Ranged> answer) -> {
               var pairs = answer.value().pairs();
               var found = pairs.isEmpty() ? "" : pairs.getFirst().value().toUtf8();

@@ -11,9 +11,11 @@ import io.concordkv.sim.net.FrameObserver;
 import io.concordkv.sim.oracle.ClusterOracle;
 import io.concordkv.sim.oracle.FilesCheck;
 import io.concordkv.sim.oracle.StateCheck;
+import io.concordkv.sim.split.SplitWorkload;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.transport.Frame;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
@@ -33,6 +35,9 @@ public final class ShardChecks implements FrameObserver {
   private final Function<String, FileSystem> media;
   private final Predicate<String> damaged;
   private final TreeMap<Long, Checks> byShard = new TreeMap<>();
+
+  /// Shards whose state does not follow from their own log. [SplitWorkload] checks their content.
+  private final TreeSet<Long> splittable = new TreeSet<>();
 
   private record Checks(
       ModelReplay replay,
@@ -87,7 +92,7 @@ public final class ShardChecks implements FrameObserver {
   /// @param exists false for dropped shards
   public boolean hasNoTransactions(LongPredicate exists) {
     return byShard.keySet().stream()
-        .filter(exists::test)
+        .filter(shard -> exists.test(shard) && !splittable.contains(shard))
         .map(shard -> checks(shard).replay)
         .filter(replay -> replay.size() > 0)
         .map(replay -> replay.step(replay.size()))
@@ -97,7 +102,11 @@ public final class ShardChecks implements FrameObserver {
   /// Checks the shards of a node. Call this after every event of its loop.
   public void look(String name, Node node, Env env) {
     byShard.forEach((shard, checks) -> noteRemoval(node, shard, checks));
+    var map = node.defaultShard().stateMachine().shardMap();
     for (var shard : node.hosted()) {
+      if (map.nameOfShard(shard.id()).equals(SplitWorkload.KEYSPACE)) {
+        splittable.add(shard.id());
+      }
       if (shard.id() != Node.GROUP) {
         look(name, shard, env);
       }
@@ -109,7 +118,9 @@ public final class ShardChecks implements FrameObserver {
     var status = shard.replica().status();
     checks.oracle.look(name, shard, status);
     checks.lastIndex.put(status.id(), status.last().index());
-    checks.states.look(name, shard, env);
+    if (!splittable.contains(shard.id())) {
+      checks.states.look(name, shard, env);
+    }
     checks.files.look(name, shard, env);
   }
 

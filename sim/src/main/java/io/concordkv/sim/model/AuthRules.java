@@ -84,6 +84,7 @@ final class AuthRules {
             new AuthUser(AuthUser.ROOT, password, false, List.of(AuthRole.ROOT), next));
         yield new Changed(new AuthState(true, next, next, users, roles), null);
       }
+      case AuthChange.OfSharded _ -> throw new IllegalStateException("no workload sends " + change);
       case AuthChange.Login _ -> throw new IllegalStateException("a login changes no user");
     };
   }

@@ -1,6 +1,7 @@
 package io.concordkv.server.inspection.cluster;
 
 import static io.concordkv.server.auth.CallPermission.CONTENT;
+import static io.concordkv.server.spec.MethodTrait.CHECKS_KEYS;
 import static io.concordkv.server.spec.ServingMembers.WITH_DATA;
 
 import io.concordkv.base.ConcordException;
@@ -8,6 +9,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.CallerCredentials;
+import io.concordkv.node.auth.AuthRole;
 import io.concordkv.node.auth.AuthStore;
 import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.auth.Principal;
@@ -30,7 +32,9 @@ import java.util.Objects;
 public final class SessionCalls implements InspectionCalls {
   private static final MethodSpec<DescribeSessionRequest, DescribeSessionResponse>
       DESCRIBE_SESSION =
-          MethodSpec.reads(InspectionGrpc.getDescribeSessionMethod(), CONTENT).servedBy(WITH_DATA);
+          MethodSpec.reads(InspectionGrpc.getDescribeSessionMethod(), CONTENT)
+              .servedBy(WITH_DATA)
+              .that(CHECKS_KEYS);
 
   private static final int MAX_PERMISSIONS = 1000;
 
@@ -104,7 +108,7 @@ public final class SessionCalls implements InspectionCalls {
     session.setRoot(user == null || user.isRoot());
     if (user != null) {
       session.setUser(user.name()).addAllRoles(user.roles());
-      session.addAllPermissions(user.isRoot() ? List.of() : permissions(auth, user));
+      session.addAllPermissions(user.isRoot() ? List.of() : permissions(auth, user, known));
     }
     var cluster = node.defaultShard().stateMachine();
     for (var member : cluster.members()) {
@@ -124,12 +128,14 @@ public final class SessionCalls implements InspectionCalls {
         .build();
   }
 
-  private static List<Permission> permissions(AuthStore auth, AuthUser user) {
+  private static List<Permission> permissions(
+      AuthStore auth, AuthUser user, KeyspaceDescriptor keyspace) {
+    var name = keyspace.isSharded() ? keyspace.name() : AuthRole.OWN_KEYSPACE;
     var granted =
         user.roles().stream()
             .map(auth::role)
             .filter(Objects::nonNull)
-            .flatMap(role -> role.permissions().stream())
+            .flatMap(role -> role.permissionsIn(name).stream())
             .limit(MAX_PERMISSIONS)
             .toList();
     var listed = new ArrayList<Permission>();

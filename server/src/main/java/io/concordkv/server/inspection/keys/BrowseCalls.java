@@ -1,6 +1,7 @@
 package io.concordkv.server.inspection.keys;
 
 import static io.concordkv.server.auth.CallPermission.CONTENT;
+import static io.concordkv.server.spec.MethodTrait.CHECKS_KEYS;
 import static io.concordkv.server.spec.MethodTrait.RESERVES_ANSWER;
 import static io.concordkv.server.spec.ServingMembers.WITH_DATA;
 
@@ -25,13 +26,13 @@ public final class BrowseCalls implements InspectionCalls {
   private static final MethodSpec<ListKeysRequest, ListKeysResponse> LIST_KEYS =
       MethodSpec.reads(InspectionGrpc.getListKeysMethod(), CONTENT)
           .servedBy(WITH_DATA, ListKeysRequest::getSerializable)
-          .that(RESERVES_ANSWER)
+          .that(CHECKS_KEYS, RESERVES_ANSWER)
           .audits("prefix", "revision");
 
   private static final MethodSpec<KeyHistoryRequest, KeyHistoryResponse> KEY_HISTORY =
       MethodSpec.reads(InspectionGrpc.getKeyHistoryMethod(), CONTENT)
           .servedBy(WITH_DATA, KeyHistoryRequest::getSerializable)
-          .that(RESERVES_ANSWER)
+          .that(CHECKS_KEYS, RESERVES_ANSWER)
           .audits("revision");
 
   @Override

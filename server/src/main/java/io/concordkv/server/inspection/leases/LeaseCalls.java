@@ -1,7 +1,6 @@
 package io.concordkv.server.inspection.leases;
 
 import static io.concordkv.server.auth.CallPermission.LATEST_ROOT;
-import static io.concordkv.server.spec.MethodScope.LEASES;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.mvcc.lease.LeasePage;
@@ -17,6 +16,7 @@ import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.inspection.InspectedKeyspace;
 import io.concordkv.server.inspection.InspectionCalls;
+import io.concordkv.server.spec.MethodScope;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.ByteStrings;
@@ -27,7 +27,7 @@ import java.util.Objects;
 /// remaining times. So each row costs one `LeaseTimeToLive`, which a leader of any release answers.
 public final class LeaseCalls implements InspectionCalls {
   private static final MethodSpec<ListLeasesRequest, ListLeasesResponse> LIST =
-      MethodSpec.reads(InspectionGrpc.getListLeasesMethod(), LATEST_ROOT).in(LEASES);
+      MethodSpec.reads(InspectionGrpc.getListLeasesMethod(), LATEST_ROOT).in(MethodScope.SHARD);
 
   private static final int MAX_LEASES = 1000;
 
@@ -47,7 +47,9 @@ public final class LeaseCalls implements InspectionCalls {
 
   @Override
   public void bind(ServiceBuilder service, InspectedKeyspace keyspace) {
-    service.unary(LIST, (request, call) -> list(keyspace, request, call));
+    if (keyspace.replica() != null) {
+      service.unary(LIST, (request, call) -> list(keyspace, request, call));
+    }
   }
 
   private void list(

@@ -1,0 +1,271 @@
+package io.concordkv.cli.sharded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.cli.LocalCommand;
+import io.concordkv.cli.ProcessCluster;
+import io.concordkv.cli.Ran;
+import io.concordkv.cli.RunningCluster;
+import io.concordkv.client.ClientOptions;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.client.kv.KvBatch;
+import io.concordkv.client.transaction.TransactionIsolation;
+import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.v1.KeyspaceSettings;
+import io.concordkv.proto.v1.Partitioning;
+import io.concordkv.proto.v1.Shard;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/// Users, leases and splits of sharded keyspaces, on server processes with authentication. Each
+/// test has a keyspace, in which the user `ann` may read and write the prefix `app/`.
+abstract class GrowingShardsContract {
+  static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  private final ProcessCluster cluster;
+  private final int replicas;
+  private final List<ConcordClient> clients = new ArrayList<>();
+  private final ConcordClient root;
+
+  GrowingShardsContract(RunningCluster nodes, int replicas) {
+    cluster = nodes.cluster();
+    this.replicas = replicas;
+    root = client("root", "default");
+  }
+
+  static void addUsers(RunningCluster nodes) {
+    var auth = nodes.client().auth();
+    for (var name : List.of("root", "ann", "bob")) {
+      auth.addUser(name, "secret");
+      auth.addRole(name);
+      auth.grantRole(name, name);
+    }
+    auth.enable();
+  }
+
+  @AfterEach
+  final void closeClients() {
+    clients.forEach(ConcordClient::close);
+  }
+
+  private ConcordClient client(String user, String keyspace) {
+    var endpoints =
+        IntStream.range(0, cluster.size())
+            .mapToObj(i -> "127.0.0.1:" + cluster.clientPort(i))
+            .toArray(String[]::new);
+    clients.add(
+        ConcordClient.open(
+            ClientOptions.of(endpoints)
+                .withCallTimeout(PATIENCE)
+                .withUser(user, "secret")
+                .withKeyspace(keyspace)));
+    return clients.getLast();
+  }
+
+  private Ran run(String words) {
+    return LocalCommand.run(
+        ("--endpoints=127.0.0.1:"
+                + cluster.clientPort(0)
+                + " --command-timeout=60s --user=root:secret "
+                + words)
+            .split(" "));
+  }
+
+  private String succeed(String words) {
+    var ran = run(words);
+    assertThat(ran.exit()).as(ran.err()).isZero();
+    return ran.out();
+  }
+
+  /// Returns a client of `ann`.
+  final ConcordClient create(String name, int shards) {
+    root.keyspaces()
+        .createSharded(
+            name,
+            KeyspaceSettings.newBuilder().setReplicas(replicas).build(),
+            shards,
+            Partitioning.getDefaultInstance());
+    succeed("role grant-permission ann --keyspace=" + name + " --prefix readwrite app/");
+    return client("ann", name);
+  }
+
+  final List<Long> shards(String name) {
+    return root.keyspaces().describe(name).getShardsList().stream().map(Shard::getId).toList();
+  }
+
+  private static void denied(Runnable... calls) {
+    for (var call : calls) {
+      assertThatThrownBy(call::run).hasMessageContaining("permission denied");
+    }
+  }
+
+  private static void put(ConcordClient client, String key, long lease) {
+    client
+        .kv()
+        .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setLease(lease).build());
+  }
+
+  @Test
+  final void permissions_hold_for_their_keys_in_their_keyspace_until_its_drop() {
+    var ann = create("users", 2);
+    var bob = client("bob", "users");
+    ann.kv().put("app/1", "v");
+    succeed("role grant-permission bob --prefix readwrite app/");
+    assertThat(ann.kv().scanPrefix("app/")).hasSize(1);
+    assertThat(succeed("--keyspace=users role get ann")).contains("app/");
+    assertThat(succeed("role get ann")).doesNotContain("app/");
+    denied(
+        () -> ann.kv().put("other", "v"),
+        () -> ann.kv().get("other"),
+        () -> ann.kv().scanPrefix("a"),
+        () -> ann.kv().deletePrefix("a"),
+        () -> ann.kv().txn(new KvBatch().ifPresent("other")),
+        () ->
+            ann.transact(
+                TransactionIsolation.SERIALIZABLE, each -> each.getForUpdate("users", "other")),
+        () ->
+            ann.transact(
+                TransactionIsolation.SERIALIZABLE,
+                each -> {
+                  each.put("users", "other", "v");
+                  return true;
+                }),
+        () -> ann.keyspaces().list(),
+        () -> ann.keyspaces().describe("default"),
+        () ->
+            ann.auth()
+                .revokePermission(
+                    "ann", ByteString.copyFromUtf8("app/"), ByteString.copyFromUtf8("app0")),
+        () -> client("ann", "default").placement().split(2),
+        () -> client("ann", "default").kv().get("app/1"),
+        () -> bob.kv().get("app/1"),
+        () -> bob.keyspaces().describe("users"));
+    assertThatThrownBy(
+            () -> {
+              try (var watcher = ann.watch().prefix("a")) {
+                SplitLoad.events(1, () -> watcher.poll(PATIENCE));
+              }
+            })
+        .hasMessageContaining("permission denied");
+
+    succeed("--keyspace=users role grant-permission bob --prefix read app/");
+    assertThat(bob.kv().get("app/1")).isPresent();
+    denied(() -> bob.kv().put("app/1", "w"), () -> bob.lease().grant(10));
+    succeed("--keyspace=users role revoke-permission bob --prefix app/");
+    assertThat(bob.auth().role("bob").getPermList()).isEmpty();
+
+    succeed("keyspace drop users");
+    succeed("keyspace create users --shards=1");
+    denied(() -> client("ann", "users").kv().get("app/1"));
+  }
+
+  @Test
+  final void a_lease_holds_keys_of_all_shards_until_it_ends() {
+    var ann = create("leases", 4);
+    long lease = ann.lease().grant(600).getID();
+    ann.transact(
+        TransactionIsolation.SERIALIZABLE,
+        each -> {
+          List.of("app/a", "app/bb")
+              .forEach(
+                  key -> each.put("leases", ByteString.copyFromUtf8(key), ByteString.EMPTY, lease));
+          return true;
+        });
+    IntStream.range(0, 10).forEach(i -> put(ann, "app/" + i, lease));
+    assertThat(ann.lease().timeToLive(lease, true).getKeysList()).hasSize(12);
+    assertThat(ann.lease().keepAliveOnce(lease).getTTL()).isEqualTo(600);
+    assertThat(ann.lease().list().getLeasesList()).hasSize(1);
+    ann.lease().revoke(lease);
+    assertThat(ann.kv().scanPrefix("app/")).isEmpty();
+    assertThatThrownBy(() -> put(ann, "app/1", lease)).hasMessageContaining("lease not found");
+
+    var owner = client("root", "leases");
+    for (int i = 0; i < 6; i++) {
+      long foreign = owner.lease().grant(600).getID();
+      put(owner, "other", foreign);
+      denied(() -> ann.lease().revoke(foreign), () -> ann.lease().timeToLive(foreign, true));
+    }
+  }
+
+  @Test
+  final void splits_under_load_lose_no_write_and_no_event() throws Exception {
+    var ann = create("load", 1);
+    int keys = Integer.getInteger("split.keys", 1100);
+    IntStream.range(0, keys / 100)
+        .parallel()
+        .forEach(first -> {
+          var batch = new KvBatch();
+          IntStream.range(0, 100)
+              .forEach(i -> batch.put("app/old/" + (100 * first + i), "v".repeat(100)));
+          ann.kv().txn(batch);
+        });
+    long lease = ann.lease().grant(600).getID();
+    IntStream.range(0, 10).forEach(i -> put(ann, "app/leased/" + i, lease));
+    var oldKeys = ann.kv().scanPrefix("app/old/");
+    var leased = ann.kv().scanPrefix("app/leased/");
+    var headers = new Metadata();
+    Map.of("concord-keyspace", "load", "token", root.auth().login("ann", "secret"))
+        .forEach((name, value) ->
+            headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
+    var etcd =
+        ManagedChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(cluster.size() - 1))
+            .usePlaintext()
+            .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
+            .build();
+    try (var load = new SplitLoad(ann, etcd, "load")) {
+      for (int i = 0; i < 2; i++) {
+        load.awaitProgress();
+        long start = System.nanoTime();
+        assertThat(succeed("shard split " + shards("load").getLast())).contains("is split into");
+        System.out.printf(
+            "split of %d keys: %d ms%n", keys >> i, (System.nanoTime() - start) / 1_000_000);
+      }
+      load.awaitProgress();
+      System.out.println(load.check());
+    } finally {
+      etcd.shutdownNow();
+    }
+
+    assertThat(shards("load")).hasSize(3);
+    assertThat(oldKeys.stream().map(pair -> pair.getKey().toStringUtf8()).toList())
+        .hasSize(keys)
+        .isSorted()
+        .doesNotHaveDuplicates();
+    ann.lease().revoke(lease);
+    try (var watcher = ann.watch().after(leased)) {
+      assertThat(SplitLoad.events(10, () -> watcher.poll(PATIENCE))).doesNotHaveDuplicates();
+    }
+  }
+
+  @Test
+  final void an_idle_watch_outlasts_a_compaction_and_a_split() throws Exception {
+    var ann = create("idle", 1);
+    try (var watcher = ann.watch().after(ann.kv().scanPrefix("app/rare/"))) {
+      ann.kv().put("app/rare/1", "v");
+      assertThat(SplitLoad.events(1, () -> watcher.poll(PATIENCE))).containsExactly("app/rare/1");
+      IntStream.range(0, 5).forEach(_ -> ann.kv().put("app/busy", "v"));
+      succeed("keyspace compact idle");
+      succeed("shard split " + shards("idle").getFirst());
+      ann.kv().put("app/rare/2", "v");
+      assertThat(SplitLoad.events(1, () -> watcher.poll(PATIENCE))).containsExactly("app/rare/2");
+    }
+  }
+
+  @Test
+  final void an_impossible_split_is_refused_with_its_reason() {
+    assertThat(run("shard split 1").err()).contains("not sharded");
+    assertThat(run("shard split 999").err()).contains("no such shard");
+    assertThat(run("shard split one").err()).contains("is no id");
+    assertThat(run("shard split").err()).contains("one shard is needed");
+  }
+}

@@ -1,0 +1,113 @@
+package io.concordkv.node.sharded;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Workers;
+import io.concordkv.mvcc.store.PartialCopy;
+import io.concordkv.node.cluster.HashBuckets;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.cluster.ShardDescriptor;
+import io.concordkv.node.command.SplitCommand;
+import io.concordkv.node.intent.TransactionKeys;
+import io.concordkv.node.requests.ShardContext;
+import io.concordkv.node.shard.StateReads;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/// Sends the rows of a parent to one half, a piece at a time. The half stores the position, so any
+/// leader of the parent can continue. On the loop.
+final class HalfCopier {
+  /// Limit of a piece. Each replica applies it in a few milliseconds.
+  private static final int PIECE_BYTES = 256 << 10;
+
+  private final ShardContext parent;
+  private final ShardDescriptor half;
+  private final Predicate<Bytes> wanted;
+  private final Runnable progress;
+  private final Consumer<String> impossible;
+  private boolean busy;
+  private boolean caughtUp;
+
+  /// @param progress runs after each applied piece
+  /// @param impossible gets the reason why the copy cannot end
+  HalfCopier(
+      ShardContext parent,
+      KeyspaceDescriptor keyspace,
+      ShardDescriptor half,
+      Runnable progress,
+      Consumer<String> impossible) {
+    this.parent = parent;
+    this.half = half;
+    this.progress = progress;
+    this.impossible = impossible;
+    var buckets = new HashBuckets(keyspace.partitioning());
+    wanted = key -> half.hasBucket(buckets.bucket(key));
+  }
+
+  long id() {
+    return half.id();
+  }
+
+  /// Whether the last piece had all changes up to its time.
+  boolean isCaughtUp() {
+    return caughtUp;
+  }
+
+  /// Sends the next piece, unless one is on its way.
+  ///
+  /// @param target the replica of the half on this node
+  void send(ShardContext target) {
+    var received = target.state().tables().split();
+    if (busy || received.isFilled()) {
+      return;
+    }
+    busy = true;
+    var split = parent.state().tables().split();
+    boolean frozen = split.phase() == SplitCommand.Phase.FROZEN;
+    var plan =
+        new PartialCopy.Plan(
+            wanted,
+            split.baseRevision(),
+            frozen,
+            TransactionKeys.OUTCOMES,
+            TransactionKeys.RECORDS);
+    var config = parent.config();
+    int bytes =
+        Math.min(
+            Math.min(PIECE_BYTES, config.maxEntryBytes() / 2),
+            4 * config.background().snapshotChunkBytes());
+    var copy = new PartialCopy(parent.state().store(), plan, bytes);
+    long number = received.pieces();
+    var from = received.position();
+    StateReads.run(
+        parent.env(),
+        Workers.Lane.READ,
+        () -> copy.read(from),
+        piece -> submit(target, number, piece),
+        damage -> impossible.accept("its data is damaged: " + damage.getMessage()));
+  }
+
+  private void submit(ShardContext target, long number, PartialCopy.Piece piece) {
+    target
+        .writes()
+        .submit(
+            new SplitCommand.Fill(number, piece.rows(), piece.next()),
+            () -> {
+              busy = false;
+              caughtUp = piece.caughtUp();
+              parent.env().reached("split/piece");
+              progress.run();
+            },
+            this::failed);
+  }
+
+  private void failed(ConcordException why) {
+    busy = false;
+    if (why.code() == ErrorCode.NO_SPACE) {
+      impossible.accept("a half exceeds its quota, or a member lacks the memory or disk for it");
+    } else if (why.code() == ErrorCode.REQUEST_TOO_LARGE) {
+      impossible.accept("a pair is too large for the copy: raise --max-request-bytes");
+    }
+  }
+}

@@ -1,0 +1,6 @@
+/// The parts of sharded keyspaces that span their shards: splits, leases, and the permissions of
+/// commits.
+@NullMarked
+package io.concordkv.node.sharded;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,84 @@
+package io.concordkv.server.sharded;
+
+import com.google.protobuf.MessageLite;
+import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.local.OneAnswer;
+import io.concordkv.server.memory.AssembledAnswer;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/// A unary call on its way to the shards of its keys. It finds them anew after a split.
+final class RoutedCall<A> {
+  /// The work for a call that needs several shards. It blocks.
+  interface Merge<A> {
+    A run(ShardRequests requests, List<Long> shards, AssembledAnswer memory) throws StatusException;
+  }
+
+  private final UnaryCall<A> call;
+  private final ShardRequests requests;
+  private final MethodDescriptor<?, A> method;
+  private final MessageLite request;
+  private final SplitRetries retries;
+
+  /// Create it on the thread on which the call has arrived.
+  RoutedCall(ShardedCalls calls, UnaryCall<A> call, MessageLite request) {
+    this.call = call;
+    this.request = request;
+    requests = calls.of(call);
+    method = call.serverCall().getMethodDescriptor();
+    retries = new SplitRetries(call::ended);
+  }
+
+  /// Passes the call to one shard.
+  void to(LongSupplier shard) {
+    pass(shard.getAsLong(), () -> to(shard));
+  }
+
+  /// Passes the call on if it has only one shard, and otherwise runs `merge`.
+  void to(Supplier<List<Long>> found, Merge<A> merge) {
+    var shards = found.get();
+    Runnable again = () -> to(found, merge);
+    if (shards.size() == 1) {
+      pass(shards.getFirst(), again);
+      return;
+    }
+    var memory = call.assemble();
+    call.attemptAside(() -> {
+      try {
+        var answer = merge.run(requests, shards, memory);
+        memory.trim();
+        call.answer(answer);
+      } catch (StatusException e) {
+        memory.close();
+        failed(e.getStatus(), again);
+      }
+    });
+  }
+
+  private void pass(long shard, Runnable again) {
+    requests.pass(
+        shard,
+        method,
+        request,
+        new OneAnswer<>(call::answer, status -> failed(status, again), call::whenSent));
+  }
+
+  private void failed(Status status, Runnable again) {
+    if (!SplitRetries.isRefusal(status)) {
+      call.fail(status);
+      return;
+    }
+    call.attemptAside(() -> {
+      try {
+        retries.await(status);
+        again.run();
+      } catch (StatusException e) {
+        call.fail(e.getStatus());
+      }
+    });
+  }
+}

@@ -1,0 +1,58 @@
+package io.concordkv.server.sharded;
+
+import io.concordkv.base.ErrorCode;
+import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+
+/// Lets a call wait for the end of a split. A shard that refuses a request because of a split has
+/// not executed it, so writes may be sent again, too.
+public final class SplitRetries {
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration PAUSE = Duration.ofMillis(20);
+
+  /// The last one comes from a half whose replicas have not all applied the end of the copy.
+  private static final List<ErrorCode> REFUSALS =
+      List.of(
+          ErrorCode.SHARD_IS_SPLIT, ErrorCode.SHARD_OF_OTHER_KEYSPACE, ErrorCode.NO_REPLICA_HERE);
+
+  static final Status INTERRUPTED =
+      Status.UNAVAILABLE.withDescription(
+          "concordkv: a shard of the keyspace is being split or moved: repeat the call");
+
+  private final BooleanSupplier ended;
+
+  /// The time of the first refusal; 0: there was none.
+  private long startNanos;
+
+  /// @param ended whether the client has ended its call
+  public SplitRetries(BooleanSupplier ended) {
+    this.ended = ended;
+  }
+
+  /// Whether the caller should find the shards of its request again.
+  public static boolean isRefusal(Status status) {
+    var text = String.valueOf(status.getDescription());
+    return REFUSALS.stream().anyMatch(code -> text.endsWith(code.message()));
+  }
+
+  /// Waits before the next attempt, or throws if there is to be none. Blocks.
+  public void await(Status failure) throws StatusException {
+    long now = System.nanoTime();
+    startNanos = startNanos == 0 ? now : startNanos;
+    if (!isRefusal(failure) || ended.getAsBoolean()) {
+      throw failure.asException();
+    } else if (now - startNanos > PATIENCE.toNanos()) {
+      throw INTERRUPTED.asException();
+    }
+    try {
+      Thread.sleep(PAUSE);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw ErrorStatuses.of(ErrorCode.CANCELED).asException();
+    }
+  }
+}
