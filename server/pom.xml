@@ -16,6 +16,7 @@
 
   <dependencies>
     <dependency><groupId>io.concordkv</groupId><artifactId>node</artifactId></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>backup</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>proto</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>tls</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>plugin</artifactId></dependency>

@@ -209,6 +209,11 @@ public enum ErrorCode {
   DRAIN_LOSES_COPIES(
       Kind.FAILED_PRECONDITION,
       "concordkv: no connected member can take the replicas, so these keyspaces would lose a copy"),
+  NOT_PRIMARY(Kind.UNAVAILABLE, "concordkv: not the primary"),
+  RESTORE_REFUSED(Kind.FAILED_PRECONDITION, "concordkv: the restore is refused"),
+  STANDBY_REFUSED(Kind.FAILED_PRECONDITION, "concordkv: the standby command is refused"),
+  COPY_OUTDATED(Kind.ABORTED, "concordkv: the copy was ended, or another job continues it"),
+  BAD_JOURNAL_CALL(Kind.INVALID_ARGUMENT, "concordkv: the data of the copy is invalid"),
   SHARD_MAP_CHANGED(
       Kind.UNAVAILABLE, "concordkv: the keyspaces changed in the meantime: try again"),
   BAD_SHARD_MAP(Kind.INVALID_ARGUMENT, "concordkv: the change of the shard map is impossible"),

@@ -127,6 +127,7 @@ record ProjectLayout(String root) {
           "node.auth",
           "node.command",
           "node.intent",
+          "node.journal",
           "node.table",
           "node.shard",
           "node.api",
@@ -138,6 +139,8 @@ record ProjectLayout(String root) {
           "node.transaction",
           "node.control",
           "node.sharded",
+          "node.copy",
+          "node.standby",
           "node");
 
   /// The modules in which a node is a deterministic function of its inputs.

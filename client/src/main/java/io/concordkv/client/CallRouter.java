@@ -227,7 +227,28 @@ final class CallRouter implements MemberOrder, AutoCloseable {
       CallKind kind,
       MemberOrder candidates,
       Metadata headers) {
-    var deadline = deadline();
+    return call(method, request, kind, candidates, headers, deadline());
+  }
+
+  /// Sends a call with a timeout of its own.
+  <Q, A> CompletableFuture<A> within(
+      Duration timeout, MethodDescriptor<Q, A> method, Q request, CallKind kind) {
+    return call(
+        method,
+        request,
+        kind,
+        this,
+        new Metadata(),
+        Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS));
+  }
+
+  private <Q, A> CompletableFuture<A> call(
+      MethodDescriptor<Q, A> method,
+      Q request,
+      CallKind kind,
+      MemberOrder candidates,
+      Metadata headers,
+      Deadline deadline) {
     return login.needed()
         ? login.with(token ->
             new CallAttempt<>(this, method, request, kind, candidates, token, headers, deadline)

@@ -1,6 +1,7 @@
 package io.concordkv.client;
 
 import io.concordkv.client.inspection.InspectionClient;
+import io.concordkv.client.inspection.JournalClient;
 import io.concordkv.client.kv.IsolationLevel;
 import io.concordkv.client.kv.OptimisticTransaction;
 import io.concordkv.client.kv.TransactionLoop;
@@ -8,6 +9,7 @@ import io.concordkv.client.transaction.ClientTransaction;
 import io.concordkv.client.transaction.StoreTransactions;
 import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.client.transaction.TransactionPriority;
+import io.concordkv.proto.v1.JournalsGrpc;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -90,6 +92,14 @@ public final class ConcordClient implements AutoCloseable {
   /// Lists and moves the replicas of keyspaces. Use it with a client of the default keyspace.
   public PlacementClient placement() {
     return placement;
+  }
+
+  /// The raw calls of backups and standby clusters.
+  public JournalClient journals() {
+    return (request, writes, timeout) ->
+        writes
+            ? calls.within(timeout, JournalsGrpc.getWriteMethod(), request, CallKind.WRITE)
+            : calls.within(timeout, JournalsGrpc.getReadMethod(), request, CallKind.READ);
   }
 
   /// Shows the state of the running cluster, also without a quorum.

@@ -17,6 +17,12 @@ public final class RevisionAuthority {
     return last;
   }
 
+  /// Leaves out the revisions up to `revision`.
+  public void skipTo(long revision) {
+    Check.that(revision >= last, "revisions only grow");
+    last = revision;
+  }
+
   public long next() {
     return ++last;
   }

@@ -1,9 +1,11 @@
 package io.concordkv.node;
 
+import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.copy.JournalKeeper;
 import io.concordkv.node.intent.ReadBarriers;
 import io.concordkv.node.limits.NodeLimits;
 import io.concordkv.node.maintenance.SweepRounds;
@@ -27,6 +29,7 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +49,7 @@ final class HostedShards {
   /// Returns the way to the leader of a shard for its waiting reads.
   private LongFunction<ReadBarriers> barriers = _ -> (_, _, _) -> {};
 
+  private Supplier<@Nullable ConcordException> clusterRefusal = () -> null;
   private boolean followPosted;
   private boolean closed;
 
@@ -137,7 +141,14 @@ final class HostedShards {
     shards.values().forEach(this::connect);
   }
 
+  /// Sets the source of the reason why no shard serves as a primary.
+  void obey(Supplier<@Nullable ConcordException> refusal) {
+    clusterRefusal = refusal;
+    shards.values().forEach(shard -> shard.stateMachine().obey(refusal));
+  }
+
   private void connect(HostedShard shard) {
+    shard.stateMachine().obey(clusterRefusal);
     shard.stateMachine().transactions().connect(barriers.apply(shard.id()));
   }
 
@@ -171,6 +182,11 @@ final class HostedShards {
   @Nullable LocalShard local(long id) {
     var shard = shards.get(id);
     return shard == null ? null : local(shard);
+  }
+
+  @Nullable JournalKeeper journal(long id) {
+    var shard = shards.get(id);
+    return shard == null ? null : shard.parts.journal;
   }
 
   static LocalShard local(HostedShard shard) {

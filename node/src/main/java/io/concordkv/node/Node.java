@@ -14,12 +14,17 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.control.ClusterControl;
 import io.concordkv.node.control.ClusterPlacement;
 import io.concordkv.node.control.KeyspaceChanges;
+import io.concordkv.node.copy.ClusterJournals;
+import io.concordkv.node.copy.ClusterLink;
+import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.limits.NodeSizes;
 import io.concordkv.node.maintenance.LogLossHorizon;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.members.MemberIntroductions;
 import io.concordkv.node.sharded.ShardSplits;
 import io.concordkv.node.sharded.ShardedTransactions;
+import io.concordkv.node.standby.ClusterPair;
+import io.concordkv.node.standby.Standby;
 import io.concordkv.node.transaction.LostMapVersions;
 import io.concordkv.node.transaction.TransactionDriver;
 import io.concordkv.node.transaction.Transactions;
@@ -65,6 +70,8 @@ public final class Node {
   private final ClusterControl control;
   private final ShardSplits splits;
   private final LostMapVersions lostVersions;
+  private final ClusterJournals journals;
+  private final ClusterPair pair;
   private final TransactionDriver transactions;
   private final LogLossHorizon lossHorizon;
   private final MemberIntroductions introductions;
@@ -130,6 +137,10 @@ public final class Node {
             hosted.stateMachine()::shardMap,
             keyspaces(),
             shards::replica);
+    var copies = new CopyContext(env, id(), cluster(), access, keyspaces());
+    journals = new ClusterJournals(copies, transport, shards::journal);
+    pair = new ClusterPair(journals);
+    shards.obey(pair::refusal);
     lostVersions = new LostMapVersions(hosted.stateMachine()::shardMap, keyspaces()::change);
     lossHorizon = new LogLossHorizon(host, hosted.replica(), hosted.stateMachine());
     introductions = new MemberIntroductions(env, id(), hosted.stateMachine()::members, transport);
@@ -231,6 +242,16 @@ public final class Node {
     return introductions;
   }
 
+  /// The cluster as the source and the sink of copies.
+  public ClusterLink journals() {
+    return journals;
+  }
+
+  /// The cluster as a primary or as a standby.
+  public Standby standby() {
+    return pair;
+  }
+
   /// Atomic commits over several keyspaces.
   public Transactions transactions() {
     return new ShardedTransactions(
@@ -302,6 +323,8 @@ public final class Node {
     closed = true;
     transactions.close();
     splits.close();
+    pair.close();
+    journals.close();
     shards.stop();
     host.close();
     shards.close();
@@ -313,6 +336,7 @@ public final class Node {
     if (!closed
         && !control.receive(from, frame)
         && !transactions.receive(frame)
+        && !journals.receive(from, frame)
         && !introductions.receive(from, frame)) {
       shards.receive(from, frame);
     }
@@ -330,6 +354,11 @@ public final class Node {
       splits.sweep();
       due.forEach(shard -> transactions.sweep(HostedShards.local(shard)));
       due.forEach(shard -> lostVersions.sweep(HostedShards.local(shard)));
+      if (hosted.stateMachine().copies().isUsed()) {
+        journals.sweep(
+            due.stream().map(shard -> shard.parts.journal), shards.limits().isDiskTight());
+        pair.sweep();
+      }
       host.afterTicks(SWEEP, this::sweep);
     }
   }

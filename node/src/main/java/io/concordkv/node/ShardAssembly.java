@@ -7,6 +7,7 @@ import io.concordkv.node.access.CallerGuard;
 import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.command.RequestId;
+import io.concordkv.node.copy.JournalKeeper;
 import io.concordkv.node.leases.ShardLeases;
 import io.concordkv.node.maintenance.CorruptionRepair;
 import io.concordkv.node.maintenance.ShardMaintenance;
@@ -50,6 +51,7 @@ final class ShardAssembly {
   final ShardMembers members;
   final LeadershipTransfer leadershipTransfer;
   final CorruptionRepair repair;
+  final JournalKeeper journal;
 
   /// Whether the shard belongs to a sharded keyspace.
   final boolean sharded;
@@ -149,6 +151,8 @@ final class ShardAssembly {
     components.add(maintenance.components());
     components.add(members.components());
     components.add(List.of(leadershipTransfer, repair, readiness));
+    journal = new JournalKeeper(context, quota, repair::stateDamaged);
+    components.add(List.of(journal));
     events.connect(context, components, repair::stateDamaged);
   }
 

@@ -37,6 +37,11 @@ public final class EncryptedFileSystem implements FileSystem {
     this.entropy = entropy;
   }
 
+  @Override
+  public boolean encrypts() {
+    return true;
+  }
+
   /// Throws if a file in or below `directory` needs a key that is missing. So a store is refused
   /// before anything in it changes.
   public void requireKeys(String directory) {

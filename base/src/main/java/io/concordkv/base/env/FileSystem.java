@@ -35,6 +35,11 @@ public interface FileSystem {
   /// Renames `from` to `to` atomically and replaces `to`.
   void rename(String from, String to);
 
+  /// Whether new files are encrypted.
+  default boolean encrypts() {
+    return false;
+  }
+
   /// Renames `from` to `to`, durably, for a caller that will overwrite all content. Until then the
   /// old content may be readable or not. The size stays the same.
   default void recycle(String from, String to) {

@@ -32,6 +32,7 @@ public enum ServerSetting {
   MAX_REQUEST_BYTES("1572864", "maximum size of a request in bytes"),
   MAX_TXN_OPS("128", "maximum number of operations in a transaction"),
   QUOTA_BACKEND_BYTES("0", "limit of the stored data in bytes; 0 and below: none"),
+  JOURNAL_BYTES("1073741824", "bytes of changes that a shard keeps for a slow backup or standby"),
   AUTO_COMPACTION_MODE("periodic", "unit of --auto-compaction-retention: periodic or revision"),
   AUTO_COMPACTION_RETENTION("0", "history to keep: 5m, 24 (hours) or, by revision, 1000; 0: all"),
   CORRUPT_CHECK_TIME(

@@ -69,6 +69,7 @@ final class NodeSettings {
         .retention(RetentionSettings.of(settings))
         .comparison(ComparisonSettings.of(settings))
         .leaseCheckpoints(ComparisonSettings.leaseCheckpoints(settings))
+        .journalBytes(settings.number(ServerSetting.JOURNAL_BYTES, 1024, Long.MAX_VALUE))
         .quotaBytes(Math.max(0, RequestOptions.of(settings).quotaBytes()))
         .build();
   }

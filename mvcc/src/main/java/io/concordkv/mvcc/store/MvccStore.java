@@ -5,7 +5,6 @@ import io.concordkv.base.Check;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.CommitObstacle;
-import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.Operation;
@@ -23,6 +22,7 @@ import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -162,15 +162,10 @@ public final class MvccStore {
         : new ResidentReading(query, pairs, count, revision());
   }
 
-  /// Caches the pairs that a reading fetched. They are copied, because their values may be slices
-  /// of larger blocks.
+  /// Caches the pairs that a reading fetched.
   public void remember(RangeQuery query, Result.Ranged read) {
     if (!query.keysOnly() && read.pairs().size() <= options.copiedKeys()) {
-      var compact = new ArrayList<KeyValue>(read.pairs().size());
-      for (var pair : read.pairs()) {
-        compact.add(pair.detached());
-      }
-      keyspace.recent.addAll(compact);
+      keyspace.remember(read.pairs());
     }
   }
 
@@ -220,6 +215,12 @@ public final class MvccStore {
   /// Evaluates `mutations` in order and adds their changes to `batch`. The caller writes the batch
   /// to the engine before it calls any other method.
   public Applied apply(List<Mutation> mutations, LoadedValues loaded, WriteBatch batch) {
+    return apply(mutations, loaded, batch, _ -> {});
+  }
+
+  /// @param reached gets the revision behind each mutation
+  public Applied apply(
+      List<Mutation> mutations, LoadedValues loaded, WriteBatch batch, LongConsumer reached) {
     Check.that(!reloading, "no mutation is applied while the store reloads");
     var before = keyspace.meta();
     var reads =
@@ -230,6 +231,7 @@ public final class MvccStore {
       // Earlier mutations of the batch may have made the answer larger.
       boolean answered = answers(mutation);
       var outcome = evaluation.apply(answered ? mutation : ChangeOnly.of(mutation));
+      reached.accept(revision());
       outcomes.add(
           answered || outcome instanceof Outcome.Rejected ? outcome : new Outcome.Unanswered());
     }
@@ -424,16 +426,21 @@ public final class MvccStore {
     return unpurged ? new KeyspaceHasher(engine.view(), format, previous, compactRevision()) : null;
   }
 
-  /// Reloads the memory after the content of the engine was replaced. Run the supplier on a worker,
-  /// since it blocks while it reads, and its result on the loop. Until then the store neither reads
-  /// nor applies anything.
-  public Supplier<Runnable> reload() {
+  /// Stops all reads and changes until the end of a [#reload], so that the rows can be replaced.
+  public void suspend() {
     reloading = true;
     era++;
     unpurged = false;
     purgedTo = null;
     // Two indexes of a large keyspace do not fit into the heap.
     keyspace.live.removeAll(Span.prefix(Bytes.EMPTY));
+  }
+
+  /// Reloads the memory after the content of the engine was replaced. Run the supplier on a worker,
+  /// since it blocks while it reads, and its result on the loop. Until then the store neither reads
+  /// nor applies anything.
+  public Supplier<Runnable> reload() {
+    suspend();
     var view = engine.view();
     return () -> {
       try (view) {

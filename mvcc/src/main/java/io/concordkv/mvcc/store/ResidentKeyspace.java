@@ -107,6 +107,15 @@ final class ResidentKeyspace {
         + (attaches ? LeaseTable.memoryBytes(key) : 0);
   }
 
+  /// Caches copies of `pairs`, because their values may be slices of larger blocks.
+  void remember(List<KeyValue> pairs) {
+    var compact = new ArrayList<KeyValue>(pairs.size());
+    for (var pair : pairs) {
+      compact.add(pair.detached());
+    }
+    recent.addAll(compact);
+  }
+
   long revision() {
     return revisions.last();
   }

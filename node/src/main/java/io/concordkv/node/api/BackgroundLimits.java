@@ -17,6 +17,7 @@ import java.time.Duration;
 /// @param comparison when members compare their data
 /// @param leaseCheckpoints whether the leader records the remaining time of leases for its
 ///   successor
+/// @param journalBytes limit of the records that a shard keeps for backups and for a standby
 public record BackgroundLimits(
     long snapshotBytesPerSecond,
     int snapshotChunkBytes,
@@ -25,8 +26,32 @@ public record BackgroundLimits(
     HistoryRetention retention,
     long quotaBytes,
     ComparisonRules comparison,
-    boolean leaseCheckpoints) {
+    boolean leaseCheckpoints,
+    long journalBytes) {
+  private static final long JOURNAL_BYTES = 1 << 30;
+
   public static final BackgroundLimits DEFAULT = builder().build();
+
+  public BackgroundLimits(
+      long snapshotBytesPerSecond,
+      int snapshotChunkBytes,
+      long scrubBytesPerSecond,
+      Duration scrubPause,
+      HistoryRetention retention,
+      long quotaBytes,
+      ComparisonRules comparison,
+      boolean leaseCheckpoints) {
+    this(
+        snapshotBytesPerSecond,
+        snapshotChunkBytes,
+        scrubBytesPerSecond,
+        scrubPause,
+        retention,
+        quotaBytes,
+        comparison,
+        leaseCheckpoints,
+        JOURNAL_BYTES);
+  }
 
   public BackgroundLimits {
     Check.that(snapshotBytesPerSecond >= 0 && scrubBytesPerSecond >= 0, "a rate is not negative");
@@ -54,6 +79,7 @@ public record BackgroundLimits(
     copy.quotaBytes = quotaBytes;
     copy.comparison = comparison;
     copy.leaseCheckpoints = leaseCheckpoints;
+    copy.journalBytes = journalBytes;
     return copy;
   }
 
@@ -67,6 +93,7 @@ public record BackgroundLimits(
     private long quotaBytes;
     private ComparisonRules comparison = ComparisonRules.NONE;
     private boolean leaseCheckpoints;
+    private long journalBytes = JOURNAL_BYTES;
 
     private Builder() {}
 
@@ -110,6 +137,11 @@ public record BackgroundLimits(
       return this;
     }
 
+    public Builder journalBytes(long journalBytes) {
+      this.journalBytes = journalBytes;
+      return this;
+    }
+
     public BackgroundLimits build() {
       return new BackgroundLimits(
           snapshotBytesPerSecond,
@@ -119,7 +151,8 @@ public record BackgroundLimits(
           retention,
           quotaBytes,
           comparison,
-          leaseCheckpoints);
+          leaseCheckpoints,
+          journalBytes);
     }
   }
 }

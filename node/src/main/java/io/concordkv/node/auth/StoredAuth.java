@@ -21,6 +21,9 @@ public final class StoredAuth {
   static final KeyRange ALL_USERS = KeyRange.prefix(USERS);
   static final KeyRange ALL_ROLES = KeyRange.prefix(ROLES);
 
+  /// All rows. The switch is first, so that a partial copy never permits more than a complete one.
+  public static final List<KeyRange> ROWS = List.of(KeyRange.prefix(SWITCH), ALL_ROLES, ALL_USERS);
+
   /// Whether authentication is enabled, and the revision of all users and roles.
   record Switch(boolean enabled, long revision) {}
 
@@ -41,6 +44,17 @@ public final class StoredAuth {
   /// clients.
   public static boolean isUserOrRole(Bytes key) {
     return ALL_USERS.contains(key) || ALL_ROLES.contains(key);
+  }
+
+  /// Fails with a [io.concordkv.base.CorruptionError] if one of the [#ROWS] cannot be read.
+  public static void check(Bytes key, Bytes value) {
+    if (ALL_USERS.contains(key)) {
+      var _ = decodeUser(value);
+    } else if (ALL_ROLES.contains(key)) {
+      var _ = decodeRole(value);
+    } else {
+      var _ = decodeSwitch(value);
+    }
   }
 
   static Bytes user(String name) {

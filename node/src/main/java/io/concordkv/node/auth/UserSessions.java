@@ -94,7 +94,7 @@ public final class UserSessions {
     sessions.values().removeIf(session -> !valid.test(session.user, session.revision));
   }
 
-  void closeAll() {
+  public void closeAll() {
     sessions.clear();
   }
 

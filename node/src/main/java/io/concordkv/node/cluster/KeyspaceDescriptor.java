@@ -89,6 +89,12 @@ public record KeyspaceDescriptor(
     return settings.transactions() || hadTransactions;
   }
 
+  /// Whether it is an unfinished copy, or was replaced by one. Its name then has a `~`, and it
+  /// serves no call.
+  public boolean isHidden() {
+    return name.indexOf('~') >= 0;
+  }
+
   public boolean isSharded() {
     return kind == Kind.SHARDED;
   }

@@ -108,6 +108,8 @@ final class ShardMapIndex {
 
   /// Adds or replaces shards.
   void put(List<ShardDescriptor> changed) {
+    removeShards(
+        changed.stream().filter(ShardDescriptor::reserved).map(ShardDescriptor::id).toList());
     var touched = new TreeMap<Integer, SortedMap<Long, ShardDescriptor>>();
     for (var shard : changed) {
       if (shard.reserved()) {

@@ -1,6 +1,8 @@
 package io.concordkv.node.command;
 
+import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.node.auth.Principal;
+import org.jspecify.annotations.Nullable;
 
 /// A command with every value that is decided before the proposal.
 ///
@@ -13,6 +15,8 @@ import io.concordkv.node.auth.Principal;
 /// @param mainRevision the revision to use; 0: the next one at the time of application
 /// @param authorityTerm reserved, always 0
 /// @param resolvedRevision reserved, always 0
+/// @param needs the positions of other shards on which a step of a transaction depends; null:
+///   unknown
 public record CommandEnvelope(
     long group,
     long shardEpoch,
@@ -23,7 +27,34 @@ public record CommandEnvelope(
     long mainRevision,
     long authorityTerm,
     long resolvedRevision,
-    Command command) {
+    Command command,
+    @Nullable ShardPositions needs) {
+  /// An envelope without needs.
+  public CommandEnvelope(
+      long group,
+      long shardEpoch,
+      RequestId request,
+      String principal,
+      long authRevision,
+      long proposedAtMillis,
+      long mainRevision,
+      long authorityTerm,
+      long resolvedRevision,
+      Command command) {
+    this(
+        group,
+        shardEpoch,
+        request,
+        principal,
+        authRevision,
+        proposedAtMillis,
+        mainRevision,
+        authorityTerm,
+        resolvedRevision,
+        command,
+        null);
+  }
+
   /// The envelope for one shard without a user: the revision is assigned at application.
   public static CommandEnvelope of(
       long group, RequestId request, long proposedAtMillis, Command command) {

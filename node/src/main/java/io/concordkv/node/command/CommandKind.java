@@ -36,6 +36,8 @@ public enum CommandKind {
   /// As [#UPDATE_SHARD_MAP], with a closed or a ranked keyspace. An older release must stop at this
   /// command: it would refuse the row, and go on with another map than that of the other members.
   CLOSED_SHARD_MAP(21, ClusterFeature.CLOSED_KEYSPACES),
+  JOURNAL(22, ClusterFeature.JOURNALS),
+  UPDATE_COPIES(23, ClusterFeature.JOURNALS),
   ENABLE_SHARD_GROWTH(36, ClusterFeature.GROWING_SHARDS),
   ADVANCE_SPLIT(37, ClusterFeature.GROWING_SHARDS),
   FILL_HALF(38, ClusterFeature.GROWING_SHARDS),
@@ -121,6 +123,8 @@ public enum CommandKind {
       case DECIDE -> TransactionCodec.readDecide(in);
       case RESOLVE -> TransactionCodec.readResolve(in);
       case FORGET -> TransactionCodec.readForget(in);
+      case JOURNAL -> JournalCommand.read(in);
+      case UPDATE_COPIES -> UpdateCopies.read(in);
       case CHECKPOINT_LEASES ->
           new Command.CheckpointLeases(
               in.list(each -> new Command.LeaseTime(each.u64(), each.varint())));

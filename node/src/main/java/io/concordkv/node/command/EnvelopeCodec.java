@@ -1,5 +1,6 @@
 package io.concordkv.node.command;
 
+import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
@@ -16,19 +17,50 @@ public final class EnvelopeCodec {
   /// The offset behind the version, the group and the shard epoch.
   private static final int KIND_OFFSET = 1 + 8 + 8;
 
+  /// Added to the kind of a step whose needs follow it.
+  private static final int WITH_NEEDS = 0x80;
+
   private EnvelopeCodec() {}
 
   public static Bytes encode(CommandEnvelope envelope) {
     var out = new ByteWriter(128);
     out.u8(VERSION).u64(envelope.group()).u64(envelope.shardEpoch());
-    out.u8(CommandKind.of(envelope.command()).number());
+    var needs = envelope.needs();
+    out.u8(CommandKind.of(envelope.command()).number() | (needs == null ? 0 : WITH_NEEDS));
     var request = envelope.request();
     out.u64(request.node()).u64(request.incarnation()).u64(request.sequence());
     out.text(envelope.principal()).varint(envelope.authRevision());
     out.u64(envelope.proposedAtMillis());
     out.varint(envelope.mainRevision());
     out.varint(envelope.authorityTerm()).varint(envelope.resolvedRevision());
-    switch (envelope.command()) {
+    write(out, envelope.command());
+    if (needs != null) {
+      needs.write(out);
+    }
+    return out.finish();
+  }
+
+  /// Encodes a command without an envelope, as a journal has it.
+  public static Bytes encodeBare(Command command) {
+    var out = new ByteWriter(128).u8(CommandKind.of(command).number());
+    write(out, command);
+    return out.finish();
+  }
+
+  public static Command decodeBare(Bytes encoded) {
+    var in = new ByteReader(encoded);
+    int number = in.u8();
+    var kind = CommandKind.of(number);
+    if (kind == null) {
+      throw unknown("a journal has the command kind " + number);
+    }
+    var command = kind.read(in);
+    in.end();
+    return command;
+  }
+
+  private static void write(ByteWriter out, Command command) {
+    switch (command) {
       case Command.Change(var mutation) -> MutationCodec.write(out, mutation);
       case Command.Auth(var change) -> AuthChangeCodec.write(out, change);
       case Command.SetFlushPoint() -> {}
@@ -57,7 +89,6 @@ public final class EnvelopeCodec {
                       .u64(each.successor())
                       .list(each.peerUrls(), ByteWriter::text));
     }
-    return out.finish();
   }
 
   /// Fails with [ErrorCode#UNKNOWN_COMMAND] if the version or the kind is unknown: a later release
@@ -78,11 +109,14 @@ public final class EnvelopeCodec {
     long mainRevision = in.varint();
     long authorityTerm = in.varint();
     long resolvedRevision = in.varint();
-    var kind = CommandKind.of(number);
+    int step = number - WITH_NEEDS;
+    boolean hasNeeds = step >= CommandKind.PREPARE.number() && step <= CommandKind.FORGET.number();
+    var kind = CommandKind.of(hasNeeds ? step : number);
     if (kind == null) {
       throw unknown("a log entry has the command kind " + number);
     }
     var command = kind.read(in);
+    var needs = hasNeeds ? ShardPositions.read(in) : null;
     in.end();
     return new CommandEnvelope(
         group,
@@ -94,7 +128,8 @@ public final class EnvelopeCodec {
         mainRevision,
         authorityTerm,
         resolvedRevision,
-        command);
+        command,
+        needs);
   }
 
   /// Whether it is about members, without decoding the rest.

@@ -2,6 +2,7 @@ package io.concordkv.node.command;
 
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.txn.Priority;
@@ -24,6 +25,12 @@ public final class TransactionCodec {
 
   public static void writeId(ByteWriter out, TransactionId id) {
     out.u64(id.shard()).varint(id.term()).varint(id.number());
+  }
+
+  public static Bytes encodeId(TransactionId id) {
+    var out = new ByteWriter(16);
+    writeId(out, id);
+    return out.finish();
   }
 
   public static TransactionId readId(ByteReader in) {

@@ -18,6 +18,7 @@ import io.concordkv.node.placement.PlacementRules;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.transaction.TransactionDriver;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -33,6 +34,7 @@ public final class KeyspaceChanges {
   private final LoadSurvey survey;
   private final ShardMapChanges changes;
   private final KeyspaceRemoval removal;
+  private BiConsumer<ShardMap, ShardMapUpdate> guard = (_, _) -> {};
 
   KeyspaceChanges(
       Env env,
@@ -225,7 +227,7 @@ public final class KeyspaceChanges {
   }
 
   /// The nodes of new shards. While all members are drained, these are all members.
-  private List<List<Long>> founders(ShardMap map, int replicas, int shards) {
+  public List<List<Long>> founders(ShardMap map, int replicas, int shards) {
     return rules(map).found(shards, replicas).stream()
         .map(chosen -> chosen.isEmpty() ? survey.voters() : chosen)
         .toList();
@@ -234,6 +236,22 @@ public final class KeyspaceChanges {
   /// Applies the update that `edit` computes from the current map. `edit` throws a
   /// [ConcordException] to refuse the change.
   public void change(Function<ShardMap, ShardMapUpdate> edit, Reply<ShardMap> reply) {
+    changeUnguarded(
+        map -> {
+          var update = edit.apply(map);
+          guard.accept(map, update);
+          return update;
+        },
+        reply);
+  }
+
+  /// Sets a check of each [#change], which throws a [ConcordException] to refuse it. On the loop.
+  public void guardWith(BiConsumer<ShardMap, ShardMapUpdate> check) {
+    guard = check;
+  }
+
+  /// As [#change], for the restore or standby copy that the guard protects.
+  public void changeUnguarded(Function<ShardMap, ShardMapUpdate> edit, Reply<ShardMap> reply) {
     Runnable task =
         () -> changes.add(map -> survey.capacity().checked(map, edit.apply(map)), reply);
     env.loop()

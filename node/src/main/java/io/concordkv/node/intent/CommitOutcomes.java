@@ -47,7 +47,7 @@ final class CommitOutcomes {
     return table[slot] == 0 ? null : (stored[table[slot] - 1] & 1) != 0;
   }
 
-  /// Adds an unknown key. `index` is higher than that of all others.
+  /// Adds an unknown key. No other one has a higher `index`.
   void add(Bytes key, long index, boolean committed) {
     if (size == high.length) {
       grow();

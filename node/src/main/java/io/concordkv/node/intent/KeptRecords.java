@@ -28,6 +28,10 @@ public final class KeptRecords {
     return new TransactionId(NO_SHARD, 0, mapVersion);
   }
 
+  public static boolean isFence(TransactionId id) {
+    return id.shard() == NO_SHARD;
+  }
+
   /// The entry that stores a copy or a fence.
   public static Command.Decide entry(TransactionId id) {
     var nothing = new Operation.GuardedCommit(List.of(), List.of(), List.of());

@@ -216,6 +216,22 @@ public final class StoredTransactions implements TransactionState {
     };
   }
 
+  /// As [#plan(CommandEnvelope)], for a step that the source of this copy has accepted.
+  public StepPlan planReplay(CommandEnvelope envelope) {
+    return switch (envelope.command()) {
+      case Command.Prepare prepare -> plan(envelope, null, prepare.part());
+      case Command.Decide decide ->
+          plan(envelope, decide.abort() ? new StepResult.Failed(-1) : null, decide.part());
+      default -> plan(envelope);
+    };
+  }
+
+  /// Deletes all transaction records and their copies.
+  public void removeRecords(WriteBatch batch) {
+    List.copyOf(records()).forEach(id -> tables.removeRecord(id, batch));
+    List.copyOf(copies()).forEach(id -> tables.removeRecord(id, batch));
+  }
+
   private static StepPlan plan(
       CommandEnvelope envelope, @Nullable StepResult known, Operation.GuardedCommit part) {
     return new StepPlan(envelope, known, known == null ? List.of(ChangeOnly.of(part)) : List.of());

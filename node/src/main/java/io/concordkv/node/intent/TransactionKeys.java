@@ -3,6 +3,7 @@ package io.concordkv.node.intent;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.CorruptionError;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.node.command.TransactionCodec;
 import io.concordkv.storage.engine.Engine;
@@ -30,7 +31,36 @@ public final class TransactionKeys {
   /// All rows of transactions.
   public static final KeyRange ALL = table(INTENT, OUTCOME + 1);
 
+  /// The rows that a copy of the shard gets: all but the fences, which name a local shard map.
+  public static final List<KeyRange> COPIED =
+      List.of(INTENTS, new KeyRange(record(KeptRecords.FIRST_COPY), ALL.to()));
+
   private TransactionKeys() {}
+
+  /// The transaction of a record; null for other rows.
+  public static @Nullable TransactionId recorded(Bytes key) {
+    return RECORDS.contains(key) ? transaction(key) : null;
+  }
+
+  /// The key of a row of another shard that the log entry `index` stores here. Outcomes expire by
+  /// their local index.
+  public static Bytes imported(Bytes key, Bytes value, long index) {
+    return OUTCOMES.contains(key)
+        ? outcome(index).plus(value.slice(0, CommitOutcomes.KEY_BYTES))
+        : key;
+  }
+
+  /// Fails with a [CorruptionError] if a row of these tables cannot be read.
+  public static void check(Bytes key, Bytes value) {
+    if (key.length() < PREFIX_BYTES
+        || (OUTCOMES.contains(key) && value.length() != CommitOutcomes.KEY_BYTES + 1)) {
+      throw new CorruptionError("a row of a transaction has a wrong length");
+    } else if (INTENTS.contains(key)) {
+      var _ = decodeIntent(key, value);
+    } else if (recorded(key) != null) {
+      var _ = decodeParticipants(value);
+    }
+  }
 
   private static KeyRange table(int from, int to) {
     return new KeyRange(new ByteWriter(1).u8(from).finish(), new ByteWriter(1).u8(to).finish());

@@ -165,7 +165,8 @@ final class TransactionTables {
 
   /// @param index the log index of the decision
   void addOutcome(Bytes idempotencyKey, long index, boolean committed, WriteBatch batch) {
-    if (idempotencyKey.isEmpty()) {
+    // A copy may keep a key for longer than its source.
+    if (idempotencyKey.isEmpty() || outcomes.find(idempotencyKey) != null) {
       return;
     }
     if (outcomes.size() == CommitOutcomes.MAX_KEYS) {
@@ -181,10 +182,7 @@ final class TransactionTables {
     if (outcome && outcomes.size() == CommitOutcomes.MAX_KEYS) {
       removeOutcomes(outcomes.oldest(), batch);
     }
-    var own =
-        outcome
-            ? TransactionKeys.outcome(index).plus(value.slice(0, CommitOutcomes.KEY_BYTES))
-            : key;
+    var own = TransactionKeys.imported(key, value, index);
     add(own, value);
     batch.put(own, value);
   }

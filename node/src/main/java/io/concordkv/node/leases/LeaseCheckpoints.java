@@ -145,7 +145,7 @@ final class LeaseCheckpoints {
   }
 
   void sweep() {
-    if (!tracks()) {
+    if (shard.roleRefusal() != null || !tracks()) {
       return;
     }
     if (!enabled) {

@@ -34,6 +34,7 @@ public final class LeaseExpiry implements ShardComponent {
   private static final Duration LONGEST_PAUSE = Duration.ofMillis(100);
 
   private final Env env;
+  private final ShardStateMachine shard;
   private final Lessor lessor;
   private final MvccStore store;
   private final PendingWrites writes;
@@ -48,8 +49,12 @@ public final class LeaseExpiry implements ShardComponent {
   private long batchNanos;
   private boolean pausing;
 
+  /// Whether the shard has refused renewals since the last sweep that could revoke.
+  private boolean refused;
+
   public LeaseExpiry(Env env, ShardStateMachine shard, PendingWrites writes) {
     this.env = env;
+    this.shard = shard;
     lessor = shard.lessor();
     store = shard.store();
     this.writes = writes;
@@ -68,7 +73,12 @@ public final class LeaseExpiry implements ShardComponent {
   @Override
   public void sweep() {
     long now = env.clock().nanos();
-    if (!lessor.primary()) {
+    boolean refuses = shard.roleRefusal() != null;
+    if (refused && !refuses) {
+      shard.restartLeases();
+    }
+    refused = refuses;
+    if (refuses || !lessor.primary()) {
       retryNanosByLease.clear();
       open = 0;
       return;

@@ -162,11 +162,16 @@ public final class LeaseQueries implements ShardComponent {
 
   private void attempt(Asked question) {
     long now = clock.nanos();
+    var refusal = shard.roleRefusal();
     if (question.reply.cancelled()) {
       cancel(question);
     } else if (!shard.tables().split().serves()) {
       asked.remove(question.ask.sequence());
       question.reply.failed(new ConcordException(ErrorCode.SHARD_IS_SPLIT));
+    } else if (refusal != null) {
+      if (asked.remove(question.ask.sequence()) != null) {
+        question.reply.failed(refusal);
+      }
     } else if (leadership.here()) {
       // The replica always answers.
       question.retryNanos = now + config.requestTimeout().toNanos();
@@ -200,7 +205,7 @@ public final class LeaseQueries implements ShardComponent {
   }
 
   private @Nullable LeaseState state(Question question, long lease) {
-    if (!checkpoints.tracks() || !shard.tables().split().serves()) {
+    if (!checkpoints.tracks() || !shard.tables().split().serves() || shard.roleRefusal() != null) {
       return null;
     }
     if (question == Question.KEEP_ALIVE) {

@@ -94,6 +94,11 @@ public final class NodeLimits {
     observer = next;
   }
 
+  /// Whether large keyspaces have little or no room on the disk.
+  public boolean isDiskTight() {
+    return disk.isTight();
+  }
+
   /// Does the periodic work.
   public void sweep() {
     caches.set(blockBytes + recentPairs.bytes());

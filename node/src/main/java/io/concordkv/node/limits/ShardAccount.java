@@ -100,7 +100,7 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
   }
 
   void flushAlone() {
-    if (!shard.store().reloading()) {
+    if (!shard.isInstalling()) {
       shard.flushAlone();
       setMemtables(engine.activeBytes(), engine.frozenBytes());
     }
@@ -175,6 +175,7 @@ final class ShardAccount implements ApplyPace.Account, MemberLimits {
     return shard.store().residentBytes()
         + boundBytes
         + shard.auth().memoryBytes()
+        + shard.journal().loadingBytes()
         + shard.transactions().memoryBytes();
   }
 

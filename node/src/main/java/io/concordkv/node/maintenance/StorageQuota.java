@@ -7,6 +7,7 @@ import io.concordkv.mvcc.store.SupersededScan;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.Command;
+import io.concordkv.node.command.ShardRole;
 import io.concordkv.node.requests.ChangeGuard;
 import io.concordkv.node.requests.PendingWrites;
 import io.concordkv.node.requests.ShardComponent;
@@ -109,6 +110,17 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
     }
   }
 
+  /// The error if the items of a copy exceed the disk or the memory of a member; else null. The
+  /// quota does not count, since the source has accepted the data.
+  public @Nullable ConcordException copyRefusal(long diskBytes, long memoryBytes) {
+    var refusal =
+        limits == null
+            ? null
+            : limits.refusal(Math.max(diskBytes, memoryBytes / 5 + 1), () -> memoryBytes);
+    boolean alarmed = shard.notices().isFull() && shard.journal().role() == ShardRole.STANDBY;
+    return refusal == null && alarmed ? new ConcordException(ErrorCode.NO_SPACE) : refusal;
+  }
+
   /// The size of the data that the quota limits.
   public long usedBytes() {
     return shard.store().bytes() + shard.auth().bytes();
@@ -145,7 +157,7 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
     }
     countNewContent();
     long bytes = usedBytes();
-    if (bytes > seenBytes && bytes >= quotaBytes) {
+    if (bytes > seenBytes && bytes >= quotaBytes && shard.journal().role() == ShardRole.PRIMARY) {
       raiseAlarm();
     }
     seenBytes = bytes;

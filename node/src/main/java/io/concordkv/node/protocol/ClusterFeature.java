@@ -30,6 +30,8 @@ public enum ClusterFeature {
   /// Closed keyspaces, the reset of their root, and ranked keyspaces. An older release cannot read
   /// their rows.
   CLOSED_KEYSPACES(7),
+  /// Journals, restores and standby clusters. An older release would write without a record.
+  JOURNALS(8),
   /// Declarations of indexes, time series and validators. An older release cannot read their rows.
   DECLARATIONS(10),
   /// Permissions, leases and splits in sharded keyspaces. An older release would end the copies of

@@ -76,6 +76,11 @@ public enum FrameKind {
   REVISIONS(100),
   INQUIRY(101),
   FINDINGS(102),
+
+  /// A request about the journal of a shard, for its leader.
+  JOURNAL_CALL(103),
+
+  JOURNAL_ANSWER(104),
   /// A request about a lease of a sharded keyspace, for any replica of a shard.
   LEASE_CALL(121),
   LEASE_RESULT(122);

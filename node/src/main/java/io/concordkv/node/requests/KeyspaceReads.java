@@ -32,6 +32,7 @@ public final class KeyspaceReads implements ShardComponent {
   private static final int GROWTH = 4;
 
   private final Env env;
+  private final ShardStateMachine shard;
   private final MvccStore store;
   private final StoredTransactions transactions;
   private final LockedReads locked;
@@ -58,6 +59,7 @@ public final class KeyspaceReads implements ShardComponent {
       ShardStateMachine shard,
       Consumer<CorruptionError> damaged) {
     this.env = env;
+    this.shard = shard;
     store = shard.store();
     transactions = shard.transactions();
     locked = new LockedReads(config, env, transactions);
@@ -91,6 +93,9 @@ public final class KeyspaceReads implements ShardComponent {
 
   /// @param serializable whether the read may miss the pending writes of committed transactions
   public void range(RangeQuery query, boolean serializable, Reply<Result.Ranged> reply) {
+    if (!serializable && refuses(reply)) {
+      return;
+    }
     reserve(
         store.footprint(query).answerBytes(),
         ReadMeasures.ofRange(env, reply),
@@ -100,6 +105,15 @@ public final class KeyspaceReads implements ShardComponent {
                 () -> List.of(query.span()),
                 held,
                 () -> read(query, mostBytes, held)));
+  }
+
+  /// Fails a linearizable read if another cluster or keyspace may have newer data.
+  private boolean refuses(Reply<?> reply) {
+    var refusal = shard.roleRefusal();
+    if (refusal != null) {
+      reply.failed(refusal);
+    }
+    return refusal != null;
   }
 
   /// Runs `read` with the memory for an answer of about `bytes`, and with its limit.
@@ -155,6 +169,9 @@ public final class KeyspaceReads implements ShardComponent {
   ///
   /// @param serializable as for [#range]
   public void browse(BrowseQuery query, boolean serializable, Reply<BrowsePage> reply) {
+    if (!serializable && refuses(reply)) {
+      return;
+    }
     reserve(
         Math.min(query.answerBytes(), memory.limitBytes()),
         reply,
@@ -186,6 +203,9 @@ public final class KeyspaceReads implements ShardComponent {
   ///
   /// @param serializable as for [#range]
   public void commit(Operation.GuardedCommit commit, boolean serializable, Reply<Result> reply) {
+    if (!serializable && refuses(reply)) {
+      return;
+    }
     reserve(
         store.footprint(commit).answerBytes(),
         ReadMeasures.ofCommit(env, reply),

@@ -13,8 +13,11 @@ import io.concordkv.node.api.RequestStep;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
+import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.command.RequestId;
+import io.concordkv.node.command.UpdateCopies;
 import io.concordkv.node.intent.StoredTransactions;
+import io.concordkv.node.journal.JournalRecords;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.transport.Frame;
@@ -26,6 +29,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +73,7 @@ public final class PendingWrites implements ShardComponent {
   private @Nullable StoredTransactions transactions;
   private LongSupplier appliedTerm = () -> 0;
   private BooleanSupplier serving = () -> true;
+  private Function<Command, @Nullable ConcordException> roleRefusal = _ -> null;
 
   private KnownLeader leadership = KnownLeader.UNKNOWN;
   private long leaderLostNanos;
@@ -140,6 +145,8 @@ public final class PendingWrites implements ShardComponent {
   public void follow(ShardStateMachine shard) {
     appliedTerm = () -> shard.applied().last().term();
     serving = shard.tables().split()::serves;
+    roleRefusal = command -> JournalRecords.changesData(command) ? shard.roleRefusal() : null;
+    steps.follow(shard);
     transactions = shard.transactions();
     transactions.observeReleases(this::retryLocked);
   }
@@ -207,8 +214,9 @@ public final class PendingWrites implements ShardComponent {
   }
 
   private void submit(Command command, Reply<Result> reply, Runnable settled, boolean here) {
-    if (closed) {
-      reply.failed(new ConcordException(ErrorCode.STOPPED));
+    var refusal = closed ? new ConcordException(ErrorCode.STOPPED) : roleRefusal.apply(command);
+    if (refusal != null) {
+      reply.failed(refusal);
       return;
     }
     if (waiters.size() >= config.maxPending()) {
@@ -221,7 +229,8 @@ public final class PendingWrites implements ShardComponent {
         EnvelopeCodec.encode(
             CommandEnvelope.of(
                 group, id, reply.caller().principal(), clock.wall().toEpochMilli(), command));
-    if (encoded.length() > config.maxEntryBytes()) {
+    boolean copies = command instanceof JournalCommand || command instanceof UpdateCopies;
+    if (encoded.length() > (copies ? NodeConfig.MAX_ENTRY_BYTES : config.maxEntryBytes())) {
       reply.failed(new ConcordException(ErrorCode.REQUEST_TOO_LARGE));
       return;
     }

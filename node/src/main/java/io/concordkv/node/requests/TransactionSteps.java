@@ -1,5 +1,6 @@
 package io.concordkv.node.requests;
 
+import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
 import io.concordkv.node.api.KnownLeader;
@@ -9,6 +10,8 @@ import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.RequestId;
+import io.concordkv.node.journal.ShardJournal;
+import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.txn.StepResult;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,6 +31,7 @@ public final class TransactionSteps {
   private final LinkedHashMap<Long, Consumer<StepResult>> waiting = new LinkedHashMap<>();
   private KnownLeader leadership = KnownLeader.UNKNOWN;
   private long sequence;
+  private ShardJournal journal = new ShardJournal();
 
   /// @param first the id before the first step; no other request has its incarnation
   TransactionSteps(
@@ -40,18 +44,39 @@ public final class TransactionSteps {
     sequence = first.sequence();
   }
 
+  void follow(ShardStateMachine shard) {
+    journal = shard.journal();
+  }
+
+  /// The journal that records the steps.
+  public ShardJournal journal() {
+    return journal;
+  }
+
   /// Proposes `step` on behalf of `by`, whose permissions count for the part. `result` runs once,
   /// on the loop.
   ///
   /// @return the reason why the step was not proposed; `result` then never runs. Null: proposed
   public @Nullable ErrorCode propose(
       Command.TransactionStep step, Principal by, Consumer<StepResult> result) {
+    return propose(step, by, null, result);
+  }
+
+  /// @param needs for the record of the step; null: unknown
+  public @Nullable ErrorCode propose(
+      Command.TransactionStep step,
+      Principal by,
+      @Nullable ShardPositions needs,
+      Consumer<StepResult> result) {
     if (waiting.size() >= config.maxPending()) {
       return ErrorCode.TOO_MANY_REQUESTS;
     }
     var id = new RequestId(first.node(), first.incarnation(), ++sequence);
+    long millis = clock.wall().toEpochMilli();
     var command =
-        EnvelopeCodec.encode(CommandEnvelope.of(group, id, by, clock.wall().toEpochMilli(), step));
+        EnvelopeCodec.encode(
+            new CommandEnvelope(
+                group, 0, id, by.name(), by.revision(), millis, 0, 0, 0, step, needs));
     if (command.length() > config.maxEntryBytes()) {
       return ErrorCode.REQUEST_TOO_LARGE;
     }

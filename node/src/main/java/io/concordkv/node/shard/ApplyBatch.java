@@ -10,6 +10,7 @@ import io.concordkv.node.auth.OperationRules;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
+import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.node.command.SplitCommand;
 import io.concordkv.node.intent.StepPlan;
@@ -38,6 +39,9 @@ final class ApplyBatch {
   /// The requests of the changes, in the same order.
   final List<RequestId> requests = new ArrayList<>();
 
+  /// The envelopes of [#requests].
+  final List<CommandEnvelope> envelopes = new ArrayList<>();
+
   /// Indexes of the changes whose answers are too large to build.
   final BitSet unanswered = new BitSet();
 
@@ -59,6 +63,14 @@ final class ApplyBatch {
   @Nullable CommandEnvelope step;
 
   @Nullable StepPlan plan;
+
+  /// The request of a step that the role of the shard forbids.
+  @Nullable RequestId refusedStep;
+
+  /// The change of users in a replayed record.
+  @Nullable CommandEnvelope replayedUsers;
+
+  JournalApplier.Sequel sequel = JournalApplier.Sequel.NONE;
 
   /// The requests of maintenance commands.
   final List<RequestId> maintenanceRequests = new ArrayList<>();
@@ -105,6 +117,10 @@ final class ApplyBatch {
         return run;
       }
       run.rotates |= flushSchedule.add(entry);
+      if (entry.kind() == Entry.Kind.CONFIGURATION) {
+        // A recovery changes the positions of the later records.
+        return run;
+      }
     }
     return run;
   }
@@ -115,6 +131,7 @@ final class ApplyBatch {
       var refusal = refusals.apply(changes.get(i));
       if (refusal != null) {
         changes.remove(i);
+        envelopes.remove(i);
         refused.put(requests.remove(i), refusal);
       }
     }
@@ -129,6 +146,7 @@ final class ApplyBatch {
     }
     return step != null
         || (tableCommand != null && tableCommand.command() instanceof SplitCommand.Fill)
+        || (tableCommand != null && tableCommand.command() instanceof JournalCommand.Stage)
         || (tableCommand != null
             && tableCommand.command() instanceof Command.Auth(var change)
             && AuthSizes.cost(change) > 0);
@@ -175,7 +193,7 @@ final class ApplyBatch {
     return new Decoded(EnvelopeCodec.decode(payload));
   }
 
-  private static boolean mayChangeMany(Mutation mutation) {
+  static boolean mayChangeMany(Mutation mutation) {
     return switch (mutation) {
       case Operation.DeleteRange delete -> !delete.span().single();
       case Operation.GuardedCommit commit ->
@@ -217,6 +235,7 @@ final class ApplyBatch {
         var why = rules.enabled() ? rules.refusal(command.envelope().by(), mutation) : null;
         if (why == null) {
           changes.add(mutation);
+          envelopes.add(command.envelope());
           requests.add(command.request());
         } else {
           refused.put(command.request(), why);

@@ -16,6 +16,7 @@ import io.concordkv.node.auth.OperationRules;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.intent.StoredTransactions;
+import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.table.ApplyObserver;
 import io.concordkv.node.table.LeaseTimes;
@@ -25,9 +26,11 @@ import io.concordkv.raft.Entry;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.lsm.LsmEngine;
+import io.concordkv.txn.StepResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Applies committed entries to the keyspace and the tables of a shard, and keeps the applied
@@ -55,7 +58,20 @@ final class CommandApplier {
       ShardTables tables,
       StoredTransactions transactions,
       OperationRules rules,
-      Lessor lessor) {}
+      Lessor lessor,
+      ShardJournal journal,
+      CopyEvents copies) {}
+
+  /// The reactions of a shard to the commands for a copy.
+  interface CopyEvents {
+    /// Reads the memory from a complete base. Then one of the arguments runs.
+    void reload(Runnable done, Consumer<CorruptionError> damaged);
+
+    /// The shard has got the role of a primary.
+    void opened();
+  }
+
+  private static final MvccStore.Applied NO_CHANGES = new MvccStore.Applied(List.of(), List.of());
 
   private final Env env;
   private final LsmEngine engine;
@@ -64,6 +80,9 @@ final class CommandApplier {
   private final StoredTransactions transactions;
   private final OperationRules rules;
   private final Lessor lessor;
+  private final ShardJournal journal;
+  private final JournalApplier journaling;
+  private final CopyEvents copies;
   private final List<ApplyObserver> observers;
   private final FlushSchedule flushSchedule;
   private final ShardListener listener;
@@ -104,6 +123,9 @@ final class CommandApplier {
     transactions = target.transactions;
     rules = target.rules;
     lessor = target.lessor;
+    journal = target.journal;
+    copies = target.copies;
+    journaling = new JournalApplier(target);
     pace = new ApplyPace(env.loop(), engine, this::proceed);
     measures = new ApplyMeasures(env);
     purges = new PurgeSearch(env, store);
@@ -183,6 +205,7 @@ final class CommandApplier {
 
   private void start(ApplyBatch run) {
     measures.begin();
+    journaling.refuse(run);
     var purge = run.purge;
     if (purge != null
         && purges.find(purge, rows -> finish(run, LoadedValues.NOTHING, rows), this::interrupt)) {
@@ -197,6 +220,11 @@ final class CommandApplier {
     }
     leaveOutAnswers(run);
     run.plan = run.step == null ? null : transactions.plan(run.step);
+    journaling.unpack(run);
+    if (journal.isLoading()) {
+      finish(run, LoadedValues.NOTHING, null);
+      return;
+    }
     switch (store.prepare(run.plan == null ? run.changes : run.plan.reads())) {
       case Prepared.Ready(var loaded) -> finish(run, loaded, null);
       case Prepared.ToLoad(var load) ->
@@ -228,7 +256,9 @@ final class CommandApplier {
     var batch = new WriteBatch();
     long index = run.after.last().index();
     var step = run.plan == null ? null : transactions.apply(run.plan, index, loaded, batch);
-    var result = step == null ? store.apply(run.changes, loaded, batch) : step.changes();
+    var result = step == null ? applyChanges(run, loaded, batch) : step.changes();
+    journaling.record(run, result.outcomes(), step, batch);
+    journaling.recover(run, batch);
     if (purged != null) {
       store.purged(purged, batch);
     }
@@ -238,7 +268,8 @@ final class CommandApplier {
     run.membershipEntries.forEach(
         entry -> refusals.add(Optional.ofNullable(entry.apply(tables, batch))));
     var command = run.tableCommand;
-    var refusal = command == null ? null : tables.apply(command, index, batch);
+    var refusal = command == null ? null : journaling.apply(run, command, index, batch);
+    journal.save(batch);
     batch.put(ShardKeys.APPLIED, ShardKeys.encode(run.after, feature())).mark(index);
     boolean rotates = run.heavy ? flushSchedule.add(batch.bytes()) : run.rotates;
     engine.write(batch);
@@ -250,20 +281,41 @@ final class CommandApplier {
       addFlushPoint();
     }
     observers.forEach(observer -> observer.written(result.revisions()));
+    if (run.sequel == JournalApplier.Sequel.OPEN) {
+      copies.opened();
+    }
     tell(run, result.outcomes(), refusals);
+    if (run.refusedStep != null) {
+      listener.applied(run.refusedStep, new StepResult.Moved());
+    }
     if (run.step != null && step != null) {
       // Waiting requests come before the next transaction, which they would otherwise wait for.
       transactions.tellReleases();
       listener.applied(run.step.request(), step.result());
     }
-    if (command != null) {
-      tell(command, refusal);
+    if (run.sequel == JournalApplier.Sequel.RELOAD) {
+      copies.reload(() -> end(run, refusal, batch.bytes()), this::interrupt);
+    } else {
+      end(run, refusal, batch.bytes());
     }
-    pace.applied(run, batch.bytes());
+  }
+
+  private MvccStore.Applied applyChanges(ApplyBatch run, LoadedValues loaded, WriteBatch batch) {
+    return journal.isLoading()
+        ? NO_CHANGES
+        : store.apply(run.changes, loaded, batch, journaling::reached);
+  }
+
+  private void end(ApplyBatch run, @Nullable ErrorCode refusal, long writtenBytes) {
+    if (run.tableCommand != null) {
+      tell(run.tableCommand, refusal);
+    }
+    pace.applied(run, writtenBytes);
   }
 
   private ClusterFeature feature() {
-    var feature = tables.feature();
+    var feature =
+        tables.feature().max(journal.isUsed() ? ClusterFeature.JOURNALS : ClusterFeature.BASE);
     return transactions.isUsed() ? feature.max(ClusterFeature.TRANSACTIONS) : feature;
   }
 

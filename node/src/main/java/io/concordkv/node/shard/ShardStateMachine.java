@@ -1,8 +1,11 @@
 package io.concordkv.node.shard;
 
+import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Workers.Lane;
+import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.Revision;
 import io.concordkv.mvcc.lease.Lessor;
@@ -12,7 +15,11 @@ import io.concordkv.mvcc.watch.WatchOptions;
 import io.concordkv.node.auth.AuthStore;
 import io.concordkv.node.auth.OperationRules;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.command.ShardRole;
 import io.concordkv.node.intent.StoredTransactions;
+import io.concordkv.node.journal.ClusterCopies;
+import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.table.ApplyObserver;
 import io.concordkv.node.table.ClusterNotices;
 import io.concordkv.node.table.Member;
@@ -29,6 +36,7 @@ import io.concordkv.storage.engine.lsm.LsmEngine;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +62,10 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   private final int snapshotChunkBytes;
   private final Duration leaseGrace;
   private final ShardListener listener;
+  private final ShardJournal journal = new ShardJournal();
+  private Supplier<@Nullable ConcordException> clusterRefusal = () -> null;
+  private boolean installing;
+  private boolean closed;
 
   /// Opens the state in `engine`, which must be deterministic. An empty state begins at `start`.
   /// Blocks.
@@ -80,6 +92,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     tables.load(engine);
     members = tables.members();
     store = MvccStore.open(engine, mvcc);
+    loadJournal();
     rules = new OperationRules(tables.auth(), store::leaseKeys);
     transactions =
         new StoredTransactions(store, tables.notices()::refusal, rules, () -> applied().last());
@@ -89,7 +102,9 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     tables.split().connect(store, transactions, this::resume);
     var observers = new ArrayList<>(tables.observers());
     observers.add(new WatchFeed(watches));
-    var target = new CommandApplier.Target(engine, store, tables, transactions, rules, lessor);
+    var target =
+        new CommandApplier.Target(
+            engine, store, tables, transactions, rules, lessor, journal, new AsCopy());
     applier =
         new CommandApplier(
             env, target, stored == null ? start : stored, flushSchedule, observers, listener);
@@ -100,6 +115,74 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     public void written(List<Revision> revisions) {
       watches.publish(revisions);
     }
+  }
+
+  private final class AsCopy implements CommandApplier.CopyEvents {
+    @Override
+    public void reload(Runnable done, Consumer<CorruptionError> damaged) {
+      env.reached("backup/loading");
+      StateReads.run(env, Lane.BACKGROUND, reading(), swaps -> reloaded(swaps, done), damaged);
+    }
+
+    private void reloaded(List<Runnable> swaps, Runnable done) {
+      if (!closed) {
+        swaps.forEach(Runnable::run);
+        auth().sessions().closeAll();
+        auth().load(engine);
+        watches.restored();
+        done.run();
+      }
+    }
+
+    @Override
+    public void opened() {
+      resume();
+    }
+  }
+
+  private void loadJournal() {
+    journal.load(engine);
+    if (journal.isLoading()) {
+      store.suspend();
+    }
+  }
+
+  public ShardJournal journal() {
+    return journal;
+  }
+
+  /// The readers, the restore and the standby pair of the cluster. Only shard 1 has them.
+  public ClusterCopies copies() {
+    return tables.copies();
+  }
+
+  /// Sets the source of the reason why this member serves no shard as a primary.
+  public void obey(Supplier<@Nullable ConcordException> refusal) {
+    clusterRefusal = refusal;
+  }
+
+  /// The reason why this member serves no shard as a primary; null: there is none.
+  public @Nullable ConcordException clusterRefusal() {
+    return clusterRefusal.get();
+  }
+
+  /// The error for writes, linearizable reads and renewals of leases; null: the shard serves them.
+  public @Nullable ConcordException roleRefusal() {
+    var refusal = clusterRefusal.get();
+    return refusal != null || journal.role() == ShardRole.PRIMARY
+        ? refusal
+        : CopyErrors.of(
+            ErrorCode.NOT_PRIMARY, "a restore or a change of roles is in progress. Try again");
+  }
+
+  /// Whether the engine has a snapshot that is not yet in memory.
+  public boolean isInstalling() {
+    return installing;
+  }
+
+  /// Whether a change needs a batch of its own.
+  public static boolean mayChangeMany(Mutation change) {
+    return ApplyBatch.mayChangeMany(change);
   }
 
   public ShardTables tables() {
@@ -255,10 +338,23 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   /// The engine has switched to the state of a snapshot.
   private void restored(SnapshotMark mark, Runnable done) {
     applier.loading();
+    installing = true;
+    env.workers().run(Lane.BACKGROUND, reading(), env.loop(), swaps -> taken(mark, swaps, done));
+  }
+
+  /// Reads the keys and transactions on a worker. The results replace those in memory.
+  private Supplier<List<Runnable>> reading() {
     var keys = store.reload();
     var steps = transactions.load(engine.view());
-    Supplier<List<Runnable>> load = () -> List.of(keys.get(), steps.get());
-    env.workers().run(Lane.BACKGROUND, load, env.loop(), swaps -> taken(mark, swaps, done));
+    return () -> List.of(keys.get(), steps.get());
+  }
+
+  /// Gives all leases their full time, on the leader.
+  public void restartLeases() {
+    if (lessor.primary()) {
+      lessor.demote();
+      lessor.promote(store.leases(), leaseGrace);
+    }
   }
 
   private void taken(SnapshotMark mark, List<Runnable> swaps, Runnable done) {
@@ -268,6 +364,8 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
       throw new CorruptionError("a snapshot is not of the position that it was sent for");
     }
     applier.loaded(mark);
+    installing = false;
+    loadJournal();
     listener.restored();
     listener.membersChanged();
     listener.shardMapChanged();
@@ -278,16 +376,16 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   }
 
   public void close() {
+    closed = true;
     applier.close();
     engine.close();
   }
 
   /// Lets the timers of leases and the watches continue with a repaired, copied or reopened state.
   private void resume() {
-    if (lessor.primary()) {
-      lessor.demote();
-      lessor.promote(store.leases(), leaseGrace);
+    restartLeases();
+    if (!journal.isLoading()) {
+      watches.restored();
     }
-    watches.restored();
   }
 }

@@ -132,7 +132,7 @@ public final class ShardSplits {
 
   /// Does the periodic work for a replica of a sharded keyspace.
   public void sweep(ShardContext shard) {
-    if (!leads(shard)) {
+    if (!leads(shard) || shard.state().roleRefusal() != null) {
       return;
     }
     if (shard.state().tables().split().isRunning()) {

@@ -43,7 +43,10 @@ public final class ShardedTransactions implements Transactions {
       // An earlier request may have committed.
       Consumer<ConcordException> failed =
           why -> reply.failed(request.resent() ? new ConcordException(ErrorCode.TIMEOUT) : why);
-      if (refusal == null) {
+      var standby = cluster.clusterRefusal();
+      if (standby != null) {
+        reply.failed(standby);
+      } else if (refusal == null) {
         leases.prepare(request.parts(), () -> inner.commit(request, reply), failed);
       } else {
         failed.accept(new ConcordException(refusal));
@@ -55,7 +58,10 @@ public final class ShardedTransactions implements Transactions {
   public void lock(LockKeysRequest request, Reply<TransactionRank> reply) {
     loop.post(() -> {
       var refusal = refusal(request.parts());
-      if (refusal == null) {
+      var standby = cluster.clusterRefusal();
+      if (standby != null) {
+        reply.failed(standby);
+      } else if (refusal == null) {
         inner.lock(request, reply);
       } else {
         reply.failed(new ConcordException(refusal));

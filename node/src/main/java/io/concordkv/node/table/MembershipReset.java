@@ -4,6 +4,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
 import io.concordkv.node.intent.TransactionKeys;
+import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.raft.Configuration;
 import io.concordkv.raft.LogPosition;
@@ -40,6 +41,13 @@ public final class MembershipReset {
     if (stored == null) {
       throw new ConcordException(
           ErrorCode.SNAPSHOT_BASE, "the snapshot has no state of a node: use another one");
+    }
+    var journal = new ShardJournal();
+    journal.load(engine);
+    if (journal.isLoading()) {
+      throw new ConcordException(
+          ErrorCode.SNAPSHOT_BASE,
+          "the snapshot was taken amid a restore or a new copy: use another one");
     }
     var tables = new ShardTables(clock, _ -> true);
     tables.load(engine);

@@ -8,6 +8,7 @@ import io.concordkv.node.auth.UserSessions;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
+import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.WriteBatch;
@@ -24,6 +25,7 @@ public final class ShardTables {
   private final ClusterNotices notices = add(new ClusterNotices());
   private final ShardMapTable shardMap = add(new ShardMapTable());
   private final SplitTable split = add(new SplitTable(notices));
+  private final CopyTable copies = add(new CopyTable(new ClusterCopies()));
   private final LeaseTimes leaseTimes;
   private final AuthTable auth;
 
@@ -56,6 +58,10 @@ public final class ShardTables {
 
   public SplitTable split() {
     return split;
+  }
+
+  public ClusterCopies copies() {
+    return copies.copies();
   }
 
   public LeaseTimes leaseTimes() {

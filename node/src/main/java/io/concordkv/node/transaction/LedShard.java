@@ -7,6 +7,7 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
+import io.concordkv.node.command.ShardRole;
 import io.concordkv.node.transaction.ShardPolls.Findings;
 import io.concordkv.node.transaction.ShardPolls.Inquiry;
 import io.concordkv.txn.AttemptResult;
@@ -51,6 +52,7 @@ final class LedShard {
   private final ShardTransactions transactions;
   private final Supplier<ShardMap> map;
   private final DropFence fence;
+  private final HeardPositions positions;
   private final RecordCopies copies;
   private final OrphanedCommits orphans;
 
@@ -95,7 +97,8 @@ final class LedShard {
     this.map = map;
     fence = new DropFence(shard, term, map);
     long now = env.clock().nanos();
-    copies = new RecordCopies(shard, now, this::query);
+    positions = new HeardPositions(shard, map);
+    copies = new RecordCopies(shard, positions, now, this::query);
     orphans = new OrphanedCommits(shard.state(), polls, copies, now, this::settle);
   }
 
@@ -110,7 +113,18 @@ final class LedShard {
   }
 
   boolean isIdle() {
-    return transactions.isIdle() && copies.isIdle();
+    return isPassive() || (transactions.isIdle() && copies.isIdle());
+  }
+
+  /// Whether the shard takes no part in transactions. Its intents may be of another cluster.
+  boolean isPassive() {
+    var role = shard.steps().journal().role();
+    return role == ShardRole.SEALED || role == ShardRole.STANDBY;
+  }
+
+  /// The position of the journal, for messages to other shards.
+  long position() {
+    return shard.steps().journal().position();
   }
 
   /// The result of the attempt `number` is useless after `millis`. Called before the attempt.
@@ -138,6 +152,12 @@ final class LedShard {
     }
   }
 
+  /// @param position that of the journal of the shard `from`
+  void receive(long from, long position, TransactionMessage message) {
+    positions.heard(from, position);
+    receive(message);
+  }
+
   void receive(TransactionMessage message) {
     var accepted = fence.filter(message);
     if (accepted instanceof TransactionMessage.StatusReply(var id, var committed) && !committed) {
@@ -162,6 +182,7 @@ final class LedShard {
 
   /// The answer to an inquiry; null while the shard lacks the fence.
   @Nullable Findings answer(Inquiry inquiry) {
+    inquiry.committed().forEach(positions::relayed);
     inquiry.committed().forEach(id -> receive(new TransactionMessage.StatusReply(id, true)));
     transactions.proposePostponed();
     perform();
@@ -369,8 +390,7 @@ final class LedShard {
             ? copies.propose(id)
             : null;
     if (refused == null) {
-      refused =
-          shard.steps().propose(command(entry), user(entry), result -> applied(entry, result));
+      refused = positions.propose(command(entry), user(entry), result -> applied(entry, result));
     }
     if (refused != null) {
       applied(

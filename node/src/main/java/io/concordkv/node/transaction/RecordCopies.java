@@ -28,6 +28,7 @@ final class RecordCopies {
   private static final int MAX_FORGOTTEN = 1000;
 
   private final LocalShard shard;
+  private final HeardPositions positions;
   private final Consumer<TransactionId> query;
   private final ArrayDeque<TransactionId> due = new ArrayDeque<>();
   private final LinkedHashSet<TransactionId> released = new LinkedHashSet<>();
@@ -38,7 +39,9 @@ final class RecordCopies {
   private long roundNanos;
 
   /// @param query asks the coordinator whether it has the record
-  RecordCopies(LocalShard shard, long nowNanos, Consumer<TransactionId> query) {
+  RecordCopies(
+      LocalShard shard, HeardPositions positions, long nowNanos, Consumer<TransactionId> query) {
+    this.positions = positions;
     this.shard = shard;
     this.query = query;
     roundNanos = nowNanos;
@@ -57,7 +60,7 @@ final class RecordCopies {
   /// @return the reason why that was impossible; the writes must then wait
   @Nullable ErrorCode propose(TransactionId transaction) {
     return transaction.hasSeveralWriters() && !stored().contains(transaction)
-        ? shard.steps().propose(KeptRecords.entry(transaction), Principal.CLUSTER, _ -> {})
+        ? positions.propose(KeptRecords.entry(transaction), Principal.CLUSTER, _ -> {})
         : null;
   }
 
@@ -87,7 +90,7 @@ final class RecordCopies {
     if (!released.isEmpty()) {
       var entry = new Command.Forget(List.copyOf(released), 0);
       released.clear();
-      var _ = shard.steps().propose(entry, Principal.CLUSTER, _ -> {});
+      var _ = positions.propose(entry, Principal.CLUSTER, _ -> {});
     }
   }
 }

@@ -248,9 +248,9 @@ public final class TransactionDriver implements Transactions {
       return;
     }
     switch (envelope.content()) {
-      case ForShard(var message) -> {
+      case ForShard(var message, var position) -> {
         routes.learn(source(message), envelope.sender());
-        leader.receive(message);
+        leader.receive(source(message), position, message);
       }
       case AttemptLimit(var number, var millis) -> leader.limit(number, millis);
       case Attempt(var number, var attempt) ->
@@ -363,7 +363,7 @@ public final class TransactionDriver implements Transactions {
     if (map.get().wasDropped(shard)) {
       env.loop().post(() -> answerForDropped(from, shard, message));
     } else {
-      long receiver = sendToLeader(shard, new ForShard(message));
+      long receiver = sendToLeader(shard, new ForShard(message, from.position()));
       if (receiver != 0 && receiver != self && !transport.connected(receiver)) {
         routes.forget(shard);
       }
@@ -389,12 +389,12 @@ public final class TransactionDriver implements Transactions {
     }
   }
 
-  /// The transactions of a shard; null if this node does not lead it.
+  /// The transactions of a shard; null if this node does not lead it, or if it is passive.
   private @Nullable LedShard lead(long shard) {
     var known = led.get(shard);
     if (known != null) {
       if (known.isCurrent()) {
-        return known;
+        return known.isPassive() ? null : known;
       }
       led.remove(shard);
       known.end();
@@ -406,7 +406,7 @@ public final class TransactionDriver implements Transactions {
     long term = local.steps().leadership().term();
     var started = new LedShard(local, term, env, deadlocks, new ShardSender(), map, polls);
     led.put(shard, started);
-    return started;
+    return started.isPassive() ? null : started;
   }
 
   /// Finds the transactions that earlier leaders of the shard left behind. Call it several times a

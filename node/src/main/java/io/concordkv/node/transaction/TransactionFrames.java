@@ -40,7 +40,9 @@ final class TransactionFrames {
           Findings {}
 
   /// A message for the leader of a shard.
-  record ForShard(TransactionMessage message) implements Content {}
+  ///
+  /// @param position that of the journal of the sender; 0: it has none
+  record ForShard(TransactionMessage message, long position) implements Content {}
 
   /// An attempt for the coordinator.
   record Attempt(long number, CommitAttempt attempt) implements Content {}
@@ -68,7 +70,13 @@ final class TransactionFrames {
     var out = new ByteWriter().u64(envelope.sender()).flag(envelope.forwarded());
     var kind =
         switch (envelope.content()) {
-          case ForShard(var message) -> write(out, message);
+          case ForShard(var message, var position) -> {
+            var written = write(out, message);
+            if (position > 0) {
+              out.varint(position);
+            }
+            yield written;
+          }
           case Attempt(var number, var attempt) -> {
             write(out.u64(number), attempt);
             yield FrameKind.ATTEMPT;
@@ -138,7 +146,7 @@ final class TransactionFrames {
                   in.varint());
           case LOCK, LOCK_ANSWER, KEEP_LOCKS, RELEASE_LOCKS, SEARCH_CYCLE, ABORT_LOCK ->
               new OfLocks(LockFrames.read(kind, in, sender));
-          default -> new ForShard(readMessage(kind, in));
+          default -> new ForShard(readMessage(kind, in), in.remaining() > 0 ? in.varint() : 0);
         };
     in.end();
     return new Envelope(sender, forwarded, content);

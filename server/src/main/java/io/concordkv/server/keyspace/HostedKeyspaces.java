@@ -170,7 +170,7 @@ public final class HostedKeyspaces implements MetricSource {
 
     private void add(KeyspaceDescriptor keyspace, List<ShardDescriptor> shards) {
       var name = keyspace.name();
-      if (keyspace.closing() || shards.isEmpty()) {
+      if (keyspace.closing() || keyspace.isHidden() || shards.isEmpty()) {
         places.put(name, new KeyspaceLocation.Closing());
       } else if (keyspace.isSharded()) {
         places.put(name, new KeyspaceLocation.Sharded(new ShardRouter(keyspace, shards)));

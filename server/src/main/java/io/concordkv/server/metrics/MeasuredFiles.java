@@ -93,6 +93,11 @@ final class MeasuredFiles implements FileSystem {
   }
 
   @Override
+  public boolean encrypts() {
+    return files.encrypts();
+  }
+
+  @Override
   public String describe(String path) {
     return files.describe(path);
   }

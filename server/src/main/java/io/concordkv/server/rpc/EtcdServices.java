@@ -40,6 +40,7 @@ import io.concordkv.server.call.TenantAccess;
 import io.concordkv.server.call.UnknownMethods;
 import io.concordkv.server.call.WaitingCalls;
 import io.concordkv.server.clients.OpenClients;
+import io.concordkv.server.copy.JournalService;
 import io.concordkv.server.health.StoreHealth;
 import io.concordkv.server.inspection.InspectedKeyspace;
 import io.concordkv.server.inspection.InspectionCalls;
@@ -209,6 +210,7 @@ public final class EtcdServices implements KeyspaceStreams {
                 () -> closeNew,
                 node.defaultShard().access())
             .bind(service(KeyspacesGrpc.SERVICE_NAME)),
+        new JournalService(node).bind(this::service),
         new PlacementService(node.placement(), node.splits())
             .bind(service(PlacementGrpc.SERVICE_NAME)),
         new SnapshotService(node.defaultShard().snapshots())

@@ -1,0 +1,62 @@
+package io.concordkv.cli.copy;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Scheduler;
+import io.concordkv.client.ClientException;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.node.copy.ClusterCall;
+import io.concordkv.node.copy.ClusterLink;
+import io.concordkv.proto.v1.JournalRequest;
+import java.util.Comparator;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
+
+/// A [ClusterLink] through the service `Journals`.
+///
+/// @param client of the default keyspace, with the role `root`
+/// @param loop runs the completions
+public record RemoteLink(ConcordClient client, Scheduler loop) implements ClusterLink {
+  @Override
+  public void send(ClusterCall call, Bytes request, Completion<Bytes> reply) {
+    var message =
+        JournalRequest.newBuilder()
+            .setCall(call.name())
+            .setPayload(ByteString.copyFrom(request.toByteBuffer()))
+            .build();
+    var _ =
+        CompletableFuture.completedFuture(message)
+            .thenCompose(each -> client.journals().send(each, call.writes(), call.timeout()))
+            .whenComplete((answer, failure) ->
+                loop.post(() -> {
+                  if (failure == null) {
+                    reply.done(Bytes.wrap(answer.getPayload().toByteArray()));
+                  } else {
+                    reply.failed(error(failure));
+                  }
+                }));
+  }
+
+  /// The error of the server, by its text. Without an answer it is a timeout.
+  private static ConcordException error(Throwable failure) {
+    if (failure instanceof CompletionException && failure.getCause() != null) {
+      return error(failure.getCause());
+    }
+    var text = String.valueOf(failure.getMessage());
+    if (!(failure instanceof ClientException.Rejected rejected)) {
+      return new ConcordException(ErrorCode.TIMEOUT, text);
+    } else if (rejected.isUnsupported()) {
+      return new ConcordException(ErrorCode.MEMBERS_TOO_OLD);
+    }
+    var code =
+        Stream.of(ErrorCode.values())
+            .filter(each -> text.startsWith(each.message()))
+            .max(Comparator.comparingInt(each -> each.message().length()))
+            .orElse(rejected.isTemporary() ? ErrorCode.TIMEOUT : ErrorCode.BAD_JOURNAL_CALL);
+    return new ConcordException(code, text);
+  }
+}

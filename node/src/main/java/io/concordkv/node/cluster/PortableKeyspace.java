@@ -1,0 +1,47 @@
+package io.concordkv.node.cluster;
+
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
+
+/// The settings and declarations of a keyspace, without its name, id and members: the part that
+/// another cluster takes over. The format is docs/formats/journal.md.
+///
+/// @param rank the copies of a ranked keyspace at its creation; else 0
+public record PortableKeyspace(KeyspaceDescriptor descriptor, int rank, Bytes declarations) {
+  public static PortableKeyspace of(ShardMap map, KeyspaceDescriptor keyspace) {
+    var settings = keyspace.settings().withReplicas(keyspace.settings().replicas());
+    return new PortableKeyspace(
+        named(keyspace.with(settings), 0, ""),
+        keyspace.ranked() ? map.shardsOf(keyspace.id()).getFirst().firstCopies() : 0,
+        map.declarations().export(keyspace.id()));
+  }
+
+  /// An open keyspace with the kind and the settings of `like`.
+  public static KeyspaceDescriptor named(KeyspaceDescriptor like, int id, String name) {
+    return new KeyspaceDescriptor(
+        id,
+        name,
+        like.kind(),
+        like.partitioning(),
+        like.settings(),
+        false,
+        like.ranked(),
+        like.hadTransactions());
+  }
+
+  public Bytes encode() {
+    return new ByteWriter()
+        .bytes(ShardMapFormat.row(descriptor).value())
+        .u8(rank)
+        .bytes(declarations)
+        .finish();
+  }
+
+  public static PortableKeyspace read(ByteReader in) {
+    var read = new PortableKeyspace(ShardMapFormat.keyspace(0, in.bytes()), in.u8(), in.bytes());
+    // Damage must show now, and not in the promotion.
+    var _ = ShardMap.EMPTY.declarations().rowsToImport(0, read.declarations);
+    return read;
+  }
+}

@@ -1,0 +1,19 @@
+package io.concordkv.node.command;
+
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.CorruptionError;
+
+/// Decodes the constants of an enum that are stored under their names.
+public final class StoredNames {
+  private StoredNames() {}
+
+  public static <E extends Enum<E>> E read(E[] constants, ByteReader in) {
+    var name = in.text();
+    for (var constant : constants) {
+      if (constant.name().equals(name)) {
+        return constant;
+      }
+    }
+    throw new CorruptionError("unknown " + constants[0].getDeclaringClass().getSimpleName());
+  }
+}

@@ -1,0 +1,142 @@
+package io.concordkv.node.copy;
+
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.command.ShardRole;
+import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.protocol.FrameKind;
+import io.concordkv.transport.Frame;
+import io.concordkv.transport.Transport;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The entrance of a member for copies: serves each [ClusterCall] and each [MemberCall]. Any thread
+/// may send; replies run on the loop.
+public final class ClusterJournals implements ClusterLink {
+  /// Decodes a request, and returns the work for it. Both may throw a [ConcordException].
+  public interface Handler {
+    Runnable read(ByteReader request, Completion<Bytes> reply);
+  }
+
+  private final CopyContext context;
+  private final LongFunction<@Nullable JournalKeeper> keepers;
+  private final MemberExchange exchange;
+  private final ShardCalls shards;
+  private final SourceCalls source;
+  private final SinkDriver driver;
+  private final Map<ClusterCall, Handler> handlers = new TreeMap<>();
+  private Supplier<Bytes> pairStatus = () -> Bytes.EMPTY;
+  private boolean closed;
+
+  /// @param keepers returns that of a replica on this member
+  public ClusterJournals(
+      CopyContext context, Transport transport, LongFunction<@Nullable JournalKeeper> keepers) {
+    this.context = context;
+    this.keepers = keepers;
+    exchange = new MemberExchange(context, transport, keepers, this::serve);
+    shards = new ShardCalls(exchange);
+    var keyspaces = new CopiedKeyspaces(context);
+    context.keyspaces().guardWith(keyspaces::guard);
+    driver = new SinkDriver(context, shards, keyspaces);
+    source = new SourceCalls(context, exchange, shards);
+    source.register(handlers);
+    new SinkCalls(context, shards, keyspaces, driver).register(handlers);
+  }
+
+  public CopyContext context() {
+    return context;
+  }
+
+  public ShardCalls shards() {
+    return shards;
+  }
+
+  public SinkDriver driver() {
+    return driver;
+  }
+
+  /// Adds a call between the clusters of a pair.
+  public void register(ClusterCall call, Handler handler) {
+    handlers.put(call, handler);
+  }
+
+  /// Sets the answer to [MemberCall#PAIR_STATUS].
+  public void registerPairStatus(Supplier<Bytes> status) {
+    pairStatus = status;
+  }
+
+  @Override
+  public void send(ClusterCall call, Bytes request, Completion<Bytes> reply) {
+    context
+        .env()
+        .loop()
+        .post(() ->
+            CallPayloads.attempt(
+                reply,
+                () -> {
+                  var self = context.shards().cluster().member(context.self());
+                  if (closed || (self != null && self.witness())) {
+                    throw new ConcordException(
+                        closed ? ErrorCode.STOPPED : ErrorCode.NOT_SUPPORTED_FOR_WITNESS);
+                  }
+                  var handler = Objects.requireNonNull(handlers.get(call));
+                  context.latest(reply, CopyErrors.decode(request, in -> handler.read(in, reply)));
+                }));
+  }
+
+  private void serve(long shard, MemberCall call, ByteReader request, Completion<Bytes> reply) {
+    var keeper = keepers.apply(shard);
+    if (call == MemberCall.LED_POSITIONS) {
+      reply.done(CallPayloads.encode(ledPositions()::write));
+    } else if (keeper == null) {
+      reply.failed(new ConcordException(ErrorCode.NOT_LEADER));
+    } else if (call == MemberCall.PAIR_STATUS && keeper.leads()) {
+      context.latest(reply, () -> reply.done(pairStatus.get()));
+    } else {
+      keeper.serve(call, request, reply);
+    }
+  }
+
+  private ShardPositions ledPositions() {
+    var positions = new TreeMap<Long, Long>();
+    for (var shard : context.map().shards()) {
+      var keeper = keepers.apply(shard.id());
+      if (keeper != null && keeper.leads() && keeper.journal().role() != ShardRole.STANDBY) {
+        positions.put(shard.id(), keeper.journal().position());
+      }
+    }
+    return new ShardPositions(positions);
+  }
+
+  /// Handles a frame about journals. Returns false for all others. On the loop.
+  public boolean receive(long from, Frame frame) {
+    boolean own = FrameKind.JOURNAL_CALL.matches(frame) || FrameKind.JOURNAL_ANSWER.matches(frame);
+    if (own) {
+      exchange.receive(from, frame);
+    }
+    return own;
+  }
+
+  /// Does the periodic work. On the loop.
+  ///
+  /// @param due the replicas whose turn it is
+  public void sweep(Stream<JournalKeeper> due, boolean diskIsTight) {
+    due.forEach(keeper -> keeper.trim(context, diskIsTight));
+    source.expireReaders();
+    driver.sweep();
+  }
+
+  public void close() {
+    closed = true;
+    exchange.close();
+  }
+}

@@ -1,0 +1,28 @@
+package io.concordkv.node.copy;
+
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/// The way to any member of a cluster: in the same process, or through the service `Journals`.
+public interface ClusterLink {
+  /// Sends a request. `reply` runs later, on the loop of the caller.
+  void send(ClusterCall call, Bytes request, Completion<Bytes> reply);
+
+  /// As [#send], with the encoder of the request and the decoder of the answer.
+  default <T> void call(
+      ClusterCall call,
+      Consumer<ByteWriter> request,
+      Function<ByteReader, T> answer,
+      Completion<T> reply) {
+    send(call, CallPayloads.encode(request), CallPayloads.decoding(answer, reply));
+  }
+
+  /// Reads the state of the cluster linearizably. It changes nothing there.
+  default void describe(Completion<CopyFacts> reply) {
+    call(ClusterCall.DESCRIBE, _ -> {}, CopyFacts::read, reply);
+  }
+}

@@ -1,0 +1,261 @@
+package io.concordkv.node.copy;
+
+import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.journal.JournalItem;
+import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Env;
+import io.concordkv.node.journal.SinkShard;
+import io.concordkv.node.journal.SinkState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// A cluster as the sink of a restore or of a standby's job. It numbers the items of each shard, so
+/// it can repeat a call whose outcome is unknown.
+public final class ClusterSink implements RestoreSink {
+  private static final int CALL_BYTES = 448 << 10;
+  private static final int CALL_KEYSPACES = 64;
+  private static final Duration PAUSE = Duration.ofMillis(250);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+  private final Env env;
+  private final ClusterLink link;
+  private final @Nullable Plan plan;
+  private Session session = new Session(0);
+
+  /// The knowledge of one job, from [#open] on.
+  private static final class Session {
+    final long job;
+    final TreeMap<Long, Progress> shards = new TreeMap<>();
+    final TreeMap<Integer, ClusterCatalog.Keyspace> announced = new TreeMap<>();
+
+    /// The shards that earlier jobs have announced and never committed.
+    final TreeSet<Long> unfinished = new TreeSet<>();
+
+    Session(long job) {
+      this.job = job;
+    }
+
+    Progress of(long shard) {
+      return shards.computeIfAbsent(shard, _ -> new Progress(SinkShard.of(shard, 0, 0)));
+    }
+  }
+
+  private static final class Progress {
+    SinkShard committed;
+    long items;
+
+    /// The ends of the uncommitted bases and runs of records, by position.
+    final TreeMap<Long, SinkShard> ends = new TreeMap<>();
+
+    Progress(SinkShard committed) {
+      this.committed = committed;
+      items = committed.items();
+    }
+
+    void add(List<JournalItem> run) {
+      JournalItem before = null;
+      for (var item : run) {
+        items++;
+        if (item instanceof JournalItem.Change change) {
+          if (before instanceof JournalItem.Change) {
+            ends.remove(before.position());
+          }
+          ends.put(item.position(), committed.at(items, item.position(), change.revision()));
+        } else if (item instanceof JournalItem.BaseEnd end) {
+          ends.put(item.position(), committed.at(items, item.position(), end.revision()));
+        }
+        before = item;
+      }
+    }
+
+    /// Within a run, the revision is that before the run.
+    SinkShard commit(long position) {
+      if (position == ShardPositions.DROPPED) {
+        committed = committed.at(0, position, 0);
+      } else {
+        var end =
+            Objects.requireNonNull(ends.ceilingEntry(position), "a cut has appended items")
+                .getValue();
+        var known = ends.floorEntry(position);
+        long revision = (known == null ? committed : known.getValue()).revision();
+        committed = end.at(end.items() - (end.position() - position), position, revision);
+      }
+      ends.headMap(position, true).clear();
+      return committed;
+    }
+  }
+
+  /// @param plan null: the sink of a standby, or one that only cancels
+  public ClusterSink(Env env, ClusterLink link, @Nullable Plan plan) {
+    this.env = env;
+    this.link = link;
+    this.plan = plan;
+  }
+
+  @Override
+  public void open(Completion<ShardPositions> reply) {
+    call(ClusterCall.OPEN, out -> SinkState.writePlan(out, plan), this::opened, reply);
+  }
+
+  private ShardPositions opened(ByteReader in) {
+    session = new Session(in.varint());
+    var shards = in.list(SinkShard::read);
+    for (var shard : shards) {
+      session.shards.put(shard.source(), new Progress(shard));
+      if (shard.position() == ShardPositions.ABSENT) {
+        session.unfinished.add(shard.source());
+      }
+    }
+    return SinkShard.cut(shards);
+  }
+
+  @Override
+  public void catalog(ClusterCatalog catalog, Completion<Boolean> reply) {
+    var changed =
+        catalog.keyspaces().stream()
+            .filter(each -> !each.equals(session.announced.get(each.id())))
+            .toList();
+    session.announced.clear();
+    catalog.keyspaces().forEach(each -> session.announced.put(each.id(), each));
+    catalog.shardIds().forEach(session.unfinished::remove);
+    var gone = List.copyOf(session.unfinished);
+    session.unfinished.clear();
+    adopt(session.job, catalog.withKeyspaces(changed), gone, reply);
+  }
+
+  private void adopt(long job, ClusterCatalog catalog, List<Long> gone, Completion<Boolean> reply) {
+    var all = catalog.keyspaces();
+    int count =
+        Math.min(
+            CALL_KEYSPACES,
+            fitting(all, each -> each.settings().length() + 256 * each.shards().size()));
+    call(
+        ClusterCall.ADOPT,
+        out ->
+            catalog
+                .withKeyspaces(all.subList(0, count))
+                .write(out.varint(job).list(gone, ByteWriter::varint)),
+        _ -> true,
+        count == all.size()
+            ? reply
+            : reply.after(_ ->
+                adopt(
+                    job, catalog.withKeyspaces(all.subList(count, all.size())), List.of(), reply)));
+  }
+
+  /// The number of first items that share a call.
+  private static <T> int fitting(List<T> items, Function<T, Integer> sizeBytes) {
+    long bytes = 0;
+    for (int i = 0; i < items.size(); i++) {
+      bytes += sizeBytes.apply(items.get(i));
+      if (i > 0 && bytes > CALL_BYTES) {
+        return i;
+      }
+    }
+    return items.size();
+  }
+
+  @Override
+  public void append(long shard, List<JournalItem> items, Completion<Boolean> reply) {
+    var staged = items.stream().filter(item -> !(item instanceof JournalItem.Drop)).toList();
+    var progress = session.of(shard);
+    long first = progress.items;
+    progress.add(staged);
+    stage(session.job, shard, first, staged, reply);
+  }
+
+  private void stage(
+      long job, long shard, long first, List<JournalItem> items, Completion<Boolean> reply) {
+    int count = fitting(items, JournalItem::sizeBytes);
+    if (count == 0) {
+      env.loop().post(() -> reply.done(true));
+      return;
+    }
+    call(
+        ClusterCall.STAGE,
+        out ->
+            out.varint(job)
+                .varint(shard)
+                .varint(first)
+                .list(items.subList(0, count), (w, item) -> item.write(w)),
+        _ -> true,
+        reply.after(
+            _ -> stage(job, shard, first + count, items.subList(count, items.size()), reply)));
+  }
+
+  @Override
+  public void commit(ShardPositions cut, Completion<Boolean> reply) {
+    var moved = new ArrayList<SinkShard>();
+    cut.byShard()
+        .forEach((shard, position) -> {
+          if (position > session.of(shard).committed.position()) {
+            moved.add(session.of(shard).commit(position));
+          }
+        });
+    call(
+        ClusterCall.COMMIT,
+        out -> out.varint(session.job).list(moved, (w, each) -> each.write(w)),
+        _ -> true,
+        reply);
+  }
+
+  @Override
+  public void promote(List<Bytes> committed, Completion<Boolean> reply) {
+    call(
+        ClusterCall.PROMOTE,
+        out -> out.varint(session.job).list(committed, ByteWriter::raw),
+        _ -> true,
+        reply);
+  }
+
+  @Override
+  public void cancel(Completion<Boolean> reply) {
+    call(ClusterCall.CANCEL, _ -> {}, ByteReader::flag, reply);
+  }
+
+  private <T> void call(
+      ClusterCall call,
+      Consumer<ByteWriter> request,
+      Function<ByteReader, T> answer,
+      Completion<T> reply) {
+    // The job of a standby repeats calls itself, and only while its member leads.
+    long patience = plan == null ? 0 : PATIENCE.toNanos();
+    send(
+        call,
+        CallPayloads.encode(request),
+        env.clock().nanos() + patience,
+        CallPayloads.decoding(answer, reply));
+  }
+
+  private void send(ClusterCall call, Bytes request, long endNanos, Completion<Bytes> reply) {
+    link.send(
+        call,
+        request,
+        Completion.of(
+            reply::done,
+            error -> {
+              if (isTemporary(error.code()) && env.clock().nanos() - endNanos < 0) {
+                env.loop().after(PAUSE, () -> send(call, request, endNanos, reply));
+              } else {
+                reply.failed(error);
+              }
+            }));
+  }
+
+  private static boolean isTemporary(ErrorCode code) {
+    return code.kind() == ErrorCode.Kind.UNAVAILABLE || code == ErrorCode.TOO_MANY_REQUESTS;
+  }
+}

@@ -1,0 +1,378 @@
+package io.concordkv.node.copy;
+
+import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.cluster.PortableKeyspace;
+import io.concordkv.node.cluster.ShardDescriptor;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.ShardMapDraft;
+import io.concordkv.node.cluster.ShardMapUpdate;
+import io.concordkv.node.cluster.ShardMapUpdate.Row;
+import io.concordkv.node.journal.ClusterCopies;
+import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.journal.SinkShard;
+import io.concordkv.node.protocol.ClusterFeature;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Derives the shard map of a sink from its [ClusterCopies]. Each change may be repeated.
+///
+/// A new keyspace is hidden until it is published. New shards of a visible keyspace, the halves of
+/// a split, are reserved until they are in the cut.
+final class CopiedKeyspaces {
+  private static final KeyspaceDescriptor DEFAULT = KeyspaceDescriptor.DEFAULT;
+
+  private final CopyContext context;
+  private final ClusterCopies copies;
+
+  CopiedKeyspaces(CopyContext context) {
+    this.context = context;
+    copies = context.copies();
+  }
+
+  /// Throws if a change by a user would disturb the copy.
+  void guard(ShardMap map, ShardMapUpdate update) {
+    if (copies.allowsCatalogChanges() && !copies.sink().isRestoring()) {
+      return;
+    }
+    var next = map.with(update);
+    var changed =
+        next.keyspaces().stream().filter(each -> !each.equals(map.keyspace(each.id()))).toList();
+    if (!copies.allowsCatalogChanges()) {
+      if (changed.stream().anyMatch(KeyspaceDescriptor::closing)
+          || next.nextShard() != map.nextShard()
+          || !SourceCalls.keyspaces(map).equals(SourceCalls.keyspaces(next))) {
+        throw CopyErrors.of(
+            ErrorCode.NOT_PRIMARY, "change keyspaces in the cluster " + copies.pair().peer());
+      }
+      return;
+    }
+    for (var keyspace : changed) {
+      boolean takesName =
+          map.keyspace(keyspace.id()) == null
+              && copies.keyspaces().values().stream()
+                  .anyMatch(each -> each.name().equals(keyspace.name()));
+      if (takesName || keyspace.isHidden()) {
+        throw CopyErrors.of(
+            ErrorCode.KEYSPACE_EXISTS,
+            "a restore uses it. Wait, or end that with `concord backup restore --cancel`");
+      }
+    }
+  }
+
+  private String hiddenName(ClusterCatalog.Keyspace source) {
+    return source.name()
+        + (copies.sink().plan() == null ? "~copying-" : "~restoring-")
+        + copies.sink().task()
+        + "."
+        + source.id();
+  }
+
+  private static PortableKeyspace settings(ClusterCatalog.Keyspace source) {
+    return CopyErrors.decode(source.settings(), PortableKeyspace::read);
+  }
+
+  /// The shards of the copy that `map` has, by their local keyspace.
+  private SortedMap<Integer, List<SinkShard>> linked(ShardMap map) {
+    var linked = new TreeMap<Integer, List<SinkShard>>();
+    for (var shard : copies.shards().values()) {
+      var local = map.shard(shard.local());
+      if (local != null) {
+        linked.computeIfAbsent(local.keyspace(), _ -> new ArrayList<>()).add(shard);
+      }
+    }
+    return linked;
+  }
+
+  private @Nullable KeyspaceDescriptor local(ShardMap map, ClusterCatalog.Keyspace source) {
+    for (var shard : copies.shards().values()) {
+      var local = shard.keyspace() == source.id() ? map.shard(shard.local()) : null;
+      if (local != null) {
+        return map.keyspace(local.keyspace());
+      }
+    }
+    return map.keyspace(source.name().equals(DEFAULT.name()) ? DEFAULT.name() : hiddenName(source));
+  }
+
+  private static List<ShardDescriptor> allShards(ShardMap map, int keyspace) {
+    return Stream.concat(
+            map.shardsOf(keyspace).stream(),
+            map.reserved().stream().filter(each -> each.keyspace() == keyspace))
+        .toList();
+  }
+
+  private static Optional<ShardDescriptor> find(
+      List<ShardDescriptor> shards, ClusterCatalog.Shard source) {
+    return shards.stream()
+        .filter(each -> each.from().equals(source.from()) && each.to().equals(source.to()))
+        .findFirst();
+  }
+
+  /// Creates the missing keyspaces and shards of a catalog.
+  ///
+  /// @param gone shards that the source has dropped before they were in a cut
+  void adopt(ShardMapDraft draft, ClusterCatalog catalog, List<Long> gone) {
+    if (catalog.featureLevel() > ClusterFeature.NEWEST.level()) {
+      throw refusal("the data is from a newer release. Upgrade this cluster first");
+    }
+    if (draft.map().version() == 0 && copies.sink().plan() == null) {
+      // The first change of the map needs all members. A failover must not depend on that.
+      draft.touch();
+    }
+    catalog.keyspaces().forEach(source -> adopt(draft, source));
+    for (var shard : unfinished(gone)) {
+      var local = draft.map().shard(shard.local());
+      if (local != null && allShards(draft.map(), local.keyspace()).size() > 1) {
+        draft.remove(local);
+      } else if (local != null && local.keyspace() != DEFAULT.id()) {
+        draft.drop(Objects.requireNonNull(draft.map().keyspace(local.keyspace())));
+      }
+    }
+  }
+
+  private List<SinkShard> unfinished(List<Long> sources) {
+    return sources.stream()
+        .map(id -> copies.shards().get(id))
+        .filter(each -> each != null && each.position() == ShardPositions.ABSENT)
+        .toList();
+  }
+
+  private void adopt(ShardMapDraft draft, ClusterCatalog.Keyspace source) {
+    var portable = settings(source);
+    check(draft.map(), source, portable.descriptor());
+    var keyspace = local(draft.map(), source);
+    if (keyspace == null) {
+      keyspace =
+          PortableKeyspace.named(portable.descriptor(), draft.nextKeyspace(), hiddenName(source));
+    }
+    var present = allShards(draft.map(), keyspace.id());
+    var missing = source.shards().stream().filter(each -> find(present, each).isEmpty()).toList();
+    if (missing.isEmpty()) {
+      return;
+    }
+    int replicas = keyspace.settings().replicas();
+    var founders = context.keyspaces().founders(draft.map(), replicas, missing.size());
+    var created = new ArrayList<ShardDescriptor>();
+    for (var shard : missing) {
+      long id = draft.map().nextShard() + created.size();
+      var nodes = founders.get(created.size());
+      // An equal rank gives a commit the same coordinator in both clusters.
+      created.add(
+          new ShardDescriptor(
+              id,
+              keyspace.id(),
+              shard.from(),
+              shard.to(),
+              0,
+              id,
+              0,
+              portable.rank(),
+              0,
+              nodes,
+              nodes,
+              !keyspace.isHidden()));
+    }
+    draft.put(keyspace);
+    draft.put(created);
+  }
+
+  private void check(ShardMap map, ClusterCatalog.Keyspace source, KeyspaceDescriptor like) {
+    var plan = copies.sink().plan();
+    var name = source.name();
+    boolean isDefault = name.equals(DEFAULT.name());
+    if (source.shards().isEmpty()
+        || (!like.isSharded() && (source.shards().size() > 1 || !covers(source.shards())))) {
+      throw refusal("the keyspace " + name + " has impossible shards");
+    } else if (!KeyspaceDescriptor.isValidName(name.replaceFirst("~replaced-\\d+$", ""))) {
+      throw refusal("a keyspace name has 1 to 63 lower-case letters, digits and hyphens");
+    } else if (isDefault && like.isSharded()) {
+      throw refusal("the keyspace default cannot be sharded. Choose another name with --as");
+    } else if (plan != null && map.keyspace(name) != null && !mayReplace(plan, name)) {
+      throw refusal(
+          "the keyspace " + name + " exists. Choose another name with --as, or give --replace");
+    }
+  }
+
+  private static boolean mayReplace(RestoreSink.Plan plan, String name) {
+    return plan.scope() == RestoreSink.Scope.REPLACE
+        || (plan.scope() == RestoreSink.Scope.EMPTY_CLUSTER && name.equals(DEFAULT.name()));
+  }
+
+  private ConcordException refusal(String reason) {
+    return CopyErrors.of(
+        copies.sink().plan() == null ? ErrorCode.STANDBY_REFUSED : ErrorCode.RESTORE_REFUSED,
+        reason);
+  }
+
+  private static ShardDescriptor reserved(ShardDescriptor shard, boolean reserved) {
+    return new ShardDescriptor(
+        shard.id(),
+        shard.keyspace(),
+        shard.from(),
+        shard.to(),
+        shard.epoch(),
+        shard.historyShard(),
+        shard.parent(),
+        shard.startIndex(),
+        shard.startTerm(),
+        shard.founders(),
+        shard.placement(),
+        reserved);
+  }
+
+  /// The rows that connect an adopted catalog with its local shards.
+  List<Row> links(ClusterCatalog catalog, List<Long> gone) {
+    var rows = new ArrayList<Row>();
+    unfinished(gone).forEach(each -> rows.add(ClusterCopies.deletion(ClusterCopies.row(each))));
+    for (var source : catalog.keyspaces()) {
+      var keyspace = local(context.map(), source);
+      var present =
+          keyspace == null ? List.<ShardDescriptor>of() : allShards(context.map(), keyspace.id());
+      if (!source.equals(copies.keyspaces().get(source.id()))) {
+        rows.add(ClusterCopies.row(source));
+      }
+      for (var shard : source.shards()) {
+        if (!copies.shards().containsKey(shard.id())) {
+          var local =
+              find(present, shard)
+                  .orElseThrow(() -> new ConcordException(ErrorCode.SHARD_MAP_CHANGED));
+          rows.add(ClusterCopies.row(SinkShard.of(shard.id(), source.id(), local.id())));
+        }
+      }
+    }
+    return rows;
+  }
+
+  /// Whether each key belongs to exactly one of the shards.
+  private static boolean covers(List<ClusterCatalog.Shard> shards) {
+    Bytes end = null;
+    for (var shard :
+        shards.stream().sorted(Comparator.comparing(ClusterCatalog.Shard::from)).toList()) {
+      if (end == null ? !shard.from().isEmpty() : end.isEmpty() || !end.equals(shard.from())) {
+        return false;
+      }
+      end = shard.to();
+    }
+    return end != null && end.isEmpty();
+  }
+
+  private static boolean isComplete(ShardMap map, List<SinkShard> shards) {
+    return covers(
+        shards.stream()
+            .filter(SinkShard::isLive)
+            .map(each -> Objects.requireNonNull(map.shard(each.local())))
+            .map(each -> new ClusterCatalog.Shard(each.id(), each.from(), each.to()))
+            .toList());
+  }
+
+  /// The names of the keyspaces that the cut does not have completely.
+  List<String> incomplete() {
+    var left = new TreeMap<>(copies.keyspaces());
+    linked(context.map()).values().stream()
+        .filter(shards -> isComplete(context.map(), shards))
+        .forEach(shards -> left.remove(shards.getFirst().keyspace()));
+    return left.values().stream().map(ClusterCatalog.Keyspace::name).toList();
+  }
+
+  /// The keyspaces beside the default one whose names a restore takes.
+  List<KeyspaceDescriptor> replaced(ShardMap map) {
+    var linked = linked(map);
+    return copies.keyspaces().values().stream()
+        .map(each -> map.keyspace(each.name()))
+        .filter(each -> each != null && !linked.containsKey(each.id()))
+        .toList();
+  }
+
+  /// Frees the names that [#publish] needs. A replaced keyspace then ends like a dropped one.
+  void retire(ShardMapDraft draft) {
+    var map = draft.map();
+    if (copies.sink().plan() != null) {
+      replaced(map)
+          .forEach(each ->
+              draft.put(
+                  PortableKeyspace.named(each, each.id(), each.name() + "~replaced-" + each.id())
+                      .close()));
+      return;
+    }
+    var linked = linked(map);
+    var newer = new TreeSet<String>();
+    for (var keyspace : List.copyOf(map.keyspaces()).reversed()) {
+      var shards = linked.getOrDefault(keyspace.id(), List.of());
+      var source = shards.isEmpty() ? null : copies.keyspaces().get(shards.getFirst().keyspace());
+      boolean live = shards.stream().anyMatch(SinkShard::isLive);
+      boolean ended =
+          shards.isEmpty()
+              ? !keyspace.isHidden() || keyspace.closing()
+              : !live && shards.stream().anyMatch(SinkShard::isDropped);
+      boolean outdated = live && source != null && !newer.add(ownName(source));
+      if (ended && keyspace.id() != DEFAULT.id()) {
+        draft.drop(keyspace);
+      } else if (outdated && source != null && !keyspace.isHidden()) {
+        // It may know outcomes until its drop is in the cut.
+        draft.put(PortableKeyspace.named(keyspace, keyspace.id(), hiddenName(source)));
+      }
+    }
+  }
+
+  /// A keyspace that the source has replaced keeps its name here until its successor is in the cut.
+  private static String ownName(ClusterCatalog.Keyspace source) {
+    return source.name().replaceFirst("~.*", "");
+  }
+
+  /// Gives the complete keyspaces of the cut their names, settings and shards.
+  void publish(ShardMapDraft draft) {
+    var map = draft.map();
+    linked(map)
+        .reversed()
+        .forEach((id, shards) -> {
+          var source = copies.keyspaces().get(shards.getFirst().keyspace());
+          if (source == null || !isComplete(map, shards)) {
+            return;
+          }
+          var holder = draft.map().keyspace(ownName(source));
+          if (holder == null || holder.id() == id) {
+            publish(draft, id, ownName(source), settings(source));
+          }
+          for (var shard : shards) {
+            var local = Objects.requireNonNull(map.shard(shard.local()));
+            if (shard.isDropped()) {
+              draft.remove(local);
+            } else {
+              draft.put(List.of(reserved(local, !shard.isLive())));
+            }
+          }
+        });
+  }
+
+  private static void publish(ShardMapDraft draft, int id, String name, PortableKeyspace source) {
+    var like = source.descriptor();
+    if (id == DEFAULT.id()) {
+      var settings = like.settings().withReplicas(0).withClosed(false);
+      draft.put(Objects.requireNonNull(draft.map().keyspace(id)).with(settings));
+    } else {
+      draft.put(PortableKeyspace.named(like, id, name));
+    }
+    draft.declare(id, source.declarations());
+  }
+
+  /// Deletes the keyspaces and shards that the ended copy has not published.
+  void discard(ShardMapDraft draft) {
+    draft.map().keyspaces().stream()
+        .filter(each -> each.isHidden() && !each.closing())
+        .forEach(draft::drop);
+    draft.map().reserved().stream().filter(each -> each.parent() == 0).forEach(draft::remove);
+  }
+}

@@ -1,0 +1,60 @@
+package io.concordkv.node.copy;
+
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.node.command.Alarm;
+import io.concordkv.node.command.ShardRole;
+import io.concordkv.node.command.StoredNames;
+import io.concordkv.node.shard.ShardStateMachine;
+
+/// The state of a shard at its leader, for copies.
+///
+/// @param replayed the number of applied items
+/// @param records the number of transaction records, without copies
+/// @param corrupt whether it has this alarm
+public record JournalStatus(
+    ShardRole role,
+    long position,
+    long revision,
+    long replayed,
+    long intents,
+    long records,
+    boolean corrupt) {
+  static JournalStatus of(ShardStateMachine shard) {
+    var journal = shard.journal();
+    return new JournalStatus(
+        journal.role(),
+        journal.position(),
+        shard.store().revision(),
+        journal.replayed(),
+        shard.transactions().intents().size(),
+        shard.transactions().records().size(),
+        shard.notices().alarms().stream().anyMatch(alarm -> alarm.type() == Alarm.CORRUPT));
+  }
+
+  /// Whether no transaction is open.
+  public boolean isDrained() {
+    return intents == 0 && records == 0;
+  }
+
+  void write(ByteWriter out) {
+    out.text(role.name())
+        .varint(position)
+        .varint(revision)
+        .varint(replayed)
+        .varint(intents)
+        .varint(records)
+        .flag(corrupt);
+  }
+
+  static JournalStatus read(ByteReader in) {
+    return new JournalStatus(
+        StoredNames.read(ShardRole.values(), in),
+        in.varint(),
+        in.varint(),
+        in.varint(),
+        in.varint(),
+        in.varint(),
+        in.flag());
+  }
+}

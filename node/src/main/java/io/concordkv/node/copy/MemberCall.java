@@ -1,0 +1,23 @@
+package io.concordkv.node.copy;
+
+import java.time.Duration;
+
+/// The calls between the members of a cluster about copies. Their names are on the wire. Each may
+/// be executed several times.
+public enum MemberCall {
+  STATUS,
+  COMMAND,
+  RECORDS,
+  BASE,
+  REPLAY,
+  DECIDED,
+  SETTLE,
+  HASH,
+  LED_POSITIONS,
+  PAIR_STATUS;
+
+  /// The time after which a caller gives up.
+  Duration timeout() {
+    return Duration.ofSeconds(this == HASH ? 600 : this == LED_POSITIONS ? 1 : 10);
+  }
+}

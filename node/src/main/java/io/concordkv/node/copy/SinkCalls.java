@@ -1,0 +1,278 @@
+package io.concordkv.node.copy;
+
+import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.journal.JournalItem;
+import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Workers;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.ShardMapUpdate.Row;
+import io.concordkv.node.command.JournalCommand;
+import io.concordkv.node.command.TransactionCodec;
+import io.concordkv.node.journal.ClusterCopies;
+import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.journal.JournalRecords;
+import io.concordkv.node.journal.PairRole;
+import io.concordkv.node.journal.SinkShard;
+import io.concordkv.node.journal.SinkState;
+import io.concordkv.node.journal.SinkState.Phase;
+import io.concordkv.txn.TransactionId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Serves the calls of a [ClusterSink], each behind a linearizable read of the default shard.
+final class SinkCalls {
+  /// Staged items and their rows exist at the same time.
+  private static final int DISK_COPIES = 2;
+
+  private final CopyContext context;
+  private final ClusterCopies copies;
+  private final ShardCalls shards;
+  private final CopiedKeyspaces keyspaces;
+  private final SinkDriver driver;
+
+  SinkCalls(CopyContext context, ShardCalls shards, CopiedKeyspaces keyspaces, SinkDriver driver) {
+    this.context = context;
+    this.shards = shards;
+    this.keyspaces = keyspaces;
+    this.driver = driver;
+    copies = context.copies();
+  }
+
+  void register(Map<ClusterCall, ClusterJournals.Handler> handlers) {
+    handlers.put(ClusterCall.OPEN, this::open);
+    handlers.put(ClusterCall.ADOPT, this::adopt);
+    handlers.put(ClusterCall.STAGE, this::stage);
+    handlers.put(ClusterCall.COMMIT, this::commit);
+    handlers.put(ClusterCall.PROMOTE, this::promote);
+    handlers.put(ClusterCall.CANCEL, (_, reply) -> () -> cancel(reply));
+  }
+
+  static ConcordException refusal(String reason) {
+    return CopyErrors.of(ErrorCode.RESTORE_REFUSED, reason);
+  }
+
+  private void require(long job) {
+    if (copies.sink().phase() != Phase.COPYING || copies.sink().job() != job) {
+      throw new ConcordException(ErrorCode.COPY_OUTDATED);
+    }
+  }
+
+  private Runnable open(ByteReader in, Completion<Bytes> reply) {
+    var plan = SinkState.readPlan(in);
+    var env = context.env();
+    return () ->
+        env.workers()
+            .run(
+                Workers.Lane.READ,
+                env.files()::usableSpace,
+                env.loop(),
+                free -> open(plan, free, reply));
+  }
+
+  private void open(RestoreSink.@Nullable Plan plan, long freeBytes, Completion<Bytes> reply) {
+    var answer = new ByteWriter();
+    context.update(
+        () -> {
+          var next = continued(plan, freeBytes).withJob(context.stamp() + 1);
+          answer.clear();
+          answer
+              .varint(next.job())
+              .list(List.copyOf(copies.shards().values()), (out, each) -> each.write(out));
+          return List.of(ClusterCopies.row(next));
+        },
+        reply.after(_ -> reply.done(answer.finish())));
+  }
+
+  private SinkState continued(RestoreSink.@Nullable Plan plan, long freeBytes) {
+    var sink = copies.sink();
+    if (sink.phase() == Phase.COPYING && Objects.equals(plan, sink.plan())) {
+      return sink;
+    } else if (plan == null) {
+      throw new ConcordException(ErrorCode.COPY_OUTDATED);
+    } else if (copies.pair().role() != PairRole.ALONE && copies.pair().role() != PairRole.PRIMARY) {
+      throw refusal("this cluster is no primary. Restore into " + copies.pair().peer());
+    } else if (sink.phase() == Phase.COPYING) {
+      throw refusal(
+          "another restore has begun. Repeat that one, or end it with `concord backup restore --cancel`");
+    } else if (sink.phase() != Phase.IDLE) {
+      throw refusal(
+          "the cluster still completes an earlier restore. Check `concord keyspace list`");
+    } else if (plan.scope() == RestoreSink.Scope.EMPTY_CLUSTER && !context.isEmpty()) {
+      throw refusal(
+          "the cluster is not empty. Use a new one, or restore one keyspace with --as or --replace");
+    }
+    // Members beyond the usual three copies share the data.
+    long share = plan.sizeBytes() / Math.max(3, context.shards().cluster().members().size()) * 3;
+    if (share > freeBytes / DISK_COPIES) {
+      throw refusal(
+          "a member has %d bytes of free disk, and needs %d. Enlarge the disk"
+              .formatted(freeBytes, DISK_COPIES * share));
+    }
+    return sink.begin(plan);
+  }
+
+  private Runnable adopt(ByteReader in, Completion<Bytes> reply) {
+    long job = in.varint();
+    var gone = in.list(ByteReader::varint);
+    var catalog = ClusterCatalog.read(in);
+    var failing =
+        Completion.<Bytes>of(
+            reply::done,
+            error -> {
+              if (error.code() == ErrorCode.RESTORE_REFUSED) {
+                abandon(job, error, reply);
+              } else {
+                reply.failed(error);
+              }
+            });
+    Supplier<List<Row>> rows =
+        () -> {
+          require(job);
+          return keyspaces.links(catalog, gone);
+        };
+    return () ->
+        context.changeMap(
+            draft -> {
+              require(job);
+              keyspaces.adopt(draft, catalog, gone);
+            },
+            failing.after(_ -> context.update(rows, CallPayloads.empty(reply))));
+  }
+
+  /// Ends a restore that can never succeed, so that it does not block the next one.
+  private void abandon(long job, ConcordException why, Completion<Bytes> reply) {
+    if (copies.sink().job() == job) {
+      cancel(Completion.of(_ -> reply.failed(why), _ -> reply.failed(why)));
+    } else {
+      reply.failed(why);
+    }
+  }
+
+  private Runnable stage(ByteReader in, Completion<Bytes> reply) {
+    long job = in.varint();
+    long source = in.varint();
+    long first = in.varint();
+    var items = in.list(JournalItem::read);
+    items.forEach(JournalRecords::check);
+    return () -> {
+      require(job);
+      var shard = copies.shards().get(source);
+      if (shard == null || shard.isDropped() || first < 0) {
+        throw CopyErrors.of(ErrorCode.BAD_JOURNAL_CALL, "no catalog has the shard " + source);
+      }
+      boolean standby = shard.local() != ShardMap.DEFAULT_SHARD || copies.sink().plan() == null;
+      shards.submit(
+          shard.local(),
+          new JournalCommand.Stage(job, standby, first, items),
+          reply.after(_ -> {
+            context.env().reached("backup/staged");
+            reply.done(Bytes.EMPTY);
+          }));
+    };
+  }
+
+  private Runnable commit(ByteReader in, Completion<Bytes> reply) {
+    long job = in.varint();
+    var moved = in.list(SinkShard::read);
+    return () ->
+        context.update(
+            () -> committed(job, moved),
+            reply.after(_ -> {
+              driver.sweep();
+              reply.done(Bytes.EMPTY);
+            }));
+  }
+
+  private List<Row> committed(long job, List<SinkShard> moved) {
+    require(job);
+    var rows = new ArrayList<Row>();
+    var next = new TreeMap<>(copies.shards());
+    for (var each : moved) {
+      var known = next.getOrDefault(each.source(), SinkShard.of(each.source(), 0, 0));
+      if (each.position() > known.position() && (known.local() != 0 || each.isDropped())) {
+        var shard = known.at(each.items(), each.position(), each.revision());
+        next.put(shard.source(), shard);
+        rows.add(ClusterCopies.row(shard));
+      }
+    }
+    var ended = new TreeMap<>(copies.keyspaces());
+    next.values().stream()
+        .filter(each -> !each.isDropped())
+        .forEach(each -> ended.remove(each.keyspace()));
+    ended.values().forEach(each -> rows.add(ClusterCopies.deletion(ClusterCopies.row(each))));
+    return rows;
+  }
+
+  /// The call stays open to the end: a restore may replace the user who has sent it.
+  private Runnable promote(ByteReader in, Completion<Bytes> reply) {
+    long job = in.varint();
+    var committed = in.list(TransactionCodec::readId);
+    Runnable answer =
+        () -> {
+          if (copies.sink().job() != job) {
+            throw new ConcordException(ErrorCode.COPY_OUTDATED);
+          } else if (!copies.sink().failure().isEmpty()) {
+            throw refusal(copies.sink().failure());
+          }
+          reply.done(Bytes.EMPTY);
+        };
+    return () ->
+        context.update(
+            () -> promoted(job, committed),
+            reply.after(_ -> whenEnded(ClusterCall.PROMOTE, reply, answer)));
+  }
+
+  private List<Row> promoted(long job, List<TransactionId> committed) {
+    var sink = copies.sink();
+    if (sink.job() != job || sink.plan() == null) {
+      throw new ConcordException(ErrorCode.COPY_OUTDATED);
+    } else if (sink.phase() != Phase.COPYING) {
+      return List.of();
+    }
+    var incomplete = keyspaces.incomplete();
+    return List.of(
+        ClusterCopies.row(
+            incomplete.isEmpty()
+                ? sink.drain(committed)
+                : sink.cancel("the backup lacks shards of " + String.join(", ", incomplete))));
+  }
+
+  private void cancel(Completion<Bytes> reply) {
+    context.update(
+        () -> {
+          var sink = copies.sink();
+          if (!sink.isRestoring()) {
+            return List.of();
+          } else if (sink.phase() == Phase.SETTLING || sink.phase() == Phase.OPENING) {
+            throw refusal("it is too late to cancel: the cluster completes the restore");
+          }
+          return List.of(ClusterCopies.row(sink.cancel("it was cancelled")));
+        },
+        reply.after(found ->
+            whenEnded(
+                ClusterCall.CANCEL,
+                reply,
+                () -> reply.done(new ByteWriter().flag(found).finish()))));
+  }
+
+  private void whenEnded(ClusterCall call, Completion<?> reply, Runnable then) {
+    long task = copies.sink().task();
+    driver.sweep();
+    context.when(
+        () -> copies.sink().task() != task || !copies.sink().isRestoring(),
+        call.timeout(),
+        reply,
+        then);
+  }
+}

@@ -1,0 +1,378 @@
+package io.concordkv.node.copy;
+
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.cluster.ShardDescriptor;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.ShardMapDraft;
+import io.concordkv.node.cluster.ShardMapUpdate.Row;
+import io.concordkv.node.command.JournalCommand;
+import io.concordkv.node.command.ShardRole;
+import io.concordkv.node.journal.ClusterCopies;
+import io.concordkv.node.journal.SinkShard;
+import io.concordkv.node.journal.SinkState;
+import io.concordkv.node.journal.SinkState.Phase;
+import io.concordkv.txn.TransactionId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/// Replays and promotes the copy that a cluster receives, on the leader of the default shard.
+///
+/// The [SinkState] stores each phase, and the work of a phase may be repeated. So a new leader
+/// continues where its predecessor has stopped.
+///
+/// Invariants:
+/// - No shard replays beyond the committed cut, except for the pieces of its first base.
+/// - An intent commits exactly if a shard of the cut has the record of its transaction. So no
+///   record is deleted before the last intent has ended.
+public final class SinkDriver {
+  private static final int MAX_REPLAYS = 16;
+
+  private final CopyContext context;
+  private final ClusterCopies copies;
+  private final ShardCalls shards;
+  private final CopiedKeyspaces keyspaces;
+
+  // The knowledge of this leader about the copy `task`, by local shard.
+  private final TreeMap<Long, JournalStatus> replayed = new TreeMap<>();
+  private final TreeMap<Long, String> failures = new TreeMap<>();
+  private final TreeSet<Long> replaying = new TreeSet<>();
+  private long task;
+  private long lastSource;
+  private long publishedShape;
+  private String problem = "";
+  private boolean busy;
+
+  SinkDriver(CopyContext context, ShardCalls shards, CopiedKeyspaces keyspaces) {
+    this.context = context;
+    this.shards = shards;
+    this.keyspaces = keyspaces;
+    copies = context.copies();
+  }
+
+  /// The reason why the replay or the promotion is stuck; empty: none.
+  public String problem() {
+    failures.keySet().removeIf(context.map()::wasDropped);
+    return failures.isEmpty() ? problem : failures.firstEntry().getValue();
+  }
+
+  /// The names of the keyspaces that the cut does not have completely.
+  public List<String> incomplete() {
+    return keyspaces.incomplete();
+  }
+
+  /// Whether this leader knows that the shard has replayed so many items.
+  public boolean hasReplayed(SinkShard shard) {
+    var status = replayed.get(shard.local());
+    return context.map().wasDropped(shard.local())
+        || (status == null ? 0 : status.replayed()) >= shard.items();
+  }
+
+  /// Does the next work, unless some is under way.
+  public void sweep() {
+    var sink = copies.sink();
+    if (sink.task() != task || sink.phase() == Phase.IDLE) {
+      task = sink.task();
+      replayed.clear();
+      failures.clear();
+      publishedShape = -1;
+      problem = "";
+    }
+    if (sink.phase() == Phase.IDLE || !context.shards().leadsCluster()) {
+      return;
+    }
+    if (sink.phase() == Phase.COPYING) {
+      replay(sink);
+    }
+    if (!busy) {
+      busy = true;
+      new Step(sink).run();
+    }
+  }
+
+  /// Shards take turns, and a stuck one delays no other.
+  private void replay(SinkState sink) {
+    var all = copies.shards();
+    var due =
+        Stream.concat(
+                all.tailMap(lastSource + 1).values().stream(),
+                all.headMap(lastSource + 1).values().stream())
+            .filter(
+                each -> each.isLive() && !hasReplayed(each) && !replaying.contains(each.local()))
+            .filter(each -> sink.plan() == null || each.local() != ShardMap.DEFAULT_SHARD)
+            .limit(MAX_REPLAYS - replaying.size())
+            .toList();
+    for (var shard : due) {
+      lastSource = shard.source();
+      replaying.add(shard.local());
+      shards.replay(
+          shard,
+          context.stamp(),
+          Completion.of(
+              status -> {
+                replaying.remove(shard.local());
+                if (task == sink.task()) {
+                  replayed.put(shard.local(), status);
+                  failures.compute(shard.local(), (id, _) -> status.corrupt() ? differs(id) : null);
+                  if (hasReplayed(shard)) {
+                    sweep();
+                  }
+                }
+              },
+              error -> {
+                replaying.remove(shard.local());
+                failures.put(shard.local(), String.valueOf(error.getMessage()));
+              }));
+    }
+  }
+
+  private String differs(long shard) {
+    return "the copy of "
+        + context.map().nameOfShard(shard)
+        + " differs from its source, and has the alarm CORRUPT";
+  }
+
+  /// One attempt at the work of a phase. It ends with true if the next one should follow at once.
+  private final class Step implements Completion<Boolean> {
+    private final SinkState sink;
+    private final long stamp = context.stamp();
+    private final List<SinkShard> live =
+        copies.liveShards().stream()
+            .filter(each -> context.map().shard(each.local()) != null)
+            .toList();
+    private final List<Long> ids = live.stream().map(SinkShard::local).toList();
+
+    Step(SinkState sink) {
+      this.sink = sink;
+    }
+
+    void run() {
+      switch (sink.phase()) {
+        case IDLE -> done(false);
+        case COPYING -> follow();
+        case DRAINING ->
+            reach(
+                live.stream().filter(each -> each.local() != ShardMap.DEFAULT_SHARD).toList(),
+                this::drain);
+        case SETTLING ->
+            shards.submit(ids, role(ShardRole.STANDBY), after(_ -> reach(live, this::settle)));
+        case OPENING -> closeReplaced();
+        case CANCELLING -> end();
+      }
+    }
+
+    private JournalCommand role(ShardRole role) {
+      return new JournalCommand.SetRole(role, stamp);
+    }
+
+    private void follow() {
+      long shape = copies.shape();
+      if (sink.plan() != null || shape == publishedShape) {
+        done(false);
+      } else {
+        publish(() -> {
+          publishedShape = shape;
+          done(false);
+        });
+      }
+    }
+
+    private void publish(Runnable then) {
+      changeMap(keyspaces::retire, () -> changeMap(keyspaces::publish, then));
+    }
+
+    /// Continues if all `parts` are at the cut.
+    private void reach(List<SinkShard> parts, Consumer<Map<SinkShard, JournalStatus>> then) {
+      ParallelCalls.<SinkShard, JournalStatus>all(
+          parts,
+          (shard, each) -> shards.replay(shard, stamp, each),
+          after(found -> {
+            if (found.entrySet().stream()
+                .allMatch(each -> each.getValue().replayed() >= each.getKey().items())) {
+              then.accept(found);
+            } else {
+              done(false);
+            }
+          }));
+    }
+
+    private void drain(Map<SinkShard, JournalStatus> hidden) {
+      var corrupt =
+          hidden.entrySet().stream().filter(each -> each.getValue().corrupt()).findFirst();
+      if (corrupt.isPresent()) {
+        store(sink.cancel(differs(corrupt.get().getKey().local())));
+      } else if (!ids.contains(ShardMap.DEFAULT_SHARD)) {
+        decide(context.floor());
+      } else {
+        shards.submit(
+            ShardMap.DEFAULT_SHARD,
+            role(ShardRole.DRAINING),
+            after(status -> {
+              if (status.isDrained()) {
+                decide(above(status, context.floor()));
+              } else {
+                done(false);
+              }
+            }));
+      }
+    }
+
+    private static long above(JournalStatus replaced, long floor) {
+      return Math.max(floor, Math.max(replaced.position(), replaced.revision()) + 2);
+    }
+
+    /// The commit point of a restore. Clients may have written since its start.
+    private void decide(long floor) {
+      var scope = Objects.requireNonNull(sink.plan()).scope();
+      context.latest(
+          this,
+          () -> {
+            boolean loses =
+                scope == RestoreSink.Scope.EMPTY_CLUSTER
+                    ? !context.isEmpty()
+                    : scope == RestoreSink.Scope.NEW_KEYSPACES
+                        && !keyspaces.replaced(context.map()).isEmpty();
+            store(
+                loses
+                    ? sink.cancel(
+                        "clients have written to its target meanwhile. Nothing was replaced")
+                    : sink.settle(floor));
+          });
+    }
+
+    private void settle(Map<SinkShard, JournalStatus> found) {
+      var open =
+          found.entrySet().stream()
+              .filter(each -> each.getValue().intents() > 0)
+              .map(each -> each.getKey().local())
+              .toList();
+      if (open.isEmpty()) {
+        store(sink.in(Phase.OPENING));
+        return;
+      }
+      ParallelCalls.<Long, List<TransactionId>>all(
+          ids,
+          shards::decided,
+          after(records -> {
+            var committed =
+                Stream.concat(
+                        sink.committed().stream(), records.values().stream().flatMap(List::stream))
+                    .toList();
+            context.env().reached("backup/settling");
+            ParallelCalls.<Long, JournalStatus>all(
+                open,
+                (id, each) -> shards.settle(id, stamp, committed, each),
+                after(_ -> done(true)));
+          }));
+    }
+
+    /// A replaced keyspace may have lost its quorum, which must not stop its restore.
+    private void closeReplaced() {
+      var map = context.map();
+      var old =
+          keyspaces.replaced(map).stream()
+              .flatMap(each -> map.shardsOf(each.id()).stream())
+              .map(ShardDescriptor::id)
+              .toList();
+      ParallelCalls.<Long, JournalStatus>some(
+          old,
+          (id, each) -> shards.submit(id, role(ShardRole.DRAINING), each),
+          after(found ->
+              open(
+                  found.values().stream()
+                      .mapToLong(each -> above(each, sink.floor()))
+                      .max()
+                      .orElse(sink.floor()))));
+    }
+
+    private void open(long floor) {
+      var plan = sink.plan();
+      var command =
+          new JournalCommand.SetRole(ShardRole.PRIMARY, stamp, floor, plan == null || plan.bump());
+      shards.submit(
+          ids,
+          command,
+          after(_ -> {
+            context.env().reached("backup/opened");
+            publish(this::end);
+          }));
+    }
+
+    /// The default shard may have staged items that are not in the cut.
+    private void end() {
+      var reopen = new JournalCommand.SetRole(ShardRole.PRIMARY, stamp, context.floor(), false);
+      shards.submit(
+          ShardMap.DEFAULT_SHARD,
+          reopen,
+          after(_ ->
+              changeMap(
+                  draft -> {
+                    keyspaces.discard(draft);
+                    if (draft.map().version() > 0) {
+                      draft.touch();
+                    }
+                  },
+                  () -> store(sink.in(Phase.IDLE)))));
+    }
+
+    private void requireCurrent() {
+      if (copies.sink().task() != sink.task() || copies.sink().phase() != sink.phase()) {
+        throw new ConcordException(ErrorCode.COPY_OUTDATED);
+      }
+    }
+
+    private void changeMap(Consumer<ShardMapDraft> edit, Runnable then) {
+      context.changeMap(
+          draft -> {
+            requireCurrent();
+            edit.accept(draft);
+          },
+          after(_ -> then.run()));
+    }
+
+    private void store(SinkState next) {
+      context.env().reached("backup/promotion");
+      context.update(
+          () -> {
+            requireCurrent();
+            var rows = new ArrayList<Row>();
+            if (next.phase() == Phase.IDLE) {
+              copies
+                  .shards()
+                  .values()
+                  .forEach(each -> rows.add(ClusterCopies.deletion(ClusterCopies.row(each))));
+              copies
+                  .keyspaces()
+                  .values()
+                  .forEach(each -> rows.add(ClusterCopies.deletion(ClusterCopies.row(each))));
+            }
+            rows.add(ClusterCopies.row(next));
+            return rows;
+          },
+          this);
+    }
+
+    @Override
+    public void done(Boolean continues) {
+      busy = false;
+      problem = "";
+      if (continues) {
+        sweep();
+      }
+    }
+
+    @Override
+    public void failed(ConcordException error) {
+      busy = false;
+      problem = String.valueOf(error.getMessage());
+    }
+  }
+}

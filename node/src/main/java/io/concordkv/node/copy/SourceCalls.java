@@ -1,0 +1,267 @@
+package io.concordkv.node.copy;
+
+import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.cluster.PortableKeyspace;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.command.ShardRole;
+import io.concordkv.node.command.UpdateCopies;
+import io.concordkv.node.journal.ClusterCopies;
+import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.journal.JournalReader;
+import io.concordkv.node.journal.PairRole;
+import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.node.table.Member;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// Serves the calls of a [ClusterSource], each behind a linearizable read of the default shard.
+public final class SourceCalls {
+  private static final int MAX_READERS = 64;
+  private static final int MAX_NAME_LENGTH = 200;
+
+  private final CopyContext context;
+  private final MemberExchange exchange;
+  private final ShardCalls shards;
+
+  /// Since when this member knows the last renewal of each reader.
+  private final TreeMap<String, Renewal> renewals = new TreeMap<>();
+
+  private ShardMap encodedMap = ShardMap.EMPTY;
+  private List<ClusterCatalog.Keyspace> encodedKeyspaces = List.of();
+
+  private record Renewal(long stamp, long nanos) {}
+
+  SourceCalls(CopyContext context, MemberExchange exchange, ShardCalls shards) {
+    this.context = context;
+    this.exchange = exchange;
+    this.shards = shards;
+  }
+
+  /// The keyspaces of a catalog. Unfinished copies are left out. A replaced keyspace stays until
+  /// its deletion, because it may know the outcomes of transactions.
+  public static List<ClusterCatalog.Keyspace> keyspaces(ShardMap map) {
+    return map.keyspaces().stream()
+        .filter(each -> !each.isHidden() || each.closing())
+        .map(each ->
+            new ClusterCatalog.Keyspace(
+                each.id(),
+                each.name(),
+                each.mayHaveCommits(),
+                PortableKeyspace.of(map, each).encode(),
+                map.shardsOf(each.id()).stream()
+                    .map(shard -> new ClusterCatalog.Shard(shard.id(), shard.from(), shard.to()))
+                    .toList()))
+        .toList();
+  }
+
+  void register(Map<ClusterCall, ClusterJournals.Handler> handlers) {
+    handlers.put(
+        ClusterCall.DESCRIBE, (_, reply) -> () -> reply.done(CallPayloads.encode(facts()::write)));
+    handlers.put(ClusterCall.RETAIN, ofSource(this::retain));
+    handlers.put(ClusterCall.RELEASE, ofSource(this::release));
+    handlers.put(
+        ClusterCall.CATALOG,
+        ofSource((_, reply) -> () -> reply.done(CallPayloads.encode(catalog()::write))));
+    handlers.put(ClusterCall.POSITIONS, ofSource(this::positions));
+    handlers.put(
+        ClusterCall.RECENT_POSITIONS, ofSource((_, reply) -> () -> recentPositions(reply)));
+    handlers.put(ClusterCall.RECORDS, ofSource(this::records));
+    handlers.put(ClusterCall.BASE, ofSource(this::base));
+    handlers.put(ClusterCall.HASH, ofSource(this::hash));
+  }
+
+  private CopyFacts facts() {
+    var copies = context.copies();
+    return new CopyFacts(
+        context.clusterId(),
+        copies.isUsed(),
+        context.env().files().encrypts(),
+        copies.sink().isRestoring(),
+        copies.pair());
+  }
+
+  private ClusterJournals.Handler ofSource(ClusterJournals.Handler handler) {
+    return (in, reply) -> {
+      long pass = in.u64();
+      var work = handler.read(in, reply);
+      return () -> {
+        var pair = context.copies().pair();
+        if (pass != 0
+            && (pair.role() == PairRole.ALONE
+                || pass != ClusterSource.pass(pair.id(), pair.peerCluster()))) {
+          throw CopyErrors.of(
+              ErrorCode.STANDBY_REFUSED,
+              "the other cluster is not the primary of this one: it was detached or replaced");
+        } else if (pair.role().follows()
+            || pair.role() == PairRole.PROMOTING
+            || pair.role() == PairRole.DETACHING) {
+          throw CopyErrors.of(
+              ErrorCode.STANDBY_REFUSED,
+              "a standby is no source of copies. Use the primary, " + pair.peer());
+        }
+        work.run();
+      };
+    };
+  }
+
+  private Runnable retain(ByteReader in, Completion<Bytes> reply) {
+    var asked = JournalReader.read(in);
+    return () -> {
+      var readers = context.copies().readers();
+      if (asked.name().length() > MAX_NAME_LENGTH
+          || (readers.size() >= MAX_READERS && !readers.containsKey(asked.name()))) {
+        throw CopyErrors.of(
+            ErrorCode.BAD_JOURNAL_CALL,
+            "a cluster has at most 64 readers, with names of 200 characters. Wait for other backups");
+      }
+      var durable = new TreeMap<>(asked.durable().byShard());
+      durable.keySet().removeIf(shard -> context.map().shard(shard) == null);
+      var reader =
+          new JournalReader(
+              asked.name(), asked.expiryMillis(), context.stamp(), new ShardPositions(durable));
+      context.store(
+          UpdateCopies.ANY_VERSION, List.of(ClusterCopies.row(reader)), CallPayloads.empty(reply));
+    };
+  }
+
+  private Runnable release(ByteReader in, Completion<Bytes> reply) {
+    var name = in.text();
+    return () -> remove(name, CallPayloads.empty(reply));
+  }
+
+  private void remove(String reader, Completion<Boolean> reply) {
+    boolean known = context.copies().readers().containsKey(reader);
+    context.store(
+        UpdateCopies.ANY_VERSION,
+        known ? List.of(ClusterCopies.deletion(reader)) : List.of(),
+        reply);
+  }
+
+  void expireReaders() {
+    var readers = context.copies().readers();
+    long now = context.env().clock().nanos();
+    renewals.keySet().retainAll(readers.keySet());
+    for (var reader : List.copyOf(readers.values())) {
+      var last = renewals.get(reader.name());
+      if (last == null || last.stamp != reader.stamp()) {
+        renewals.put(reader.name(), new Renewal(reader.stamp(), now));
+      } else if ((now - last.nanos) / 1_000_000 > reader.expiryMillis()
+          && context.shards().leadsCluster()) {
+        renewals.remove(reader.name());
+        remove(reader.name(), Completion.of(_ -> {}, _ -> {}));
+      }
+    }
+  }
+
+  private ClusterCatalog catalog() {
+    var map = context.map();
+    if (encodedKeyspaces.isEmpty() || !map.equals(encodedMap)) {
+      encodedMap = map;
+      encodedKeyspaces = keyspaces(map);
+    }
+    var feature = context.shards().cluster().tables().feature().max(ClusterFeature.JOURNALS);
+    return new ClusterCatalog(
+        context.clusterId(), map.version(), feature.level(), encodedKeyspaces);
+  }
+
+  private Runnable positions(ByteReader in, Completion<Bytes> reply) {
+    var asked = new TreeSet<>(in.list(ByteReader::varint));
+    return () ->
+        ParallelCalls.<Long, JournalStatus>some(
+            asked.stream().filter(id -> context.map().shard(id) != null).toList(),
+            shards::status,
+            CallPayloads.encoding(
+                (found, out) -> {
+                  var positions = new TreeMap<Long, Long>();
+                  asked.stream()
+                      .filter(context.map()::wasDropped)
+                      .forEach(id -> positions.put(id, ShardPositions.DROPPED));
+                  found.values().removeIf(status -> status.role() == ShardRole.STANDBY);
+                  found.forEach((id, status) -> positions.put(id, status.position()));
+                  new ShardPositions(positions).write(out);
+                },
+                reply));
+  }
+
+  private void recentPositions(Completion<Bytes> reply) {
+    ParallelCalls.<Long, ShardPositions>some(
+        context.shards().cluster().members().stream()
+            .filter(each -> !each.witness())
+            .map(Member::id)
+            .filter(exchange::reaches)
+            .toList(),
+        (member, each) ->
+            exchange.send(
+                member,
+                ShardMap.DEFAULT_SHARD,
+                MemberCall.LED_POSITIONS,
+                Bytes.EMPTY,
+                CallPayloads.decoding(ShardPositions::read, each)),
+        CallPayloads.encoding(
+            (found, out) -> {
+              var positions = new TreeMap<Long, Long>();
+              found
+                  .values()
+                  .forEach(each ->
+                      each.byShard().forEach((id, at) -> positions.merge(id, at, Math::max)));
+              new ShardPositions(positions).write(out);
+            },
+            reply));
+  }
+
+  private Runnable records(ByteReader in, Completion<Bytes> reply) {
+    long shard = in.varint();
+    long after = in.varint();
+    return () ->
+        shards.call(
+            readable(shard),
+            MemberCall.RECORDS,
+            out -> out.varint(context.stamp()).varint(after),
+            ByteReader::rest,
+            reply);
+  }
+
+  private Runnable base(ByteReader in, Completion<Bytes> reply) {
+    long shard = in.varint();
+    var cursor = in.bytes();
+    if (cursor.isEmpty()) {
+      return () ->
+          shards.call(
+              readable(shard),
+              MemberCall.BASE,
+              out -> out.flag(false).varint(context.stamp()),
+              ByteReader::rest,
+              reply);
+    }
+    var request = new ByteWriter().flag(true).raw(cursor).finish();
+    return () ->
+        exchange.send(
+            JournalReads.memberOf(cursor), readable(shard), MemberCall.BASE, request, reply);
+  }
+
+  private Runnable hash(ByteReader in, Completion<Bytes> reply) {
+    long shard = in.varint();
+    long revision = in.varint();
+    return () ->
+        shards.hash(readable(shard), revision, CallPayloads.encoding(ShardCalls::writeHash, reply));
+  }
+
+  /// A read starts the journal. Only the first reader has asked all members whether they know that.
+  private long readable(long shard) {
+    if (!context.copies().isUsed()) {
+      throw CopyErrors.of(ErrorCode.BAD_JOURNAL_CALL, "register a reader first");
+    } else if (context.map().shard(shard) == null) {
+      throw new ConcordException(ErrorCode.KEYSPACE_NOT_FOUND);
+    }
+    return shard;
+  }
+}

@@ -1,0 +1,120 @@
+package io.concordkv.node.copy;
+
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.journal.JournalItem;
+import io.concordkv.base.env.Timer;
+import io.concordkv.node.command.Command;
+import io.concordkv.node.command.EnvelopeCodec;
+import io.concordkv.node.command.JournalCommand;
+import io.concordkv.node.command.ShardRole;
+import io.concordkv.node.journal.JournalKeys;
+import io.concordkv.node.journal.ShardJournal;
+import io.concordkv.node.requests.ShardContext;
+import io.concordkv.node.shard.ShardStateMachine;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Proposes the staged items of a shard up to the cut, at its leader. On the loop.
+///
+/// A command carries its items, so each entry remains one write of the engine. After a failure, the
+/// replay rests until the next request.
+final class StagedReplay {
+  private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final int MAX_COMMANDS = 256;
+
+  private final ShardContext shard;
+  private final ShardJournal journal;
+  private final JournalReads reads;
+  private long stamp;
+  private long limit;
+  private boolean running;
+  private @Nullable Runnable waiting;
+  private @Nullable Timer timer;
+  private int proposed;
+
+  StagedReplay(ShardContext shard, JournalReads reads) {
+    this.shard = shard;
+    this.reads = reads;
+    journal = shard.state().journal();
+  }
+
+  /// Replays the items before the number `items`. `then` runs when that ends or takes long.
+  void run(long cutStamp, long items, Runnable then) {
+    answer();
+    waiting = then;
+    timer = shard.env().loop().after(PATIENCE, this::answer);
+    if (cutStamp >= stamp) {
+      stamp = cutStamp;
+      limit = items;
+    }
+    if (!running) {
+      next();
+    }
+  }
+
+  private void next() {
+    long first = journal.replayed();
+    long seen = journal.stamp();
+    running = journal.role() == ShardRole.STANDBY && stamp >= seen && first < limit;
+    if (!running) {
+      answer();
+      return;
+    }
+    var read =
+        Completion.<List<JournalItem>>of(
+            items -> {
+              if (journal.stamp() == seen) {
+                propose(first, items);
+              } else {
+                next();
+              }
+            },
+            _ -> running = false);
+    CallPayloads.attempt(read, () -> reads.items(JournalKeys.staged(first, limit), read));
+  }
+
+  private void propose(long first, List<JournalItem> items) {
+    proposed = 1;
+    for (int from = 0, commands = 0; from < items.size() && commands < MAX_COMMANDS; commands++) {
+      int to = from;
+      while (to < items.size() && isSmall(items.get(to))) {
+        to++;
+      }
+      to = Math.max(to, from + 1);
+      proposed++;
+      shard
+          .writes()
+          .submitAsLeader(
+              new JournalCommand.Replay(first + from, items.subList(from, to)),
+              () -> ended(first),
+              _ -> ended(first));
+      from = to;
+    }
+    ended(first);
+  }
+
+  private static boolean isSmall(JournalItem item) {
+    return item instanceof JournalItem.Change record
+        && EnvelopeCodec.decodeBare(record.command()) instanceof Command.Change(var change)
+        && !ShardStateMachine.mayChangeMany(change);
+  }
+
+  private void ended(long first) {
+    if (--proposed == 0) {
+      running = journal.replayed() > first;
+      if (running) {
+        shard.env().loop().post(this::next);
+      }
+    }
+  }
+
+  private void answer() {
+    var then = waiting;
+    waiting = null;
+    if (then != null && timer != null) {
+      timer.cancel();
+      then.run();
+    }
+  }
+}

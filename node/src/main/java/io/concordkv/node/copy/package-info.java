@@ -1,0 +1,12 @@
+/// The cluster as the source and as the sink of a copy. docs/decisions/0023 has the reasons.
+///
+/// | layer | caller | server |
+/// |---|---|---|
+/// | a job and any member | `ClusterSource`, `ClusterSink` | `SourceCalls`, `SinkCalls` |
+/// | a member and the leader of a shard | `ShardCalls` | `JournalKeeper` |
+///
+/// The leader of the default shard runs `SinkDriver`, which replays and promotes a copy.
+@NullMarked
+package io.concordkv.node.copy;
+
+import org.jspecify.annotations.NullMarked;

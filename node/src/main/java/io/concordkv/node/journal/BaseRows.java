@@ -1,0 +1,119 @@
+package io.concordkv.node.journal;
+
+import io.concordkv.backup.journal.JournalItem;
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.CorruptionError;
+import io.concordkv.mvcc.MvccOptions;
+import io.concordkv.mvcc.store.StoredRow;
+import io.concordkv.node.auth.StoredAuth;
+import io.concordkv.node.command.TransactionCodec;
+import io.concordkv.node.intent.TransactionKeys;
+import io.concordkv.storage.engine.KeyRange;
+import io.concordkv.storage.engine.Order;
+import io.concordkv.storage.engine.View;
+import io.concordkv.storage.engine.WriteBatch;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+
+/// The rows of a base: keys with their history, leases, users and transactions.
+///
+/// A shard may restart amid a base. So each row comes after the rows that its reader relies on: the
+/// revision and the leases precede the keys.
+public final class BaseRows {
+  private static final List<KeyRange> RANGES =
+      Stream.of(
+              StoredAuth.ROWS,
+              List.of(ofKeyspace(6), ofKeyspace(3)),
+              TransactionKeys.COPIED,
+              List.of(ofKeyspace(1), ofKeyspace(2)))
+          .flatMap(List::stream)
+          .toList();
+
+  private static final long MAX_MEMORY_BYTES = 1L << 50;
+
+  /// @param next the first key of the next piece; empty: this is the last piece
+  public record Page(JournalItem.BasePiece piece, Bytes next) {}
+
+  private BaseRows() {}
+
+  /// A table of docs/formats/keyspace.md.
+  private static KeyRange ofKeyspace(int table) {
+    return KeyRange.prefix(new ByteWriter().u8(table).u32(MvccOptions.DEFAULT.keyspace()).finish());
+  }
+
+  /// Reads one row, or at most `mostBytes`. Blocks.
+  ///
+  /// @param memoryBytes the memory of the whole shard
+  /// @param from empty for the first piece
+  public static Page read(
+      View view, long position, long memoryBytes, long number, Bytes from, int mostBytes) {
+    var out = new ByteWriter(4096).varint(memoryBytes);
+    int emptySize = out.size();
+    var decided = new ArrayList<Bytes>();
+    var next = Bytes.EMPTY;
+    var left =
+        RANGES.stream().dropWhile(range -> !from.isEmpty() && !range.contains(from)).iterator();
+    while (next.isEmpty() && left.hasNext()) {
+      var range = left.next();
+      var rest = range.contains(from) ? new KeyRange(from, range.to()) : range;
+      try (var cursor = view.scanOnce(rest, Order.ASCENDING)) {
+        while (cursor.next()) {
+          var key = cursor.key();
+          var value = cursor.value();
+          if (out.size() > emptySize && out.size() + key.length() + value.length() > mostBytes) {
+            next = key.detached();
+            break;
+          }
+          out.bytes(key).bytes(value);
+          var transaction = TransactionKeys.recorded(key);
+          if (transaction != null) {
+            decided.add(TransactionCodec.encodeId(transaction));
+          }
+        }
+      }
+    }
+    return new Page(new JournalItem.BasePiece(position, number, decided, out.finish()), next);
+  }
+
+  /// The memory that the shard needs with the complete base; positive.
+  public static long memoryBytes(JournalItem.BasePiece piece) {
+    return Math.clamp(new ByteReader(piece.rows()).varint(), 1, MAX_MEMORY_BYTES);
+  }
+
+  /// Adds the rows to the batch of the log entry `index`. The first piece deletes the old ones.
+  public static void write(JournalItem.BasePiece piece, long index, WriteBatch batch) {
+    if (piece.number() == 0) {
+      RANGES.forEach(batch::deleteRange);
+    }
+    forEach(piece, (key, value) -> batch.put(TransactionKeys.imported(key, value, index), value));
+  }
+
+  /// Fails with a [CorruptionError] if a row is unreadable or belongs to no base.
+  static void check(JournalItem.BasePiece piece) {
+    forEach(piece, BaseRows::check);
+  }
+
+  private static void check(Bytes key, Bytes value) {
+    if (RANGES.reversed().stream().noneMatch(range -> range.contains(key))) {
+      throw new CorruptionError("a base has a row of another table");
+    } else if (TransactionKeys.ALL.contains(key)) {
+      TransactionKeys.check(key, value);
+    } else if (StoredAuth.describe(key) != null) {
+      StoredAuth.check(key, value);
+    } else if (StoredRow.read(key, value) == null) {
+      throw new CorruptionError("a base has an unknown row");
+    }
+  }
+
+  private static void forEach(JournalItem.BasePiece piece, BiConsumer<Bytes, Bytes> row) {
+    var in = new ByteReader(piece.rows());
+    var _ = in.varint();
+    while (in.remaining() > 0) {
+      row.accept(in.bytes(), in.bytes());
+    }
+  }
+}

@@ -1,0 +1,20 @@
+package io.concordkv.node.journal;
+
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+
+/// A job for which the shards keep their records.
+///
+/// @param expiryMillis the reader is removed after this time without a renewal
+/// @param stamp differs for each renewal
+/// @param durable the positions that it no longer needs
+public record JournalReader(String name, long expiryMillis, long stamp, ShardPositions durable) {
+  public void write(ByteWriter out) {
+    durable.write(out.text(name).varint(expiryMillis).varint(stamp));
+  }
+
+  public static JournalReader read(ByteReader in) {
+    return new JournalReader(in.text(), in.varint(), in.varint(), ShardPositions.read(in));
+  }
+}

@@ -1,0 +1,141 @@
+package io.concordkv.node.journal;
+
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.node.command.StoredNames;
+
+/// A cluster as a primary or as a standby.
+///
+/// @param id a random number of the first primary, which its standbys and successors take over
+/// @param generation counts the changes of the primary
+/// @param peer the local name of the other cluster
+/// @param wantedFenceMillis the fence that a standby asks for
+/// @param fenceMillis the fence that the primary obeys, as far as this cluster knows; 0: none
+/// @param attempt the number of the last switchover that was asked for or begun
+/// @param complete whether a standby has its first complete copy
+/// @param cut the positions of the old primary that the last failover has kept
+public record PairState(
+    PairRole role,
+    long id,
+    long generation,
+    String peer,
+    long peerCluster,
+    long wantedFenceMillis,
+    long fenceMillis,
+    long attempt,
+    boolean complete,
+    ShardPositions cut) {
+  public static final PairState NONE = of(PairRole.ALONE, 0, 0, "", 0, 0);
+
+  /// The start of a pair.
+  public static PairState of(
+      PairRole role,
+      long id,
+      long generation,
+      String peer,
+      long peerCluster,
+      long wantedFenceMillis) {
+    return new PairState(
+        role,
+        id,
+        generation,
+        peer,
+        peerCluster,
+        wantedFenceMillis,
+        0,
+        0,
+        false,
+        ShardPositions.NONE);
+  }
+
+  public PairState as(PairRole next) {
+    return as(next, attempt);
+  }
+
+  public PairState as(PairRole next, long nextAttempt) {
+    return new PairState(
+        next,
+        id,
+        generation,
+        peer,
+        peerCluster,
+        wantedFenceMillis,
+        fenceMillis,
+        nextAttempt,
+        complete,
+        cut);
+  }
+
+  public PairState withFence(long wantedMillis, long millis) {
+    return new PairState(
+        role, id, generation, peer, peerCluster, wantedMillis, millis, attempt, complete, cut);
+  }
+
+  public PairState withCut(ShardPositions kept) {
+    return new PairState(
+        role,
+        id,
+        generation,
+        peer,
+        peerCluster,
+        wantedFenceMillis,
+        fenceMillis,
+        attempt,
+        complete,
+        kept);
+  }
+
+  public PairState inGeneration(long other) {
+    return new PairState(
+        role, id, other, peer, peerCluster, wantedFenceMillis, fenceMillis, attempt, complete, cut);
+  }
+
+  public PairState completed() {
+    return new PairState(
+        role,
+        id,
+        generation,
+        peer,
+        peerCluster,
+        wantedFenceMillis,
+        fenceMillis,
+        attempt,
+        true,
+        cut);
+  }
+
+  /// The state after a change of the primary. The new one has no fence until a standby asks for it.
+  public PairState nextGeneration(PairRole next) {
+    return new PairState(
+        next,
+        id,
+        generation + 1,
+        peer,
+        peerCluster,
+        wantedFenceMillis,
+        0,
+        attempt,
+        true,
+        ShardPositions.NONE);
+  }
+
+  public void write(ByteWriter out) {
+    out.text(role.name()).u64(id).varint(generation).text(peer).u64(peerCluster);
+    cut.write(out.varint(wantedFenceMillis).varint(fenceMillis).varint(attempt).flag(complete));
+  }
+
+  public static PairState read(ByteReader in) {
+    return new PairState(
+        StoredNames.read(PairRole.values(), in),
+        in.u64(),
+        in.varint(),
+        in.text(),
+        in.u64(),
+        in.varint(),
+        in.varint(),
+        in.varint(),
+        in.flag(),
+        ShardPositions.read(in));
+  }
+}

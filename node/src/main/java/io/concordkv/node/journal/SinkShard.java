@@ -1,0 +1,52 @@
+package io.concordkv.node.journal;
+
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import java.util.Collection;
+import java.util.TreeMap;
+
+/// A shard of the source, and its place in the committed cut of this cluster.
+///
+/// @param source its id in the source
+/// @param keyspace the id of its keyspace in the source
+/// @param local the id of its copy; 0: it was dropped before it had one
+/// @param items the number of staged items up to the cut
+/// @param position [ShardPositions#ABSENT] before its first base
+public record SinkShard(
+    long source, int keyspace, long local, long items, long position, long revision) {
+  /// Whether the cut has data of this shard.
+  public boolean isLive() {
+    return position != ShardPositions.ABSENT && !isDropped();
+  }
+
+  public boolean isDropped() {
+    return position == ShardPositions.DROPPED;
+  }
+
+  /// A shard without any item.
+  public static SinkShard of(long source, int keyspace, long local) {
+    return new SinkShard(source, keyspace, local, 0, ShardPositions.ABSENT, 0);
+  }
+
+  public SinkShard at(long nextItems, long nextPosition, long nextRevision) {
+    return new SinkShard(source, keyspace, local, nextItems, nextPosition, nextRevision);
+  }
+
+  /// The positions of `shards`, by their ids in the source.
+  public static ShardPositions cut(Collection<SinkShard> shards) {
+    var positions = new TreeMap<Long, Long>();
+    shards.stream()
+        .filter(each -> each.position != ShardPositions.ABSENT)
+        .forEach(each -> positions.put(each.source, each.position));
+    return new ShardPositions(positions);
+  }
+
+  public void write(ByteWriter out) {
+    out.varint(source).u32(keyspace).varint(local).varint(items).varint(position).varint(revision);
+  }
+
+  public static SinkShard read(ByteReader in) {
+    return new SinkShard(in.varint(), in.u32(), in.varint(), in.varint(), in.varint(), in.varint());
+  }
+}

@@ -1,0 +1,102 @@
+package io.concordkv.node.journal;
+
+import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.node.command.StoredNames;
+import io.concordkv.node.command.TransactionCodec;
+import io.concordkv.txn.TransactionId;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The restore or the standby copy that a cluster receives. There is one at a time.
+///
+/// @param task counts the copies; hidden keyspaces have it in their names
+/// @param job the stamp of the only job that may stage and commit
+/// @param plan of a restore; null: the cluster is a standby
+/// @param floor the least position after the promotion; 0: positions continue
+/// @param committed the transactions with a record in shards that a restore leaves out
+/// @param failure the reason why the copy was cancelled
+public record SinkState(
+    Phase phase,
+    long task,
+    long job,
+    RestoreSink.@Nullable Plan plan,
+    long floor,
+    List<TransactionId> committed,
+    String failure) {
+  public static final SinkState NONE = new SinkState(Phase.IDLE, 0, 0, null, 0, List.of(), "");
+
+  /// The names are stored.
+  public enum Phase {
+    IDLE,
+    COPYING,
+    /// The shards that a restore replaces end their transactions.
+    DRAINING,
+    /// The shards reach the cut, and their intents end. The promotion can no longer be cancelled.
+    SETTLING,
+    /// The shards become primaries, and the keyspaces visible.
+    OPENING,
+    CANCELLING
+  }
+
+  /// The next copy.
+  public SinkState begin(RestoreSink.@Nullable Plan next) {
+    return new SinkState(Phase.COPYING, task + 1, 0, next, 0, List.of(), "");
+  }
+
+  public SinkState withJob(long stamp) {
+    return new SinkState(phase, task, stamp, plan, floor, committed, failure);
+  }
+
+  public SinkState in(Phase next) {
+    return new SinkState(
+        next, task, job, plan, floor, next == Phase.IDLE ? List.of() : committed, failure);
+  }
+
+  public SinkState drain(List<TransactionId> decided) {
+    return new SinkState(Phase.DRAINING, task, job, plan, floor, decided, failure);
+  }
+
+  public SinkState settle(long leastPosition) {
+    return new SinkState(Phase.SETTLING, task, job, plan, leastPosition, committed, failure);
+  }
+
+  public SinkState cancel(String reason) {
+    return new SinkState(Phase.CANCELLING, task, job, plan, floor, committed, reason);
+  }
+
+  public boolean isRestoring() {
+    return plan != null && phase != Phase.IDLE;
+  }
+
+  void write(ByteWriter out) {
+    writePlan(out.text(phase.name()).varint(task).varint(job), plan);
+    out.varint(floor).list(committed, TransactionCodec::writeId).text(failure);
+  }
+
+  static SinkState read(ByteReader in) {
+    return new SinkState(
+        StoredNames.read(Phase.values(), in),
+        in.varint(),
+        in.varint(),
+        readPlan(in),
+        in.varint(),
+        in.list(TransactionCodec::readId),
+        in.text());
+  }
+
+  public static void writePlan(ByteWriter out, RestoreSink.@Nullable Plan plan) {
+    out.flag(plan != null);
+    if (plan != null) {
+      out.text(plan.id()).text(plan.scope().name()).flag(plan.bump()).varint(plan.sizeBytes());
+    }
+  }
+
+  public static RestoreSink.@Nullable Plan readPlan(ByteReader in) {
+    return in.flag()
+        ? new RestoreSink.Plan(
+            in.text(), StoredNames.read(RestoreSink.Scope.values(), in), in.flag(), in.varint())
+        : null;
+  }
+}

@@ -1,0 +1,5 @@
+/// The stored forms of journals, bases and copies. The format is docs/formats/journal.md.
+@NullMarked
+package io.concordkv.node.journal;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,328 @@
+package io.concordkv.node.standby;
+
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.base.ConcordException;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.cluster.ShardDescriptor;
+import io.concordkv.node.cluster.ShardMapDraft;
+import io.concordkv.node.cluster.ShardMapUpdate.Row;
+import io.concordkv.node.command.JournalCommand;
+import io.concordkv.node.command.ShardRole;
+import io.concordkv.node.copy.ClusterCall;
+import io.concordkv.node.copy.ClusterJournals;
+import io.concordkv.node.copy.CopyContext;
+import io.concordkv.node.copy.JournalStatus;
+import io.concordkv.node.journal.ClusterCopies;
+import io.concordkv.node.journal.PairRole;
+import io.concordkv.node.journal.PairState;
+import io.concordkv.node.journal.SinkState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Changes the role of this cluster, on the leader of the default shard. Each cluster acts on its
+/// own stored state and on the state that it reads from the other one.
+///
+/// A switchover has these steps:
+/// 1. The standby stores `SWITCHING` with a new attempt.
+/// 2. The primary sees that, stores `DRAINING`, and lets its shards end their transactions.
+/// 3. It stores `SEALED`, and compares its final positions with the cut of the standby.
+/// 4. It stores `STANDBY` with the next generation. This is the commit point. Until then, a timeout
+///    stores `REOPENING` instead.
+/// 5. The standby sees the generation, and promotes its copy without a bump.
+final class PairDriver {
+  /// The longest pause of a primary in a switchover.
+  private static final Duration SWITCH_PATIENCE = Duration.ofSeconds(10);
+
+  /// A standby then withdraws its request, so that a primary that returns later ignores it.
+  private static final Duration REQUEST_PATIENCE = Duration.ofSeconds(25);
+
+  /// The clocks of two members may differ in speed by this part.
+  private static final int DRIFT_DIVISOR = 10;
+
+  private final ClusterJournals journals;
+  private final CopyContext context;
+  private final ClusterCopies copies;
+  private final PeerWatch watch;
+  private @Nullable StandbyCopy copy;
+  private PairState seen = PairState.NONE;
+  private long sinceNanos;
+  private long sealedMapVersion = -1;
+  private String problem = "";
+  private @Nullable Step running;
+
+  PairDriver(ClusterJournals journals, PeerWatch watch) {
+    this.journals = journals;
+    this.watch = watch;
+    context = journals.context();
+    copies = context.copies();
+  }
+
+  /// The job, if this member runs it.
+  @Nullable StandbyCopy copy() {
+    return copy;
+  }
+
+  String problem() {
+    return problem;
+  }
+
+  void sweep(boolean leads) {
+    var pair = copies.pair();
+    if (!pair.equals(seen)) {
+      if (!seen.as(PairRole.SEALED).equals(pair)) {
+        sinceNanos = context.env().clock().nanos();
+      }
+      seen = pair;
+      sealedMapVersion = -1;
+      running = null;
+    }
+    boolean follows = leads && pair.role().follows();
+    if (copy != null && (!follows || copy.task != copies.sink().task())) {
+      copy.stop();
+      copy = null;
+    }
+    if (follows && copy == null) {
+      copy = new StandbyCopy(journals, watch.link());
+    }
+    if (leads && running == null) {
+      running = new Step(pair);
+      running.run();
+    }
+  }
+
+  private boolean isOlderThan(Duration age) {
+    return context.env().clock().nanos() - sinceNanos >= age.toNanos();
+  }
+
+  /// The reason why this primary cannot hand over now; null: there is none.
+  static @Nullable String obstacle(CopyContext context) {
+    var map = context.map();
+    if (context.copies().sink().phase() != SinkState.Phase.IDLE) {
+      return "a restore runs";
+    } else if (map.keyspaces().stream().anyMatch(KeyspaceDescriptor::closing)) {
+      return "a keyspace is being dropped";
+    }
+    return !map.reserved().isEmpty() ? "a shard is being split" : null;
+  }
+
+  /// One attempt at the work of a role. It ends with true if the next one should follow at once.
+  private final class Step implements Completion<Boolean> {
+    private final PairState pair;
+    private final long stamp = context.stamp();
+    private final @Nullable PairState peer = watch.peer();
+
+    Step(PairState pair) {
+      this.pair = pair;
+    }
+
+    void run() {
+      switch (pair.role()) {
+        case ALONE -> done(false);
+        case PRIMARY -> asPrimary(this::lead);
+        case DRAINING -> inSwitchover(this::drain);
+        case SEALED -> inSwitchover(this::handOver);
+        case REOPENING ->
+            asPrimary(() -> setRoles(ShardRole.PRIMARY, _ -> store(pair.as(PairRole.PRIMARY))));
+        case STANDBY, SWITCHING -> follow();
+        case PROMOTING ->
+            whenPromoted(pair.as(PairRole.PRIMARY).withFence(pair.wantedFenceMillis(), 0));
+        case DETACHING ->
+            whenPromoted(PairState.of(PairRole.ALONE, 0, pair.generation(), "", 0, 0));
+        case FENCED -> seal();
+      }
+    }
+
+    private void asPrimary(Runnable work) {
+      if (peer != null && watch.isSuperseded()) {
+        context.env().reached("standby/fenced");
+        store(pair.as(PairRole.FENCED).withCut(peer.cut()));
+      } else {
+        work.run();
+      }
+    }
+
+    private void inSwitchover(Runnable work) {
+      asPrimary(
+          isOlderThan(SWITCH_PATIENCE) || obstacle(context) != null
+              ? () -> store(pair.as(PairRole.REOPENING))
+              : work);
+    }
+
+    private void lead() {
+      if (peer == null || !peer.role().follows() || peer.generation() != pair.generation()) {
+        done(false);
+      } else if (peer.wantedFenceMillis() != pair.fenceMillis()
+          && isOlderThan(Duration.ofSeconds(2))) {
+        // By then, all members have had the time to get a lease.
+        store(pair.withFence(peer.wantedFenceMillis(), peer.wantedFenceMillis()));
+      } else if (peer.role() == PairRole.SWITCHING && peer.attempt() > pair.attempt()) {
+        store(
+            pair.as(
+                obstacle(context) == null ? PairRole.DRAINING : PairRole.PRIMARY, peer.attempt()));
+      } else {
+        done(false);
+      }
+    }
+
+    /// The change of the map fails all changes of keyspaces that are under way.
+    private void drain() {
+      context.changeMap(
+          ShardMapDraft::touch,
+          after(_ ->
+              setRoles(
+                  ShardRole.DRAINING,
+                  shards -> {
+                    if (shards.values().stream().allMatch(JournalStatus::isDrained)) {
+                      store(pair.as(PairRole.SEALED));
+                    } else {
+                      done(false);
+                    }
+                  })));
+    }
+
+    private void handOver() {
+      setRoles(
+          ShardRole.SEALED,
+          shards ->
+              watch
+                  .link()
+                  .call(
+                      ClusterCall.CUT,
+                      _ -> {},
+                      StandbyCut::read,
+                      after(cut -> {
+                        boolean asks =
+                            cut.clusterId() == pair.peerCluster()
+                                && cut.pair().id() == pair.id()
+                                && cut.pair().role() == PairRole.SWITCHING;
+                        if (asks && cut.matches(context.map(), shards)) {
+                          var rows =
+                              new ArrayList<>(
+                                  cut.shards().stream().map(ClusterCopies::row).toList());
+                          rows.add(ClusterCopies.row(copies.sink().begin(null)));
+                          rows.add(ClusterCopies.deletion(StandbyCopy.READER.name()));
+                          store(pair.nextGeneration(PairRole.STANDBY), rows);
+                        } else {
+                          done(false);
+                        }
+                      })));
+    }
+
+    private void follow() {
+      boolean current = peer != null && peer.generation() == pair.generation();
+      long fence =
+          peer == null || !current
+              ? pair.fenceMillis()
+              : peer.peerCluster() == context.clusterId() ? peer.fenceMillis() : 0;
+      if (peer != null
+          && peer.generation() > pair.generation()
+          && peer.peerCluster() == context.clusterId()) {
+        takeOver(peer);
+      } else if (pair.role() == PairRole.SWITCHING
+          && (isRefused() || isOlderThan(REQUEST_PATIENCE))) {
+        store(pair.as(PairRole.STANDBY));
+      } else if (fence != pair.fenceMillis()) {
+        store(pair.withFence(pair.wantedFenceMillis(), fence));
+      } else if (!pair.complete() && copy != null && copy.lagMillis() >= 0) {
+        store(pair.completed());
+      } else {
+        done(false);
+      }
+    }
+
+    private boolean isRefused() {
+      return peer != null
+          && peer.generation() == pair.generation()
+          && peer.role().serves()
+          && peer.attempt() >= pair.attempt();
+    }
+
+    /// The primary has handed over. It may have taken the role back by a failover since.
+    private void takeOver(PairState other) {
+      if (other.role().follows()) {
+        store(
+            pair.nextGeneration(PairRole.PROMOTING),
+            List.of(
+                ClusterCopies.row(copies.sink().settle(0)), ClusterCopies.row(StandbyCopy.READER)));
+      } else {
+        store(pair.nextGeneration(PairRole.STANDBY).inGeneration(other.generation()));
+      }
+    }
+
+    private void whenPromoted(PairState next) {
+      var fence = Duration.ofMillis(pair.fenceMillis());
+      if (copies.sink().phase() == SinkState.Phase.IDLE
+          && isOlderThan(fence.plus(fence.dividedBy(DRIFT_DIVISOR)))) {
+        store(next);
+      } else {
+        done(false);
+      }
+    }
+
+    private void seal() {
+      long version = context.map().version();
+      if (version == sealedMapVersion || copies.sink().phase() != SinkState.Phase.IDLE) {
+        done(false);
+      } else {
+        setRoles(
+            ShardRole.SEALED,
+            _ -> {
+              sealedMapVersion = version;
+              done(false);
+            });
+      }
+    }
+
+    private void setRoles(ShardRole role, Consumer<Map<Long, JournalStatus>> then) {
+      if (!copies.pair().equals(pair)) {
+        // The map may have shards that no later role will reach.
+        done(false);
+        return;
+      }
+      var ids = context.map().shards().stream().map(ShardDescriptor::id).toList();
+      journals.shards().submit(ids, new JournalCommand.SetRole(role, stamp), after(then));
+    }
+
+    private void store(PairState next) {
+      store(next, List.of());
+    }
+
+    private void store(PairState next, List<Row> others) {
+      context.env().reached("standby/step");
+      context.update(
+          () -> {
+            boolean restores = next.role() == PairRole.DRAINING && copies.sink().isRestoring();
+            return copies.pair().equals(pair) && !restores
+                ? Stream.concat(others.stream(), Stream.of(ClusterCopies.row(next))).toList()
+                : List.of();
+          },
+          this);
+    }
+
+    @Override
+    public void done(Boolean continues) {
+      end("");
+      if (continues) {
+        journals.driver().sweep();
+        sweep(context.shards().leadsCluster());
+      }
+    }
+
+    @Override
+    public void failed(ConcordException error) {
+      end(String.valueOf(error.getMessage()));
+    }
+
+    private void end(String why) {
+      if (equals(running)) {
+        running = null;
+        problem = why;
+      }
+    }
+  }
+}

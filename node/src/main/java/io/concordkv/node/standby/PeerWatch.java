@@ -1,0 +1,181 @@
+package io.concordkv.node.standby;
+
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Clock;
+import io.concordkv.node.copy.ClusterLink;
+import io.concordkv.node.copy.CopyContext;
+import io.concordkv.node.copy.CopyFacts;
+import io.concordkv.node.journal.ClusterCopies;
+import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.journal.PairRole;
+import io.concordkv.node.journal.PairState;
+import java.time.Duration;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// Asks the other cluster of the pair for its state, and decides whether this member may serve. On
+/// the loop.
+///
+/// A fence is a lease. An answer of the standby proves that it had not begun a failover when this
+/// member asked. The member serves until the fence has passed since that question.
+final class PeerWatch {
+  private static final Duration FAST_PERIOD = Duration.ofMillis(100);
+  private static final Duration PERIOD = Duration.ofMillis(500);
+  private static final int MAX_OPEN = 8;
+
+  private final CopyContext context;
+  private final ClusterCopies copies;
+  private final Clock clock;
+  private final Runnable changed;
+  private SortedMap<String, ClusterLink> peers = new TreeMap<>();
+  private @Nullable Sighting last;
+  private @Nullable Sighting renewal;
+  private String problem = "";
+  private long askedNanos;
+  private int open;
+
+  private record Sighting(long askedNanos, CopyFacts facts) {}
+
+  /// @param changed runs after each answer
+  PeerWatch(CopyContext context, Runnable changed) {
+    this.context = context;
+    this.changed = changed;
+    copies = context.copies();
+    clock = context.env().clock();
+    askedNanos = clock.nanos() - PERIOD.toNanos();
+  }
+
+  void connect(SortedMap<String, ClusterLink> links) {
+    peers = new TreeMap<>(links);
+  }
+
+  List<String> names() {
+    return List.copyOf(peers.keySet());
+  }
+
+  /// The link to a cluster. Its calls fail if the settings of this member lack the name.
+  ClusterLink link(String name) {
+    return (call, request, reply) -> {
+      var link = peers.get(name);
+      if (link == null) {
+        var reason =
+            "this member does not know the cluster %s. Start all members with --peer-cluster=%s=URL"
+                .formatted(name, name);
+        context.env().loop().post(() -> reply.failed(PairCommands.refusal(reason)));
+      } else {
+        link.send(call, request, reply);
+      }
+    };
+  }
+
+  ClusterLink link() {
+    return link(copies.pair().peer());
+  }
+
+  /// Whether `facts` are those of the other cluster of the pair.
+  boolean isPeer(CopyFacts facts) {
+    return facts.clusterId() == copies.pair().peerCluster()
+        && facts.pair().id() == copies.pair().id();
+  }
+
+  /// The last known state of the other cluster; null: none.
+  @Nullable PairState peer() {
+    return last != null && isPeer(last.facts) ? last.facts.pair() : null;
+  }
+
+  /// As [StandbyStatus#silentMillis].
+  long silentMillis() {
+    return last == null || peer() == null ? -1 : (clock.nanos() - last.askedNanos) / 1_000_000;
+  }
+
+  String problem() {
+    return problem;
+  }
+
+  void sweep(boolean leads) {
+    var role = copies.pair().role();
+    if (role == PairRole.ALONE) {
+      problem = "";
+      return;
+    }
+    boolean hurries = leads && role == PairRole.SWITCHING;
+    long now = clock.nanos();
+    if (open < MAX_OPEN && now - askedNanos >= (hurries ? FAST_PERIOD : PERIOD).toNanos()) {
+      askedNanos = now;
+      open++;
+      link()
+          .describe(
+              Completion.of(
+                  facts -> {
+                    open--;
+                    saw(new Sighting(now, facts));
+                  },
+                  error -> {
+                    open--;
+                    problem = copies.pair().peer() + " does not answer: " + error.getMessage();
+                  }));
+    }
+  }
+
+  private void saw(Sighting sighting) {
+    if (last != null && sighting.askedNanos - last.askedNanos < 0) {
+      return;
+    }
+    var other = sighting.facts.pair();
+    boolean paired =
+        isPeer(sighting.facts)
+            && other.role() != PairRole.ALONE
+            && other.peerCluster() == context.clusterId();
+    problem =
+        paired
+            ? ""
+            : copies.pair().peer()
+                + " has left the pair. End it here with `concord standby detach`";
+    last = sighting;
+    if (paired && other.role().follows()) {
+      renewal = sighting;
+    }
+    changed.run();
+  }
+
+  /// Whether the other cluster has become the primary since this one was.
+  boolean isSuperseded() {
+    var other = peer();
+    return other != null && other.generation() > copies.pair().generation();
+  }
+
+  /// The error for calls that only a primary serves; null: this member serves them.
+  @Nullable ConcordException refusal() {
+    var pair = copies.pair();
+    if (pair.role() == PairRole.ALONE) {
+      return null;
+    } else if (pair.role().follows()) {
+      return notPrimary("this cluster is a standby. Use the cluster " + pair.peer());
+    } else if (pair.role() == PairRole.FENCED || isSuperseded()) {
+      return notPrimary("the cluster " + pair.peer() + " has taken over. Use that one");
+    } else if (!pair.role().serves()) {
+      return notPrimary("the roles of the clusters are changing. Try again");
+    } else if (pair.fenceMillis() > 0 && !holdsLease(pair)) {
+      return notPrimary(
+          "the standby "
+              + pair.peer()
+              + " is silent and may take over. If it is lost, run `concord standby detach`");
+    }
+    return null;
+  }
+
+  private boolean holdsLease(PairState pair) {
+    return renewal != null
+        && isPeer(renewal.facts)
+        && renewal.facts.pair().generation() == pair.generation()
+        && (clock.nanos() - renewal.askedNanos) / 1_000_000 < pair.fenceMillis();
+  }
+
+  private static ConcordException notPrimary(String reason) {
+    return CopyErrors.of(ErrorCode.NOT_PRIMARY, reason);
+  }
+}

@@ -1,0 +1,64 @@
+package io.concordkv.node.standby;
+
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.copy.ClusterLink;
+import io.concordkv.node.journal.PairRole;
+import java.time.Duration;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.function.BiConsumer;
+
+/// The commands of an operator for a primary cluster and its standby. Any thread may call them, on
+/// any member with data. A wrong command fails with `STANDBY_REFUSED` and the reason.
+///
+/// An accepted command continues if its call ends.
+public interface Standby {
+  /// A record that the old primary has and the new one lacks.
+  ///
+  /// @param summary the kind of the change and its first keys, without values
+  record LostChange(String keyspace, long shard, long revision, long millis, String summary) {}
+
+  /// @param changes the first ones
+  /// @param total the number of all lost records
+  /// @param keyspaces those with a shard whose records are unknown: the new primary never had it,
+  ///   or its journal has overflowed
+  record Loss(List<LostChange> changes, long total, List<String> keyspaces) {}
+
+  /// The comparison of a shard in both clusters, at `revision`.
+  record Comparison(String keyspace, long shard, long revision, boolean equal) {}
+
+  /// Sets the other clusters that this member may call, by name. Their links complete on the loop.
+  void connect(SortedMap<String, ClusterLink> peers);
+
+  /// Reports the role and the generation on the loop, now and at each change.
+  void observeRole(BiConsumer<PairRole, Long> observer);
+
+  /// The lag of a standby in milliseconds. Only the leader of the default shard knows it; -1
+  /// elsewhere. On the loop.
+  long lagMillis();
+
+  void status(Reply<StandbyStatus> reply);
+
+  /// Makes this cluster the standby of `peer`.
+  ///
+  /// @param fenceAfter the primary stops after this time without its standby; zero: never
+  /// @param discard whether the data of this cluster may be deleted
+  void follow(String peer, Duration fenceAfter, boolean discard, Reply<StandbyStatus> reply);
+
+  /// Exchanges the roles without a loss. Both clusters accept it. It takes at most 30 seconds.
+  void switchover(Reply<StandbyStatus> reply);
+
+  /// Makes this standby the primary, with the data that it has. It waits for the fence.
+  ///
+  /// @param dryRun only checks the conditions
+  void failover(boolean primaryIsStopped, boolean dryRun, Reply<StandbyStatus> reply);
+
+  /// Ends the pair. A primary serves on alone; a standby becomes an independent cluster.
+  void detach(Reply<StandbyStatus> reply);
+
+  /// On a fenced cluster: the changes that the failover has lost, at most `limit` and 1,000.
+  void lost(int limit, Reply<Loss> reply);
+
+  /// On a standby: compares the hash of each shard with that in the primary.
+  void verify(Reply<List<Comparison>> reply);
+}

@@ -1,0 +1,113 @@
+package io.concordkv.node.standby;
+
+import io.concordkv.backup.copy.CopyJob;
+import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.ConcordException;
+import io.concordkv.node.copy.ClusterJournals;
+import io.concordkv.node.copy.ClusterLink;
+import io.concordkv.node.copy.ClusterSink;
+import io.concordkv.node.copy.ClusterSource;
+import io.concordkv.node.copy.CopyContext;
+import io.concordkv.node.copy.SinkDriver;
+import io.concordkv.node.journal.JournalReader;
+import io.concordkv.node.journal.ShardJournal;
+import io.concordkv.node.journal.SinkShard;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The copy job of a standby and its lag, on the leader of the default shard.
+final class StandbyCopy implements CopyJob.Listener {
+  /// The reader of a standby ends with the pair, and not by time.
+  static final JournalReader READER =
+      new JournalReader("standby", Long.MAX_VALUE, 0, ShardPositions.NONE);
+
+  private static final Duration POLL = Duration.ofMillis(200);
+  private static final Duration COMMIT = Duration.ofMillis(50);
+  private static final int PARALLEL_SHARDS = 8;
+  private static final int MAX_GOALS = 8;
+
+  final long task;
+  private final CopyContext context;
+  private final SinkDriver driver;
+  private final CopyJob job;
+  private final ArrayDeque<Goal> goals = new ArrayDeque<>();
+  private ShardPositions reported = ShardPositions.NONE;
+  private @Nullable Goal reached;
+  private String problem = "";
+
+  /// A cut that has all that the primary reported at a time.
+  private record Goal(long askedNanos, List<SinkShard> cut) {}
+
+  StandbyCopy(ClusterJournals journals, ClusterLink primary) {
+    context = journals.context();
+    driver = journals.driver();
+    task = context.copies().sink().task();
+    job =
+        new CopyJob(
+            context.env(),
+            source(context, primary),
+            new ClusterSink(context.env(), journals, null),
+            new CopyJob.Options(POLL, COMMIT, PARALLEL_SHARDS, List.of()),
+            this);
+  }
+
+  static ClusterSource source(CopyContext context, ClusterLink primary) {
+    long pass = ClusterSource.pass(context.copies().pair().id(), context.clusterId());
+    return new ClusterSource(
+        primary, READER.name(), Duration.ofMillis(READER.expiryMillis()), pass);
+  }
+
+  void stop() {
+    job.stop();
+  }
+
+  /// As [StandbyStatus#lagMillis].
+  long lagMillis() {
+    passGoals();
+    return reached == null ? -1 : (context.env().clock().nanos() - reached.askedNanos) / 1_000_000;
+  }
+
+  private void passGoals() {
+    while (!goals.isEmpty() && goals.getFirst().cut.stream().allMatch(driver::hasReplayed)) {
+      reached = goals.remove();
+    }
+  }
+
+  /// The records of the last report that the cut lacks. A new base counts as one.
+  long missing(SinkShard shard) {
+    long missing = Math.max(0, reported.of(shard.source()) - Math.max(0, shard.position()));
+    return missing >= ShardJournal.LEAST_BUMP ? 1 : missing;
+  }
+
+  String problem() {
+    return problem;
+  }
+
+  @Override
+  public void polled(ClusterCatalog catalog, ShardPositions positions) {
+    reported = positions;
+  }
+
+  @Override
+  public void caughtUp(long askedNanos) {
+    problem = "";
+    passGoals();
+    if (goals.size() == MAX_GOALS) {
+      goals.removeLast();
+    }
+    goals.add(new Goal(askedNanos, context.copies().liveShards()));
+  }
+
+  @Override
+  public void sourceFailed(long shard, ConcordException error) {
+    problem = "at the primary: " + error.getMessage();
+  }
+
+  @Override
+  public void sinkFailed(ConcordException error) {
+    problem = String.valueOf(error.getMessage());
+  }
+}

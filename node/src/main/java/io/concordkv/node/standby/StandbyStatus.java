@@ -1,0 +1,55 @@
+package io.concordkv.node.standby;
+
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.node.command.StoredNames;
+import io.concordkv.node.journal.PairRole;
+import java.util.List;
+
+/// A cluster as a part of a pair.
+///
+/// @param generation counts the changes of the primary
+/// @param peer the name of the other cluster; empty: none
+/// @param silentMillis the time since its last answer; -1: it has not answered this leader
+/// @param fenceMillis the fence that the primary obeys; 0: none
+/// @param complete whether a standby has its first complete copy
+/// @param lagMillis the age of the newest state of the primary that a standby has; -1: unknown
+/// @param problem the reason why the copy or a change of roles is stuck; empty: none
+/// @param shards those of a standby
+public record StandbyStatus(
+    PairRole role,
+    long generation,
+    String peer,
+    long silentMillis,
+    long fenceMillis,
+    boolean complete,
+    long lagMillis,
+    String problem,
+    List<Shard> shards) {
+  /// @param id its id in this cluster
+  /// @param revision a failover keeps at least this revision; 0: the shard has no copy yet
+  /// @param missing the number of records that it lacks, by the last report of the primary
+  public record Shard(String keyspace, long id, long revision, long missing) {}
+
+  void write(ByteWriter out) {
+    out.text(role.name()).varint(generation).text(peer).varint(silentMillis).varint(fenceMillis);
+    out.flag(complete).varint(lagMillis).text(problem);
+    out.list(
+        shards,
+        (w, each) ->
+            w.text(each.keyspace).varint(each.id).varint(each.revision).varint(each.missing));
+  }
+
+  static StandbyStatus read(ByteReader in) {
+    return new StandbyStatus(
+        StoredNames.read(PairRole.values(), in),
+        in.varint(),
+        in.text(),
+        in.varint(),
+        in.varint(),
+        in.flag(),
+        in.varint(),
+        in.text(),
+        in.list(each -> new Shard(each.text(), each.varint(), each.varint(), each.varint())));
+  }
+}

@@ -1,0 +1,64 @@
+package io.concordkv.node.transaction;
+
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.auth.Principal;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.command.Command;
+import io.concordkv.node.journal.JournalRecords;
+import io.concordkv.txn.StepResult;
+import io.concordkv.txn.TransactionId;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The journal positions at which other shards have sent their messages to one leader. They become
+/// the needs of its steps.
+///
+/// A later position than that of the deciding message is safe, too: it also precedes the step, so
+/// needs never form a cycle. Outcomes of shards that are being dropped may come from third parties.
+/// The needs are then unknown, and the reader of the journal makes a survey.
+final class HeardPositions {
+  private final LocalShard shard;
+  private final Supplier<ShardMap> map;
+  private final TreeMap<Long, Long> heard = new TreeMap<>();
+
+  /// The coordinators whose outcomes a third party has told.
+  private final TreeSet<Long> relayed = new TreeSet<>();
+
+  HeardPositions(LocalShard shard, Supplier<ShardMap> map) {
+    this.shard = shard;
+    this.map = map;
+  }
+
+  /// @param position 0: the sender has no journal yet, so each of its bases is later
+  void heard(long sender, long position) {
+    if (position > 0) {
+      heard.merge(sender, position, Math::max);
+    }
+  }
+
+  void relayed(TransactionId transaction) {
+    relayed.add(transaction.shard());
+  }
+
+  /// As [io.concordkv.node.requests.TransactionSteps#propose], with the needs of `step`.
+  @Nullable ErrorCode propose(
+      Command.TransactionStep step, Principal by, Consumer<StepResult> result) {
+    var steps = shard.steps();
+    return steps.propose(step, by, steps.journal().isRecording() ? needs(step) : null, result);
+  }
+
+  private @Nullable ShardPositions needs(Command.TransactionStep step) {
+    var needs = new TreeMap<Long, Long>();
+    for (long other : JournalRecords.neededShards(step, shard.state())) {
+      if (relayed.contains(other) || map.get().wasDropped(other)) {
+        return null;
+      }
+      needs.put(other, heard.getOrDefault(other, 0L));
+    }
+    return new ShardPositions(needs);
+  }
+}

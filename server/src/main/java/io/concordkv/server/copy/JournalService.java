@@ -1,0 +1,70 @@
+package io.concordkv.server.copy;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.Node;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.copy.ClusterCall;
+import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.proto.v1.JournalRequest;
+import io.concordkv.proto.v1.JournalResponse;
+import io.concordkv.proto.v1.JournalsGrpc;
+import io.concordkv.server.auth.CallPermission;
+import io.concordkv.server.call.ServiceBuilder;
+import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.spec.MethodScope;
+import io.concordkv.server.spec.MethodSpec;
+import io.grpc.ServerServiceDefinition;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/// Passes the calls of `concordkv.v1.Journals` to the node.
+public final class JournalService {
+  private static final MethodSpec<JournalRequest, JournalResponse> READ =
+      MethodSpec.reads(JournalsGrpc.getReadMethod(), CallPermission.ROOT)
+          .in(MethodScope.CLUSTER)
+          .audits("call");
+  private static final MethodSpec<JournalRequest, JournalResponse> WRITE =
+      MethodSpec.writes(JournalsGrpc.getWriteMethod(), CallPermission.ROOT)
+          .in(MethodScope.CLUSTER)
+          .audits("call");
+
+  private final Node node;
+
+  public JournalService(Node node) {
+    this.node = node;
+  }
+
+  /// @param services returns the builder of a service by its name
+  public ServerServiceDefinition bind(Function<String, ServiceBuilder> services) {
+    return services
+        .apply(JournalsGrpc.SERVICE_NAME)
+        .unary(READ, (request, call) -> pass(false, request, call))
+        .unary(WRITE, (request, call) -> pass(true, request, call))
+        .build();
+  }
+
+  private void pass(boolean writes, JournalRequest request, UnaryCall<JournalResponse> call) {
+    var kind =
+        Stream.of(ClusterCall.values())
+            .filter(each -> each.writes() == writes && each.name().equals(request.getCall()))
+            .findFirst()
+            .orElseThrow(
+                () -> CopyErrors.of(ErrorCode.BAD_JOURNAL_CALL, "this method has no such call"));
+    Reply<Bytes> reply =
+        call.handle(answer ->
+            call.answer(
+                JournalResponse.newBuilder()
+                    .setPayload(ByteString.copyFrom(answer.toByteBuffer()))
+                    .build()));
+    var payload = Bytes.wrap(request.getPayload().toByteArray());
+    // No replica checks the user again, and this member may have missed a change of users.
+    node.defaultShard()
+        .access()
+        .requireLatestRoot(
+            reply,
+            () -> node.journals().send(kind, payload, Completion.of(reply::done, reply::failed)));
+  }
+}
