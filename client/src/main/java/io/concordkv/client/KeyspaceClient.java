@@ -76,7 +76,7 @@ public final class KeyspaceClient {
   /// Creates a keyspace that divides its keys over shards by a hash. It permits transactions,
   /// unless the settings forbid them.
   ///
-  /// @param shards the number of shards, 1 to 1,024. It never changes
+  /// @param shards the number of shards, 1 to 1,024. Splits add more
   /// @param partitioning the hashed part of a key
   public Keyspace createSharded(
       String name, KeyspaceSettings settings, int shards, Partitioning partitioning) {

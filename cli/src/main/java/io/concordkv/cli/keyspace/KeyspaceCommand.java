@@ -117,7 +117,7 @@ public final class KeyspaceCommand {
         names = "--shards",
         paramLabel = "N",
         description = {
-          "divide the keys over N shards, 1 to 1024; N never changes.",
+          "divide the keys over N shards, 1 to 1024; splits add more.",
           "Default: an etcd keyspace, which is one shard with all calls of etcd"
         })
     private @Nullable Integer shards;

@@ -4,6 +4,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.auth.StoredAuth;
 import io.concordkv.node.table.ShardKeys;
+import io.concordkv.node.table.SplitTable;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.SnapshotPart;
 import io.concordkv.replica.SnapshotSource;
@@ -126,7 +127,7 @@ final class StateSource implements SnapshotSource {
       case Pairs(_, var cursor) ->
           first
               ? new StatePart.Heading.Pairs().part()
-              : PairStream.next(cursor, partBytes, key -> bare && StoredAuth.isUserOrRole(key));
+              : PairStream.next(cursor, partBytes, key -> bare && (StoredAuth.isUserOrRole(key) || key.equals(SplitTable.KEY)));
       case Files(var files) -> {
         if (first) {
           description = files.description();

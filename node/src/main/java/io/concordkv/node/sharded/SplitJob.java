@@ -97,7 +97,7 @@ final class SplitJob {
   void step(boolean periodic) {
     if (busy
         || !isCurrent()
-        || parent.replica().lacksState()
+        || parent.state().applied().last().term() != parent.writes().steps().leadership().term() || parent.replica().lacksState()
         || parent.state().store().reloading()) {
       return;
     }
@@ -114,10 +114,12 @@ final class SplitJob {
   private @Nullable String findObstacle() {
     var map = host.map.get();
     var shard = map.shard(parent.group());
-    boolean pauses = split.phase() == Phase.DRAINING || split.phase() == Phase.FROZEN;
+    // After a forced recovery, which leaves one voter, the halves may have rows that the parent lost.
+var voters = parent.state().applied().configuration().voters();
+boolean pauses = split.phase() == Phase.DRAINING || split.phase() == Phase.FROZEN;
     if (shard == null
         || map.isClosing(shard.id())
-        || !shard.placement().equals(lower.placement())) {
+        || !shard.placement().equals(lower.placement()) || !voters.containsAll(lower.placement())) {
       return "its keyspace or its members have changed";
     } else if (parent.state().notices().alarms().stream()
         .anyMatch(alarm -> alarm.type() == Alarm.CORRUPT)) {

@@ -12,7 +12,8 @@ import java.util.TreeMap;
 /// The list of known bugs. The letters are R for consensus, S for storage, and M for revisions,
 /// watches and leases. E is for the embedded store, N for node snapshots, and P for page sizes and
 /// other sizes. A is for users and permissions, alarms, and questions to the leader. K is for the
-/// replicas of keyspaces, and T for transactions over several keyspaces.
+/// replicas of keyspaces, and T for transactions over several keyspaces. H is for the halves of
+/// split shards, and for leases over shards.
 final class KnownBugs {
   private KnownBugs() {}
 
@@ -27,7 +28,7 @@ final class KnownBugs {
     span(rows, "P", 1, 10);
     span(rows, "A", 1, 8);
     span(rows, "K", 1, 21);
-    span(rows, "T", 1, 25);
+    span(rows, "T", 1, 25); span(rows, "H", 1, 10);
     return rows;
   }
 
@@ -47,7 +48,7 @@ final class KnownBugs {
     while (digits < name.length() && Character.isDigit(name.charAt(digits))) {
       digits++;
     }
-    int order = "RSMENPAKT".indexOf(name.charAt(0));
+    int order = "RSMENPAKTH".indexOf(name.charAt(0));
     return "%d%03d%s"
         .formatted(order, Integer.parseInt(name.substring(1, digits)), name.substring(digits));
   }
