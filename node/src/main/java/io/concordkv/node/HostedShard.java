@@ -88,7 +88,7 @@ public final class HostedShard implements EtcdStore {
   }
 
   LocalReplica local() {
-    return new LocalReplica(context, leases, keyspace, parts.guard);
+    return new LocalReplica(context, leases, keyspace, parts.guard, parts.maintenance.quota());
   }
 
   /// The id of the shard and of its Raft group.

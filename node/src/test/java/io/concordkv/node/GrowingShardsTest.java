@@ -8,7 +8,6 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
-import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
@@ -31,94 +30,171 @@ import org.junit.jupiter.api.Test;
 
 /// Splits, leases and permissions of a sharded keyspace when members fail or lack room.
 final class GrowingShardsTest {
-private static final String NAME = "orders";
-private static final long FIRST = 2;
+  private static final String NAME = "orders";
+  private static final long FIRST = 2;
 
-private final List<String> log = new ArrayList<>();
-private TestNodes nodes = TestNodes.found(1, NodeConfig.DEFAULT);
+  private final List<String> log = new ArrayList<>();
+  private TestNodes nodes = TestNodes.found(1, NodeConfig.DEFAULT);
 
-private Node node() { return nodes.one("n0").node(); }
+  private Node node() {
+    return nodes.one("n0").node();
+  }
 
-private ShardMap map() { return node().defaultShard().stateMachine().shardMap(); }
+  private ShardMap map() {
+    return node().defaultShard().stateMachine().shardMap();
+  }
 
-private ShardRouter router() { var keyspace = Objects.requireNonNull(map().keyspace(NAME)); return new ShardRouter(keyspace, map().shardsOf(keyspace.id())); }
+  private ShardRouter router() {
+    var keyspace = Objects.requireNonNull(map().keyspace(NAME));
+    return new ShardRouter(keyspace, map().shardsOf(keyspace.id()));
+  }
 
-private HostedShard replica(long shard) { nodes.until("it opens", () -> node().hosted(shard) != null); return Objects.requireNonNull(node().hosted(shard)); }
+  private HostedShard replica(long shard) {
+    nodes.until("it opens", () -> node().hosted(shard) != null);
+    return Objects.requireNonNull(node().hosted(shard));
+  }
 
-private void create(int shards) {
-node().splits().observe(log::add);
-node().keyspaces().create(NAME, KeyspaceSettings.DEFAULT, Partitioning.hashed(HashInput.TAG, 0), shards, expected());
-nodes.simulation.runFor(Duration.ofSeconds(3)); }
+  private void create(int shards) {
+    node().splits().observe(log::add);
+    node()
+        .keyspaces()
+        .create(
+            NAME,
+            KeyspaceSettings.DEFAULT,
+            Partitioning.hashed(HashInput.TAG, 0),
+            shards,
+            expected());
+    nodes.simulation.runFor(Duration.ofSeconds(3));
+  }
 
-private static <T> Reply<T> expected() { return Reply.ofCluster(_ -> {}, why -> { throw why; }); }
+  private static <T> Reply<T> expected() {
+    return Reply.ofCluster(
+        _ -> {},
+        why -> {
+          throw why;
+        });
+  }
 
-private void put(String key, long lease) { var shard = replica(router().shard(Bytes.of(key)).id()); nodes.<Result>ask(reply -> shard.write(new Operation.Put(Bytes.of(key), Bytes.EMPTY, lease, false, false, false), reply)); }
+  private void put(String key, long lease) {
+    var shard = replica(router().shard(Bytes.of(key)).id());
+    nodes.<Result>ask(reply ->
+        shard.write(
+            new Operation.Put(Bytes.of(key), Bytes.EMPTY, lease, false, false, false), reply));
+  }
 
-private long keys() { return router().all().stream().mapToLong(shard -> replica(shard.id()).stateMachine().store().count(Span.prefix(Bytes.EMPTY))).sum(); }
+  private long keys() {
+    return router().all().stream()
+        .mapToLong(
+            shard -> replica(shard.id()).stateMachine().store().count(Span.prefix(Bytes.EMPTY)))
+        .sum();
+  }
 
-private void splitUntilFrozen() { var split = replica(FIRST).stateMachine().tables().split(); node().splits().begin(FIRST, expected()); nodes.until("it freezes", () -> !split.serves()); }
+  private void splitUntilFrozen() {
+    var split = replica(FIRST).stateMachine().tables().split();
+    node().splits().begin(FIRST, expected());
+    nodes.until("it freezes", () -> !split.serves());
+  }
 
-@Test void a_frozen_shard_serves_again_after_a_cancellation_and_its_next_split_outlasts_a_crash() {
-create(1);
-put("a", 0);
-splitUntilFrozen();
-node().splits().cancel(FIRST, expected());
-assertThatThrownBy(() -> put("b", 0)).hasMessage(ErrorCode.SHARD_IS_SPLIT.message());
-nodes.until("it serves", replica(FIRST).stateMachine().tables().split()::serves);
-put("c", 0);
-splitUntilFrozen();
-nodes.kill("n0");
-nodes.start("n0");
-nodes.until("it is replaced", () -> map().wasDropped(FIRST) && node().hosted(FIRST) == null);
-assertThat(keys()).isEqualTo(2); }
+  @Test
+  void a_frozen_shard_serves_again_after_a_cancellation_and_its_next_split_outlasts_a_crash() {
+    create(1);
+    put("a", 0);
+    splitUntilFrozen();
+    node().splits().cancel(FIRST, expected());
+    assertThatThrownBy(() -> put("b", 0)).hasMessage(ErrorCode.SHARD_IS_SPLIT.message());
+    nodes.until("it serves", replica(FIRST).stateMachine().tables().split()::serves);
+    put("c", 0);
+    splitUntilFrozen();
+    nodes.kill("n0");
+    nodes.start("n0");
+    nodes.until("it is replaced", () -> map().wasDropped(FIRST) && node().hosted(FIRST) == null);
+    assertThat(keys()).isEqualTo(2);
+  }
 
-@Test void the_keys_of_a_lease_outlast_a_split_while_it_is_renewed_and_then_expire() {
-create(2);
-long lease = ShardedLeaseIds.of(0);
-nodes.<Result>ask(reply -> replica(FIRST).grantLease(lease, 5, reply));
-IntStream.range(0, 20).forEach(i -> put("key" + i, lease));
-node().splits().begin(FIRST, expected());
-for (int i = 0; i < 10; i++) { nodes.simulation.runFor(Duration.ofSeconds(3)); assertThat(nodes.<Long>ask(reply -> replica(router().home(lease).id()).keepAlive(lease, reply))).isEqualTo(5); }
-nodes.simulation.runFor(Duration.ofMillis(4900));
-assertThat(router().all()).hasSize(3);
-assertThat(keys()).isEqualTo(20);
-nodes.simulation.runFor(Duration.ofSeconds(2));
-assertThat(keys()).isZero(); }
+  @Test
+  void the_keys_of_a_lease_outlast_a_split_while_it_is_renewed_and_then_expire() {
+    create(2);
+    long lease = ShardedLeaseIds.of(0);
+    nodes.<Result>ask(reply -> replica(FIRST).grantLease(lease, 5, reply));
+    IntStream.range(0, 20).forEach(i -> put("key" + i, lease));
+    node().splits().begin(FIRST, expected());
+    for (int i = 0; i < 10; i++) {
+      nodes.simulation.runFor(Duration.ofSeconds(3));
+      assertThat(
+              nodes.<Long>ask(reply -> replica(router().home(lease).id()).keepAlive(lease, reply)))
+          .isEqualTo(5);
+    }
+    nodes.simulation.runFor(Duration.ofMillis(4900));
+    assertThat(router().all()).hasSize(3);
+    assertThat(keys()).isEqualTo(20);
+    nodes.simulation.runFor(Duration.ofSeconds(2));
+    assertThat(keys()).isZero();
+  }
 
-@Test void a_split_without_the_memory_for_its_halves_is_cancelled() {
-nodes = TestNodes.found(1, NodeConfig.DEFAULT, 32 << 20);
-create(1);
-assertThatThrownBy(() -> IntStream.range(0, 10_000).forEach(i -> put(i + "k".repeat(8000), 0))).hasMessageContaining("space exceeded");
-long before = keys();
-node().splits().begin(FIRST, expected());
-nodes.until("it ends", () -> !log.isEmpty());
-assertThat(log.getFirst()).contains("lacks the memory");
-assertThat(keys()).isEqualTo(before);
-assertThat(replica(FIRST).stateMachine().notices().isFull()).isFalse(); }
+  @Test
+  void a_split_without_the_memory_for_its_halves_is_cancelled() {
+    nodes = TestNodes.found(1, NodeConfig.DEFAULT, 32 << 20);
+    create(1);
+    assertThatThrownBy(() -> IntStream.range(0, 10_000).forEach(i -> put(i + "k".repeat(8000), 0)))
+        .hasMessageContaining("no memory");
+    long before = keys();
+    node().splits().begin(FIRST, expected());
+    nodes.until("it ends", () -> !log.isEmpty());
+    assertThat(log.getFirst()).contains("no room for the halves");
+    assertThat(keys()).isEqualTo(before);
+    assertThat(replica(FIRST).stateMachine().notices().isFull()).isFalse();
+  }
 
-@Test void keys_with_one_tag_cause_no_automatic_split() {
-nodes = TestNodes.found(1, NodeConfig.builder().members(new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 1000)).build());
-create(1);
-IntStream.range(0, 30).forEach(i -> put("{ann}" + i, 0));
-nodes.until("it reports", () -> !log.isEmpty());
-assertThat(log.getFirst()).contains("nearly all keys"); }
+  @Test
+  void keys_with_one_tag_cause_no_automatic_split() {
+    nodes =
+        TestNodes.found(
+            1,
+            NodeConfig.builder()
+                .members(new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 1000))
+                .build());
+    create(1);
+    IntStream.range(0, 30).forEach(i -> put("{ann}" + i, 0));
+    nodes.until("it reports", () -> !log.isEmpty());
+    assertThat(log.getFirst()).contains("nearly all keys");
+  }
 
-@Test void a_member_that_misses_changes_of_users_admits_only_root_after_five_seconds() {
-nodes = TestNodes.found(3, NodeConfig.DEFAULT);
-var permission = new RolePermission(RolePermission.READ, Span.of(Bytes.of("k")));
-for (var change : List.of(new AuthChange.AddUser("ann", PasswordHash.NONE, true), new AuthChange.AddRole("r"), new AuthChange.GrantRole("ann", "r"), new AuthChange.GrantIn(NAME, new AuthChange.GrantPermission("r", permission)), new AuthChange.ResetRoot(PasswordHash.NONE))) { node().defaultShard().accounts().change(change, expected()); nodes.simulation.runFor(Duration.ofSeconds(1)); }
-var member = nodes.follower();
-assertThat(admits(member, "ann")).isTrue();
-nodes.deafen(nodes.name(member));
-assertThat(admits(member, "ann")).isTrue();
-nodes.simulation.runFor(Duration.ofSeconds(3));
-assertThat(admits(member, "ann")).isFalse();
-assertThat(admits(member, "root")).isTrue(); }
+  @Test
+  void a_member_that_misses_changes_of_users_admits_only_root_after_five_seconds() {
+    nodes = TestNodes.found(3, NodeConfig.DEFAULT);
+    var permission = new RolePermission(RolePermission.READ, Span.of(Bytes.of("k")));
+    for (var change :
+        List.of(
+            new AuthChange.AddUser("ann", PasswordHash.NONE, true),
+            new AuthChange.AddRole("r"),
+            new AuthChange.GrantRole("ann", "r"),
+            new AuthChange.GrantIn(NAME, new AuthChange.GrantPermission("r", permission)),
+            new AuthChange.ResetRoot(PasswordHash.NONE))) {
+      node().defaultShard().accounts().change(change, expected());
+      nodes.simulation.runFor(Duration.ofSeconds(1));
+    }
+    var member = nodes.follower();
+    assertThat(admits(member, "ann")).isTrue();
+    nodes.deafen(nodes.name(member));
+    assertThat(admits(member, "ann")).isTrue();
+    nodes.simulation.runFor(Duration.ofSeconds(3));
+    assertThat(admits(member, "ann")).isFalse();
+    assertThat(admits(member, "root")).isTrue();
+  }
 
-/// Takes one second.
-private boolean admits(TestNodes.One member, String user) {
-var admitted = new AtomicBoolean();
-member.node().defaultShard().access().requirePermissionIn(NAME, false, new AsUser<>(Reply.from(_ -> {}, _ -> {}), new CallerCredentials.Certificate(user)), () -> admitted.set(true));
-nodes.simulation.runFor(Duration.ofSeconds(1));
-return admitted.get(); }
+  /// Takes one second.
+  private boolean admits(TestNodes.One member, String user) {
+    var admitted = new AtomicBoolean();
+    member
+        .node()
+        .defaultShard()
+        .access()
+        .requirePermissionIn(
+            NAME,
+            false,
+            new AsUser<>(Reply.from(_ -> {}, _ -> {}), AsUser.certificate(user)),
+            () -> admitted.set(true));
+    nodes.simulation.runFor(Duration.ofSeconds(1));
+    return admitted.get();
+  }
 }

@@ -125,7 +125,7 @@ final class MethodSpecsIT {
     for (var path : List.of("keyspaces/list", "store/listtransactions")) {
       assertThat(post("wide", MethodSpec.OWN_PATHS + path, "{}")).contains("the whole cluster");
     }
-    assertThat(post("wide", "/v3/lease/leases", "{}")).contains("it has no leases");
+    assertThat(post("wide", "/v3/lock/lock", "{}")).contains("locks and elections need");
     assertThat(own("store/identify", "{}")).contains("Not Found");
   }
 

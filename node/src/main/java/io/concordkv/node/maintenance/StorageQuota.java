@@ -126,6 +126,13 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
     return shard.store().bytes() + shard.auth().bytes();
   }
 
+  /// The limit of this member that a second copy of the shard would exceed; null: none.
+  public @Nullable ConcordException copyRefusal() {
+    return limits == null
+        ? null
+        : limits.refusal(Math.max(1, usedBytes()), shard.store()::residentBytes);
+  }
+
   /// Refuses the changes that exceed `next`, too.
   public void obey(MemberLimits next) {
     limits = next;

@@ -127,7 +127,10 @@ final class StateSource implements SnapshotSource {
       case Pairs(_, var cursor) ->
           first
               ? new StatePart.Heading.Pairs().part()
-              : PairStream.next(cursor, partBytes, key -> bare && (StoredAuth.isUserOrRole(key) || key.equals(SplitTable.KEY)));
+              : PairStream.next(
+                  cursor,
+                  partBytes,
+                  key -> bare && (StoredAuth.isUserOrRole(key) || key.equals(SplitTable.KEY)));
       case Files(var files) -> {
         if (first) {
           description = files.description();

@@ -97,7 +97,8 @@ final class SplitJob {
   void step(boolean periodic) {
     if (busy
         || !isCurrent()
-        || parent.state().applied().last().term() != parent.writes().steps().leadership().term() || parent.replica().lacksState()
+        || parent.state().applied().last().term() != parent.writes().steps().leadership().term()
+        || parent.replica().lacksState()
         || parent.state().store().reloading()) {
       return;
     }
@@ -105,7 +106,7 @@ final class SplitJob {
     if (obstacle != null) {
       change(this::cancel, "is not split: " + obstacle);
     } else if (split.lowerHalf() < lower.id()) {
-      advance(Phase.COPYING);
+      begin();
     } else if (split.lowerHalf() == lower.id() && split.isRunning()) {
       proceed(periodic);
     }
@@ -114,12 +115,14 @@ final class SplitJob {
   private @Nullable String findObstacle() {
     var map = host.map.get();
     var shard = map.shard(parent.group());
-    // After a forced recovery, which leaves one voter, the halves may have rows that the parent lost.
-var voters = parent.state().applied().configuration().voters();
-boolean pauses = split.phase() == Phase.DRAINING || split.phase() == Phase.FROZEN;
+    // After a forced recovery, which leaves one voter, the halves may have rows that the parent
+    // lost.
+    var voters = parent.state().applied().configuration().voters();
+    boolean pauses = split.phase() == Phase.DRAINING || split.phase() == Phase.FROZEN;
     if (shard == null
         || map.isClosing(shard.id())
-        || !shard.placement().equals(lower.placement()) || !voters.containsAll(lower.placement())) {
+        || !shard.placement().equals(lower.placement())
+        || !voters.containsAll(lower.placement())) {
       return "its keyspace or its members have changed";
     } else if (parent.state().notices().alarms().stream()
         .anyMatch(alarm -> alarm.type() == Alarm.CORRUPT)) {
@@ -131,6 +134,16 @@ boolean pauses = split.phase() == Phase.DRAINING || split.phase() == Phase.FROZE
     return split.phase() == Phase.DRAINING
         ? "its transactions do not end: see `concord transaction list`"
         : "its halves do not answer";
+  }
+
+  /// A copy that cannot end would take the room of other writes meanwhile.
+  private void begin() {
+    var refusal = Objects.requireNonNull(host.replicas.apply(parent.group())).quota().copyRefusal();
+    if (refusal == null) {
+      advance(Phase.COPYING);
+    } else {
+      obstacle = "there is no room for the halves: " + refusal.getMessage();
+    }
   }
 
   private void proceed(boolean periodic) {

@@ -70,7 +70,14 @@ class EnvelopeCodecTest {
         new Command.Purge(new PurgeStep(1L << 40, 5, 6, PurgeStep.MAX_ROWS)),
         new Command.SetAlarm(true, new Alarm(-9, Alarm.CORRUPT)),
         new Command.SetAlarm(false, new Alarm(0, 9)),
-        new Command.SetDowngrade("3.6.0"), new EnableShardGrowth(), new SplitCommand.Advance(7, SplitCommand.Phase.FROZEN), new SplitCommand.Fill(3, List.of(new PartialCopy.Row(Bytes.of("k"), Bytes.of("v"), true)), PartialCopy.Position.START), new Command.Auth(new AuthChange.RevokeAllIn("orders")),
+        new Command.SetDowngrade("3.6.0"),
+        new EnableShardGrowth(),
+        new SplitCommand.Advance(7, SplitCommand.Phase.FROZEN),
+        new SplitCommand.Fill(
+            3,
+            List.of(new PartialCopy.Row(Bytes.of("k"), Bytes.of("v"), true)),
+            PartialCopy.Position.START),
+        new Command.Auth(new AuthChange.RevokeAllIn("orders")),
         new Command.UpdateShardMap(
             ShardMap.EMPTY.create("a", KeyspaceSettings.DEFAULT, List.of(7L))),
         new Command.CheckpointLeases(

@@ -135,11 +135,10 @@ final class PartPlanTest {
   }
 
   @Test
-  void a_sharded_keyspace_has_no_leases() {
+  void a_put_with_a_lease_needs_only_the_shard_of_its_key() {
     var put = new Operation.Put(Bytes.of("k"), Bytes.EMPTY, 7, false, false, false);
     assertThat(plan(part(plain, List.of(), List.of(), put)).parts()).hasSize(1);
-    assertThatThrownBy(() -> plan(part(sharded, List.of(), List.of(), put)))
-        .hasMessageContaining("it has no leases");
+    assertThat(plan(part(sharded, List.of(), List.of(), put)).parts()).hasSize(1);
   }
 
   @Test

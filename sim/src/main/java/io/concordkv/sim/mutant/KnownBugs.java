@@ -28,7 +28,8 @@ final class KnownBugs {
     span(rows, "P", 1, 10);
     span(rows, "A", 1, 8);
     span(rows, "K", 1, 21);
-    span(rows, "T", 1, 25); span(rows, "H", 1, 10);
+    span(rows, "T", 1, 25);
+    span(rows, "H", 1, 10);
     return rows;
   }
 

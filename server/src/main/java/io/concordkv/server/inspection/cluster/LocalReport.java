@@ -117,7 +117,10 @@ public final class LocalReport {
           .setWatchers(report.getWatchers() + state.watches().watchers())
           .setLaggingWatchers(report.getLaggingWatchers() + state.watches().laggingWatchers());
       // The parent of a split stays for a moment after its end, and the halves come before it.
-var known = node.defaultShard().stateMachine().shardMap().shard(shard.id()); if (known != null && !known.reserved()) { part.addShards(describe(shard)); }
+      var known = node.defaultShard().stateMachine().shardMap().shard(shard.id());
+      if (known != null && !known.reserved()) {
+        part.addShards(describe(shard));
+      }
     }
     return part.addMembers(MemberDescription.newBuilder().setId(node.id()).setReport(report))
         .build();

@@ -177,7 +177,9 @@ public final class LoadRecorder {
       var keyspace =
           shard.id() == Node.GROUP
               ? KeyspaceDescriptor.DEFAULT
-              : described == null || described.reserved() ? null : map.keyspace(described.keyspace());
+              : described == null || described.reserved()
+                  ? null
+                  : map.keyspace(described.keyspace());
       if (keyspace != null) {
         var facts = ShardFacts.of(shard, keyspace.name(), keyspace.isSharded());
         view.shards().put(shard.id(), facts);
