@@ -52,6 +52,8 @@
     <netty.version>4.2.17.Final</netty.version>
     <lz4.version>1.13.0</lz4.version>
     <aircompressor.version>3.6</aircompressor.version>
+    <fastcsv.version>4.4.0</fastcsv.version>
+    <re2j.version>1.8</re2j.version>
     <picocli.version>4.7.7</picocli.version>
     <jline.version>4.5.0</jline.version>
     <jackson.version>3.2.4</jackson.version>
@@ -110,6 +112,8 @@
       <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId><version>${protobuf.version}</version></dependency>
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4.version}</version></dependency>
       <dependency><groupId>io.airlift</groupId><artifactId>aircompressor-v3</artifactId><version>${aircompressor.version}</version></dependency>
+      <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId><version>${fastcsv.version}</version></dependency>
+      <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>${re2j.version}</version></dependency>
       <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><version>${picocli.version}</version></dependency>
       <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId><version>${jline.version}</version></dependency>
       <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-core</artifactId><version>${jackson.version}</version></dependency>

@@ -31,6 +31,7 @@
     <dependency><groupId>io.concordkv</groupId><artifactId>raft</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>base</artifactId></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId></dependency>
+    <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>

@@ -28,6 +28,8 @@
       <scope>runtime</scope>
     </dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId></dependency>
+    <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId></dependency>
+    <dependency><groupId>io.airlift</groupId><artifactId>aircompressor-v3</artifactId></dependency>
     <dependency><groupId>at.favre.lib</groupId><artifactId>bcrypt</artifactId></dependency>
     <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId></dependency>
     <dependency><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId></dependency>

@@ -240,6 +240,9 @@ public enum ErrorCode {
   TRANSACTION_RANGE_TOO_LARGE(
       Kind.INVALID_ARGUMENT,
       "concordkv: the ranges of a transaction may have 10,000 keys in each keyspace: divide them"),
+  BAD_SERIES(Kind.INVALID_ARGUMENT, "concordkv: invalid call for time series"),
+  FOREIGN_SERIES_KEY(
+      Kind.FAILED_PRECONDITION, "concordkv: a key of a time series was not written by an append"),
   READ_WITHOUT_SHARDS(
       Kind.INVALID_ARGUMENT,
       "concordkv: the version of a range over several shards needs the field `shards` of the read:"

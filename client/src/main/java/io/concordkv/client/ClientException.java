@@ -72,6 +72,11 @@ public abstract sealed class ClientException extends RuntimeException {
       return code == Status.Code.NOT_FOUND;
     }
 
+    /// Whether the request itself is wrong.
+    public boolean isInvalidArgument() {
+      return code == Status.Code.INVALID_ARGUMENT;
+    }
+
     /// Whether the server does not offer the call.
     public boolean isUnsupported() {
       return code == Status.Code.UNIMPLEMENTED;

@@ -5,11 +5,13 @@ import io.concordkv.client.inspection.JournalClient;
 import io.concordkv.client.kv.IsolationLevel;
 import io.concordkv.client.kv.OptimisticTransaction;
 import io.concordkv.client.kv.TransactionLoop;
+import io.concordkv.client.series.SeriesClient;
 import io.concordkv.client.transaction.ClientTransaction;
 import io.concordkv.client.transaction.StoreTransactions;
 import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.client.transaction.TransactionPriority;
 import io.concordkv.proto.v1.JournalsGrpc;
+import io.grpc.MethodDescriptor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -82,6 +84,16 @@ public final class ConcordClient implements AutoCloseable {
   /// Creates and drops keyspaces. Use it with a client of the default keyspace.
   public KeyspaceClient keyspaces() {
     return keyspaces;
+  }
+
+  /// The time series of this client's keyspace.
+  public SeriesClient series() {
+    return new SeriesClient(this::call);
+  }
+
+  private <Q, A> A call(MethodDescriptor<Q, A> method, Q request, boolean repeatable) {
+    return CallRouter.await(
+        repeatable ? calls.read(method, request) : calls.write(method, request));
   }
 
   /// Reads and atomic commits over several keyspaces.

@@ -25,6 +25,8 @@ import io.concordkv.server.memory.LimitTrailer;
 import io.concordkv.server.metrics.CallCounts;
 import io.concordkv.server.metrics.MetricsPage;
 import io.concordkv.server.rpc.EtcdServices;
+import io.concordkv.server.series.SeriesService;
+import io.concordkv.server.series.SeriesUpkeep;
 import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.ChannelOption;
@@ -56,6 +58,7 @@ public final class ConcordServer implements AutoCloseable {
   private final HttpPorts httpPorts;
   private final Future<?> ticks;
   private final LoadRecorder load;
+  private final SeriesUpkeep series;
 
   private ConcordServer(
       ServerConfig config,
@@ -65,6 +68,7 @@ public final class ConcordServer implements AutoCloseable {
       GrpcPorts ports,
       HttpPorts httpPorts,
       Future<?> ticks,
+      SeriesUpkeep series,
       LoadRecorder load) {
     this.load = load;
     this.config = config;
@@ -74,6 +78,7 @@ public final class ConcordServer implements AutoCloseable {
     this.ports = ports;
     this.httpPorts = httpPorts;
     this.ticks = ticks;
+    this.series = series;
   }
 
   /// Binds all ports and starts to serve. Throws [UncheckedIOException] if a port cannot be bound.
@@ -90,6 +95,7 @@ public final class ConcordServer implements AutoCloseable {
     var keyspaces = new HostedKeyspaces(node);
     var methods = new KeyspaceMethods();
     var clients = new OpenClients();
+    var series = new SeriesUpkeep(node);
     var others = new MemberConnections(node, config, loop);
     var rules = config.httpRules();
     var calls = new CallCounts(rules.extensiveMetrics(), RequestProxy::isPassed);
@@ -106,6 +112,8 @@ public final class ConcordServer implements AutoCloseable {
             hotspots,
             audit,
             InspectionAssembly.of(node, config, keyspaces, others, load, hotspots, clients, audit),
+            new SeriesService(
+                node, keyspaces, methods, series, config.limits(), config.keyspaces().closeNew()),
             clients);
     services.closeNewKeyspaces(config.keyspaces().closeNew());
     var gateway =
@@ -132,6 +140,7 @@ public final class ConcordServer implements AutoCloseable {
     var assembly =
         new HandlerAssembly(node, keyspaces, services, config, calls, methods, paths, others, loop);
     page.register(calls, keyspaces, assembly.proxy());
+    page.register(paths.remoteStorage());
     var routes = assembly.routes();
     methods.searchWith(routes);
     try {
@@ -165,7 +174,9 @@ public final class ConcordServer implements AutoCloseable {
                   TimeUnit.NANOSECONDS);
       LOG.info("listening addresses={} http={}", ports.addresses(), httpPorts.addresses());
       load.start();
-      return new ConcordServer(config, services, routes, others, ports, httpPorts, ticks, load);
+      series.start();
+      return new ConcordServer(
+          config, services, routes, others, ports, httpPorts, ticks, series, load);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -246,6 +257,7 @@ public final class ConcordServer implements AutoCloseable {
   public void drain() {
     LOG.info("stopping addresses={}", ports.addresses());
     ports.shutdown();
+    series.close();
     services.stop();
     routes.stop();
     await();

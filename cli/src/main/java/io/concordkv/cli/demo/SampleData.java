@@ -46,6 +46,7 @@ public final class SampleData {
       var now = Instant.now();
       SampleValues.SERVICES.forEach(each -> client.kv().txn(KubernetesObjects.of(each, now)));
       access(client);
+      SampleSeries.write(client, options);
       var stock = new KvBatch();
       var sold = new KvBatch();
       for (int i = 0; i < SampleValues.PRODUCTS; i++) {

@@ -53,6 +53,11 @@ public final class SampleLoad {
     load.deployments(load.client(0, "default"));
     load.visitors(load.client(1, SampleData.SESSIONS));
     load.orders(load.client(2, SampleData.ORDERS));
+    var series = load.client(0, SampleSeries.KEYSPACE).series();
+    repeat(_ -> {
+      Thread.sleep(Duration.ofSeconds(15));
+      series.append(SampleSeries.points(Duration.ZERO));
+    });
   }
 
   /// A client that prefers one member, so that each member has connections.

@@ -40,6 +40,15 @@ public final class ResultOutput {
     return terminal ? text(ShownText.ofLines(bytes)) : bytes(bytes);
   }
 
+  /// Writes a line with text of users, as [#foreign] does.
+  public ResultOutput foreignLine(String text) {
+    return line(terminal ? ShownText.of(text) : text);
+  }
+
+  public boolean isTerminal() {
+    return terminal;
+  }
+
   public ResultOutput text(String text) {
     return bytes(text.getBytes(StandardCharsets.UTF_8));
   }

@@ -24,11 +24,14 @@ import io.concordkv.cli.maintenance.SnapshotCommand;
 import io.concordkv.cli.migrate.MigrationCommand;
 import io.concordkv.cli.mirror.MakeMirrorCommand;
 import io.concordkv.cli.plugin.PluginCommand;
+import io.concordkv.cli.series.SeriesCommand;
 import io.concordkv.cli.tool.CompletionCommand;
 import io.concordkv.cli.tool.OptionsCommand;
 import io.concordkv.cli.tool.VersionCommand;
 import io.concordkv.cli.top.TopCommand;
 import io.concordkv.cli.transaction.TransactionCommand;
+import io.concordkv.cli.transfer.ExportCommand;
+import io.concordkv.cli.transfer.ImportCommand;
 import picocli.CommandLine;
 
 /// The commands that are available both inside and outside of the shell.
@@ -58,6 +61,9 @@ public final class SharedCommands {
                 new LockCommand(),
                 new ElectCommand(),
                 new MakeMirrorCommand(),
+                new SeriesCommand(),
+                new ImportCommand(),
+                new ExportCommand(),
                 new CheckCommand(),
                 new PluginCommand(),
                 new TopCommand(),

@@ -2,6 +2,7 @@ package io.concordkv.node.access;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Span;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.api.Reply;
@@ -119,6 +120,19 @@ public final class AccessControl {
   /// requests that no replica checks again.
   public void requireLatestRoot(Reply<?> reply, Runnable next) {
     whetherEnforced(reply, _ -> requireRoot(reply, next));
+  }
+
+  /// As [#requireLatestRoot], for the permission to write all keys of `span`.
+  public void requireWrite(Span span, Reply<?> reply, Runnable next) {
+    whetherEnforced(
+        reply,
+        enforced -> {
+          if (enforced) {
+            check(reply, () -> auth.writeRefusal(reply.caller().principal(), span), next);
+          } else {
+            next.run();
+          }
+        });
   }
 
   /// Runs `next` as soon as this member knows the session of the caller, if there is one. Later

@@ -5,6 +5,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthChange;
+import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.cluster.KeyspaceSettings;
@@ -73,6 +74,29 @@ public final class KeyspaceChanges {
     create(
         settings,
         map -> map.create(name, settings, partitioning, founders(map, settings.replicas(), shards)),
+        reply);
+  }
+
+  /// Creates a keyspace together with its first declaration.
+  ///
+  /// @param shards 0: an etcd keyspace; otherwise the tags of the keys select the shards
+  public void createDeclared(
+      String name,
+      KeyspaceSettings settings,
+      int shards,
+      Declaration declaration,
+      Reply<ShardMap> reply) {
+    var byTag = Partitioning.hashed(KeyspaceDescriptor.HashInput.TAG, 0);
+    create(
+        settings,
+        map -> {
+          var nodes = founders(map, settings.replicas(), Math.max(1, shards));
+          var creation =
+              shards == 0
+                  ? map.create(name, settings, nodes.getFirst())
+                  : map.create(name, settings, byTag, nodes);
+          return map.declarations().putInNew(creation, name, declaration::in);
+        },
         reply);
   }
 

@@ -105,6 +105,16 @@ public final class JsonGateway {
     return new JsonGateway(this, methods.map(guard));
   }
 
+  /// The methods of its keyspace, with all checks.
+  public LocalMethods methods() {
+    return methods;
+  }
+
+  /// The memory for the requests to its keyspace.
+  public MemoryAccount memory() {
+    return memory;
+  }
+
   /// Counts further calls with `counts`.
   public void countWith(ServerStreamTracer.Factory counts) {
     this.counts = counts;

@@ -2,6 +2,8 @@ package io.concordkv.server.http;
 
 import io.concordkv.server.gateway.GatewayRequest;
 import io.concordkv.server.gateway.JsonGateway;
+import io.concordkv.server.prometheus.BasicLogins;
+import io.concordkv.server.prometheus.RemoteStorage;
 import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.ServerMethodDefinition;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -37,9 +39,18 @@ public final class HttpFront {
   private final BrowserRules rules;
   private final @Nullable JsonGateway gateway;
   private final Paths paths;
+  private final RemoteStorage remote;
+  private final BasicLogins logins;
 
   /// @param gateway null: only `paths` are served
-  HttpFront(BrowserRules rules, @Nullable JsonGateway gateway, Paths paths) {
+  HttpFront(
+      BrowserRules rules,
+      @Nullable JsonGateway gateway,
+      Paths paths,
+      RemoteStorage remote,
+      BasicLogins logins) {
+    this.remote = remote;
+    this.logins = logins;
     this.rules = rules;
     this.gateway = gateway;
     this.paths = paths;
@@ -47,7 +58,9 @@ public final class HttpFront {
 
   /// Returns a front whose gateway adds a check to each method.
   public HttpFront guarded(UnaryOperator<ServerMethodDefinition<?, ?>> guard) {
-    return gateway == null ? this : new HttpFront(rules, gateway.guarded(guard), paths);
+    return gateway == null
+        ? this
+        : new HttpFront(rules, gateway.guarded(guard), paths, remote, logins);
   }
 
   /// Whether the path and the query of `uri` can be decoded.
@@ -57,7 +70,10 @@ public final class HttpFront {
 
   /// Whether the body of a request to `uri` is needed.
   boolean readsBody(String uri) {
-    return gateway != null && (uri.startsWith(GATEWAY) || uri.startsWith(OLD_GATEWAY));
+    return gateway != null
+        && (uri.startsWith(GATEWAY)
+            || uri.startsWith(OLD_GATEWAY)
+            || uri.startsWith(RemoteStorage.PATHS));
   }
 
   /// Limit of the body of one request.
@@ -79,6 +95,7 @@ public final class HttpFront {
     }
     boolean ofEtcd =
         !JsonGateway.isOwn(path)
+            && !RemoteStorage.has(path)
             && !path.startsWith(ConsoleFiles.PATH)
             && request.parameter("keyspace").isEmpty();
     var origin = rules.allowedOrigin(request.headers().get(HttpHeaderNames.ORIGIN, ""), ofEtcd);
@@ -103,7 +120,7 @@ public final class HttpFront {
               .matcher(clean)
               .replaceAll(each -> "%%%02X".formatted((int) each.group().charAt(0)));
       exchange.answer(redirect(method, query < 0 ? location : location + uri.substring(query)));
-    } else if (gateway == null || !path.startsWith(GATEWAY)) {
+    } else if (gateway == null || !(path.startsWith(GATEWAY) || RemoteStorage.has(path))) {
       paths.answer(request, exchange::answer);
     } else {
       var refusal =
@@ -116,16 +133,16 @@ public final class HttpFront {
     }
   }
 
-  private static void call(HttpExchange exchange, JsonGateway gateway, String path) {
+  private void call(HttpExchange exchange, JsonGateway gateway, String path) {
     var request = exchange.request();
     var method = request.method().name();
-    if (WebSocketCall.isRequested(request.headers())) {
+    var call = new GatewayRequest(method, path, request.headers().entries(), exchange.connection());
+    if (RemoteStorage.has(path)) {
+      remote.serve(gateway, logins, call, request.body().sharedArray(), exchange);
+    } else if (WebSocketCall.isRequested(request.headers())) {
       exchange.upgrade(gateway, path);
     } else {
-      gateway.serve(
-          new GatewayRequest(method, path, request.headers().entries(), exchange.connection()),
-          request.body().sharedArray(),
-          exchange);
+      gateway.serve(call, request.body().sharedArray(), exchange);
     }
   }
 

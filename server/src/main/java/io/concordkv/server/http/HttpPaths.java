@@ -12,6 +12,8 @@ import io.concordkv.server.arrival.ArrivalMemory;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.health.SharedRuns;
 import io.concordkv.server.metrics.MetricsPage;
+import io.concordkv.server.prometheus.BasicLogins;
+import io.concordkv.server.prometheus.RemoteStorage;
 import io.concordkv.server.wire.ApiLevel;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,6 +52,7 @@ public final class HttpPaths {
 
   private final BrowserRules rules;
   private final HttpFront front;
+  private final RemoteStorage remote = new RemoteStorage();
   private final MemoryBudget memory;
   private final String owner;
   private final ArrivalMemory arrivals;
@@ -83,7 +86,7 @@ public final class HttpPaths {
       routes.add(new Route(ConsoleFiles.PATH, new ConsoleFiles()::answer));
       add("/console", (method, _) -> HttpFront.redirect(method, ConsoleFiles.PATH));
     }
-    this.front = new HttpFront(rules, gateway, ofKeyspace(checks));
+    this.front = front(gateway, ofKeyspace(checks));
   }
 
   /// Adds a route whose answer follows at once from the method and the path.
@@ -101,7 +104,12 @@ public final class HttpPaths {
 
   /// The front of another keyspace.
   public HttpFront front(@Nullable JsonGateway gateway, HttpFront.Paths paths) {
-    return new HttpFront(rules, gateway, paths);
+    return new HttpFront(rules, gateway, paths, remote, new BasicLogins());
+  }
+
+  /// Serves the paths of Prometheus in all keyspaces.
+  public RemoteStorage remoteStorage() {
+    return remote;
   }
 
   /// The memory of requests that have not arrived completely.

@@ -17,6 +17,7 @@ import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.MembersGrpc;
 import io.concordkv.proto.v1.PlacementGrpc;
+import io.concordkv.proto.v1.SeriesGrpc;
 import io.concordkv.proto.v1.SnapshotsGrpc;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v3electionpb.ElectionGrpc;
@@ -51,6 +52,7 @@ import io.concordkv.server.keyspace.MemberHeader;
 import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.series.SeriesService;
 import io.concordkv.server.sharded.ShardAccess;
 import io.concordkv.server.sharded.ShardedCalls;
 import io.concordkv.server.sharded.ShardedRoles;
@@ -85,6 +87,7 @@ public final class EtcdServices implements KeyspaceStreams {
   private final StoreGateway gateway;
   private final Node node;
   private final InspectionCalls inspection;
+  private final SeriesService series;
   private final List<ServerServiceDefinition> definitions;
   private volatile boolean closeNew;
 
@@ -107,6 +110,7 @@ public final class EtcdServices implements KeyspaceStreams {
       CallObserver observer,
       @Nullable AuditLog audit,
       InspectionCalls inspection,
+      SeriesService series,
       OpenClients clients) {
     this(
         node,
@@ -116,6 +120,7 @@ public final class EtcdServices implements KeyspaceStreams {
         auth,
         audit,
         inspection,
+        series,
         ProcessLimits.of(node.memory(), auth, slowCalls, observer, clients),
         services -> services.wholeCluster(node, keyspaces),
         UnaryOperator.identity(),
@@ -134,6 +139,7 @@ public final class EtcdServices implements KeyspaceStreams {
       AuthOptions auth,
       @Nullable AuditLog audit,
       InspectionCalls inspection,
+      SeriesService series,
       ProcessLimits process,
       Function<EtcdServices, List<ServerServiceDefinition>> others,
       UnaryOperator<List<ServerServiceDefinition>> complete,
@@ -145,6 +151,7 @@ public final class EtcdServices implements KeyspaceStreams {
     this.auth = auth;
     this.audit = audit;
     this.inspection = inspection;
+    this.series = series;
     this.process = process;
     var name = keyspace.isEmpty() ? KeyspaceSelector.DEFAULT : keyspace;
     memory = memoryOf(name);
@@ -177,6 +184,7 @@ public final class EtcdServices implements KeyspaceStreams {
     var waits = new WaitingCalls(new LocalMethods(data), streams, memory.watches());
     var etcd =
         List.of(
+            series.bind(service(SeriesGrpc.SERVICE_NAME), memory, store),
             new LockService(waits).bind(service(LockGrpc.SERVICE_NAME)),
             new ElectionService(waits).bind(service(ElectionGrpc.SERVICE_NAME)),
             new AuthService(store.accounts(), logins).bind(service(AuthGrpc.SERVICE_NAME)),
@@ -273,6 +281,7 @@ public final class EtcdServices implements KeyspaceStreams {
         new StoreService(
             gateway, node.defaultShard().access(), limits, streams, memoryOf(name), name),
         inspection,
+        series,
         name,
         memoryOf(name),
         process,
@@ -316,6 +325,7 @@ public final class EtcdServices implements KeyspaceStreams {
         auth.ofKeyspace(gateway.keyspaces().tokensOf(name, store)),
         audit,
         inspection,
+        series,
         process,
         services ->
             List.of(

@@ -9,6 +9,7 @@ import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
 import io.concordkv.proto.v1.InspectionGrpc;
+import io.concordkv.proto.v1.SeriesGrpc;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.server.call.LeaderRule;
 import io.concordkv.server.call.MemberTypeRule;
@@ -21,6 +22,7 @@ import io.concordkv.server.inspection.InspectedKeyspace;
 import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.series.SeriesService;
 import io.concordkv.server.sharded.ShardedCalls;
 import io.concordkv.server.sharded.ShardedKvService;
 import io.concordkv.server.sharded.ShardedLeaseService;
@@ -61,6 +63,7 @@ public final class ShardedServices implements KeyspaceStreams {
       KeyspaceClusterService members,
       StoreService store,
       InspectionCalls inspection,
+      SeriesService series,
       String name,
       KeyspaceMemory memory,
       ProcessLimits process,
@@ -73,6 +76,7 @@ public final class ShardedServices implements KeyspaceStreams {
     var own =
         List.of(
             keys.bind(service(KVGrpc.SERVICE_NAME)),
+            series.bind(service(SeriesGrpc.SERVICE_NAME), memory, null),
             service(WatchGrpc.SERVICE_NAME).stream(
                     EtcdMethods.WATCH,
                     (call, headers) ->

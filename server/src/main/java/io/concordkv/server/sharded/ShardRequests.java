@@ -133,6 +133,15 @@ public final class ShardRequests {
     return start(ShardName.of(keyspace, shard), method, null, null);
   }
 
+  /// Sends a request to the whole keyspace, which finds its shards, and waits for the answer.
+  public <A> A callKeyspace(
+      MethodDescriptor<?, A> method, MessageLite request, AssembledAnswer.Part part)
+      throws StatusException {
+    try (var answer = start(keyspace, method, request, part)) {
+      return answer.next();
+    }
+  }
+
   /// Fails if the client may no longer use the keyspace.
   void checkAccess() throws StatusException {
     var request = IdentifyRequest.getDefaultInstance();

@@ -1,0 +1,87 @@
+package io.concordkv.cli.rows;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.cfg.JsonNodeFeature;
+import tools.jackson.databind.json.JsonMapper;
+
+/// The fields of a row, by names as users type them.
+public final class RowFields {
+  /// Keeps all digits of numbers, and refuses objects that would lose a field.
+  public static final JsonMapper JSON =
+      JsonMapper.builder()
+          .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+          .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+          .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+          .build();
+
+  private RowFields() {}
+
+  /// Finds a field by its name, or by a path such as `address.city`. Null: it is missing or null.
+  public static @Nullable JsonNode find(JsonNode row, String path) {
+    var found = row.get(path);
+    if (found == null) {
+      found =
+          row.properties().stream()
+              .filter(each -> same(each.getKey(), path))
+              .map(Map.Entry::getValue)
+              .findFirst()
+              .orElse(null);
+    }
+    int dot = path.indexOf('.');
+    if (found == null && dot > 0) {
+      var inner = find(row, path.substring(0, dot));
+      return inner == null ? null : find(inner, path.substring(dot + 1));
+    }
+    return found == null || found.isNull() ? null : found;
+  }
+
+  /// As [#find], as text.
+  ///
+  /// @throws RefusedRow if the field is missing
+  public static String require(JsonNode row, String path) {
+    var found = find(row, path);
+    if (found == null) {
+      throw new RefusedRow("the row has no " + path);
+    }
+    return text(found);
+  }
+
+  /// A string without its quotes, and other values as JSON.
+  public static String text(JsonNode value) {
+    return value.isString() ? value.stringValue() : value.toString();
+  }
+
+  /// Whether two names differ only in their letter case, and in the signs between words.
+  public static boolean same(String one, String other) {
+    return spaced(one).equalsIgnoreCase(spaced(other));
+  }
+
+  private static String spaced(String name) {
+    return trimmed(name).replace('_', ' ').replace('-', ' ');
+  }
+
+  /// Removes spaces and invisible characters at both ends.
+  static String trimmed(String text) {
+    int from = 0;
+    int to = text.length();
+    while (from < to && isBlank(text.charAt(from))) {
+      from++;
+    }
+    while (from < to && isBlank(text.charAt(to - 1))) {
+      to--;
+    }
+    return text.substring(from, to);
+  }
+
+  private static boolean isBlank(char sign) {
+    return Character.isWhitespace(sign)
+        || Character.isSpaceChar(sign)
+        || sign == 0xfeff
+        || sign == 0x200b
+        || sign == 0x1a;
+  }
+}

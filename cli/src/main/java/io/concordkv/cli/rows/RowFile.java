@@ -1,0 +1,201 @@
+package io.concordkv.cli.rows;
+
+import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.print.ProgressBar;
+import io.concordkv.cli.print.ShownText;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.nio.charset.Charset;
+import java.nio.charset.CodingErrorAction;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import tools.jackson.databind.JsonNode;
+
+/// A file with rows, and the report about them: progress and refused rows go to standard error.
+public final class RowFile implements AutoCloseable {
+  private static final int MAX_LINE_CHARACTERS = 16 << 20;
+  private static final int START_CHARACTERS = 4096;
+
+  /// Stands for bytes that the encoding lacks. No decoder returns a surrogate without its partner.
+  private static final char UNDECODED = 0xdc00;
+
+  private static final Pattern DOCUMENT = Pattern.compile("\\[\\s*[{\\]]|\\{\\h*\\R");
+
+  private final RowOptions options;
+  private final PrintStream err;
+  private final Path path;
+  private final boolean copied;
+  private Charset charset;
+  private long refused;
+  private long rows;
+
+  /// @param name `-`: standard input. It and other pipes are copied to a temporary file
+  public RowFile(String name, RowOptions options, CommandSession session) throws IOException {
+    this.options = options;
+    err = session.err();
+    charset = options.encoding;
+    var given = Path.of(name);
+    boolean standard = name.equals("-") && !session.isShell();
+    if (!standard && (Files.isDirectory(given) || !Files.isReadable(given))) {
+      throw new CommandFailure(
+          ExitCode.IO,
+          "cannot read "
+              + name
+              + (Files.exists(given)
+                  ? ": it is a directory, or this user may not read it"
+                  : ": there is no such file"));
+    }
+    copied = standard || !Files.isRegularFile(given);
+    path = copied ? Files.createTempFile("concord-import", "") : given;
+    if (copied) {
+      path.toFile().deleteOnExit();
+      try (var in = standard ? session.in() : Files.newInputStream(given);
+          var out = Files.newOutputStream(path)) {
+        in.transferTo(out);
+      }
+    }
+  }
+
+  /// Passes each row with the number of its first line to `receiver`, which may throw [RefusedRow].
+  ///
+  /// @param needed the columns that a CSV file must have
+  /// @param exact the columns that are text in any case
+  public void read(List<String> needed, List<String> exact, BiConsumer<Long, JsonNode> receiver)
+      throws IOException {
+    detectEncoding();
+    var first = new StringBuilder();
+    long lines = checkText(first);
+    var start = RowFields.trimmed(first.toString());
+    var progress = new ProgressBar(err, "lines");
+    BiConsumer<Long, Supplier<JsonNode>> reporting =
+        (line, row) -> {
+          rows++;
+          progress.show(Math.min(line, lines), lines);
+          try {
+            receiver.accept(line, row.get());
+          } catch (RefusedRow e) {
+            refuse(line, String.valueOf(e.getMessage()));
+          }
+        };
+    boolean document = DOCUMENT.matcher(start).lookingAt();
+    try {
+      if (options.format == RowOptions.Format.CSV
+          || (options.format == null && !document && !start.isEmpty() && !start.startsWith("{"))) {
+        var rows = new CsvRows(this, options, needed, exact);
+        err.println("Columns: " + ShownText.of(rows.describe()));
+        rows.read(reporting);
+      } else if (document) {
+        JsonRows.readDocument(this, (_, _) -> {});
+        JsonRows.readDocument(this, reporting);
+      } else {
+        JsonRows.readLines(this, reporting);
+      }
+    } finally {
+      progress.end();
+    }
+  }
+
+  private void detectEncoding() throws IOException {
+    try (var in = Files.newInputStream(path)) {
+      var start = HexFormat.of().formatHex(in.readNBytes(4));
+      if (start.matches("504b0304|d0cf11e0|1f8b.*")) {
+        throw invalid("the file is a workbook or an archive: save it as CSV, or unpack it");
+      } else if (start.matches("fffe.*|..00..00")) {
+        charset = StandardCharsets.UTF_16LE;
+      } else if (start.matches("feff.*|00..00..")) {
+        charset = StandardCharsets.UTF_16BE;
+      } else if (start.startsWith("efbbbf")) {
+        charset = StandardCharsets.UTF_8;
+      }
+    }
+  }
+
+  /// Returns the number of lines, and adds the first characters to `start`.
+  private long checkText(StringBuilder start) throws IOException {
+    long line = 1;
+    int length = 0;
+    char previous = 0;
+    var buffer = new char[START_CHARACTERS];
+    try (var reader = open()) {
+      for (int count = reader.read(buffer); count >= 0; count = reader.read(buffer)) {
+        if (start.isEmpty()) {
+          start.append(buffer, 0, count);
+        }
+        for (int i = 0; i < count; previous = buffer[i++]) {
+          if (buffer[i] == '\r' || (buffer[i] == '\n' && previous != '\r')) {
+            line++;
+            length = 0;
+          } else if (buffer[i] == UNDECODED && !Character.isHighSurrogate(previous)) {
+            throw invalid(
+                "line "
+                    + line
+                    + " is not "
+                    + charset
+                    + ": name the encoding of the file, such as --encoding=windows-1252");
+          } else if (++length > MAX_LINE_CHARACTERS) {
+            throw invalid(
+                "line "
+                    + line
+                    + " has more than 16 million characters: write each row in a line of its own");
+          }
+        }
+      }
+    }
+    return Math.max(1, length > 1 ? line : line - 1);
+  }
+
+  /// Returns the text without its byte order mark.
+  BufferedReader open() throws IOException {
+    var decoder =
+        charset
+            .newDecoder()
+            .onMalformedInput(CodingErrorAction.REPLACE)
+            .onUnmappableCharacter(CodingErrorAction.REPLACE)
+            .replaceWith(String.valueOf(UNDECODED));
+    var reader = new BufferedReader(new InputStreamReader(Files.newInputStream(path), decoder));
+    reader.mark(1);
+    if (reader.read() != 0xfeff) {
+      reader.reset();
+    }
+    return reader;
+  }
+
+  /// The number of rows so far, with the present one and the refused ones.
+  public long rows() {
+    return rows;
+  }
+
+  /// Reports a row that is left out.
+  public void refuse(long line, String reason) {
+    refused++;
+    err.println("line " + line + ": " + ShownText.of(reason));
+  }
+
+  /// Ends the command with an error if a row was left out.
+  public void failIfRefused() {
+    if (refused > 0) {
+      throw invalid("refused rows: " + refused + ". Correct them, and import the file again");
+    }
+  }
+
+  static CommandFailure invalid(String message) {
+    return new CommandFailure(ExitCode.INVALID_INPUT, ShownText.of(message));
+  }
+
+  @Override
+  public void close() throws IOException {
+    if (copied) {
+      Files.deleteIfExists(path);
+    }
+  }
+}

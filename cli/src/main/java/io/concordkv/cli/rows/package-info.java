@@ -1,0 +1,6 @@
+/// Reads files of CSV and JSON Lines as people save them, and gives each row as a JSON object.
+/// Where a file has two readings, it stops and names the option that decides.
+@NullMarked
+package io.concordkv.cli.rows;
+
+import org.jspecify.annotations.NullMarked;

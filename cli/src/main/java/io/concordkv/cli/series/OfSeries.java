@@ -1,0 +1,74 @@
+package io.concordkv.cli.series;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
+import io.concordkv.cli.command.ClientCommand;
+import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.cli.print.ShownText;
+import io.concordkv.client.series.SeriesClient;
+import java.util.List;
+import picocli.CommandLine.Parameters;
+
+/// A command whose first argument is a keyspace for series.
+abstract class OfSeries extends ClientCommand {
+  @Parameters(arity = "0..*", paramLabel = "ARGUMENT")
+  private List<String> arguments = List.of();
+
+  /// Fails unless the number of arguments is in the bounds.
+  List<String> arguments(int least, int most, String usage) {
+    if (arguments.size() < least || arguments.size() > most) {
+      throw badArguments(
+          "the arguments are " + usage + ". A series with labels needs quotes: 'name{a=\"b\"}'");
+    }
+    // A wrong format must fail before the call.
+    if (!wantsCsv()) {
+      var _ = format();
+    }
+    return arguments;
+  }
+
+  SeriesClient series() {
+    return session()
+        .client(options().client(session()).withKeyspace(arguments.getFirst()))
+        .series();
+  }
+
+  SeriesClient ofDefault() {
+    return session().client(options().client(session()).withKeyspace("default")).series();
+  }
+
+  /// Prints an answer as JSON or protobuf if the user wants that, and otherwise `simple`.
+  void print(Message answer, String simple) {
+    switch (wantsCsv() ? OutputFormat.SIMPLE : format()) {
+      case JSON -> out().foreignLine(json(answer));
+      case PROTOBUF -> out().bytes(answer.toByteString());
+      default -> out().line(ShownText.of(simple));
+    }
+  }
+
+  /// The form of the JSON gateway.
+  static String json(Message answer) {
+    try {
+      return JsonFormat.printer()
+          .preservingProtoFieldNames()
+          .omittingInsignificantWhitespace()
+          .alwaysPrintFieldsWithNoPresence()
+          .print(answer);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  static void failIfExpired(long points) {
+    if (points > 0) {
+      throw new CommandFailure(
+          ExitCode.ERROR,
+          "points that are older than the retention were not stored: "
+              + points
+              + ". See concord series alter --retention");
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package io.concordkv.cli.series;
+
+import io.concordkv.base.ConcordException;
+import io.concordkv.cli.rows.RefusedRow;
+import io.concordkv.cli.rows.RowFields;
+import io.concordkv.cli.rows.RowFile;
+import io.concordkv.cli.rows.RowOptions;
+import io.concordkv.cli.transfer.RepeatedWrites;
+import io.concordkv.proto.v1.SeriesPoints;
+import io.concordkv.server.points.SelectorText;
+import io.concordkv.server.points.SeriesName;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import tools.jackson.databind.JsonNode;
+
+/// Appends the numbers of a table.
+@Command(
+    name = "import",
+    description = "Append the rows of a CSV or JSON Lines file: KEYSPACE FILE",
+    footer = {
+      "",
+      "Without --values, the file has the columns series, time and value, as from range -w csv."
+    })
+final class SeriesImportCommand extends OfSeries {
+  private static final int BATCH_BYTES = 512 << 10;
+  private static final int POINT_BYTES = 18;
+  private static final int SERIES_BYTES = 64;
+
+  @Option(
+      names = "--time",
+      paramLabel = "COLUMN",
+      description = "has dates, times, or seconds or milliseconds since 1970; default: time")
+  private String time = "time";
+
+  @Option(
+      names = "--values",
+      split = ",",
+      paramLabel = "COLUMN",
+      description = "each becomes a series of its name")
+  private List<String> values = List.of();
+
+  @Option(
+      names = "--labels",
+      split = ",",
+      paramLabel = "COLUMN",
+      description = "each becomes a label")
+  private List<String> labels = List.of();
+
+  @Mixin private final RowOptions rows = new RowOptions();
+
+  @Override
+  public void run() throws IOException {
+    var name = arguments(2, 2, "KEYSPACE FILE").getLast();
+    if (values.isEmpty() && !labels.isEmpty()) {
+      throw badArguments("--labels needs the columns with numbers: --values=...");
+    }
+    var needed =
+        Stream.of(List.of(time), values.isEmpty() ? List.of("series", "value") : values, labels)
+            .flatMap(List::stream)
+            .toList();
+    var batch = new Batch();
+    try (var file = new RowFile(name, rows, session())) {
+      try {
+        file.read(needed, labels, (_, row) -> add(row, batch));
+        batch.flush();
+      } finally {
+        out().line("Points imported: " + (batch.sent - batch.expired)).flush();
+      }
+      failIfExpired(batch.expired);
+      file.failIfRefused();
+    }
+  }
+
+  private void add(JsonNode row, Batch batch) {
+    var text = RowFields.require(row, time);
+    var millis = SeriesTimes.absolute(text, rows);
+    if (millis == null) {
+      throw new RefusedRow("\"%.60s\" is no time, or needs --date-order".formatted(text));
+    }
+    var points = new LinkedHashMap<SeriesName, Double>();
+    for (var column : values.isEmpty() ? List.of("value") : values) {
+      var value = RowFields.find(row, column);
+      if (value != null && !value.isNumber()) {
+        throw new RefusedRow("%.60s in %s is no number".formatted(value, column));
+      } else if (value != null) {
+        points.put(name(row, column), value.numberValue().doubleValue());
+      }
+    }
+    points.forEach((series, value) -> batch.add(series, millis, value));
+  }
+
+  private SeriesName name(JsonNode row, String column) {
+    var found = new HashMap<String, String>();
+    for (var label : labels) {
+      var value = RowFields.find(row, label);
+      found.put(label, value == null ? "" : RowFields.text(value).strip());
+    }
+    try {
+      return values.isEmpty()
+          ? SelectorText.series(RowFields.require(row, "series"))
+          : new SeriesName(column, found);
+    } catch (ConcordException e) {
+      throw new RefusedRow(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private final class Batch {
+    private final Map<SeriesName, SeriesPoints.Builder> all = new LinkedHashMap<>();
+    private long bytes;
+    private long sent;
+    private long expired;
+
+    void add(SeriesName series, long millis, double value) {
+      bytes +=
+          POINT_BYTES
+              + (all.containsKey(series)
+                  ? 0
+                  : SERIES_BYTES + series.message().build().getSerializedSize());
+      all.computeIfAbsent(series, SeriesName::message).addTimes(millis).addValues(value);
+      if (bytes >= BATCH_BYTES) {
+        flush();
+      }
+    }
+
+    void flush() {
+      var points = all.values().stream().map(SeriesPoints.Builder::build).toList();
+      expired += RepeatedWrites.run(() -> series().append(points)).getExpired();
+      sent += points.stream().mapToLong(SeriesPoints::getTimesCount).sum();
+      all.clear();
+      bytes = 0;
+    }
+  }
+}

@@ -1,0 +1,129 @@
+package io.concordkv.cli.transfer;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.cli.command.ClientCommand;
+import io.concordkv.cli.rows.RefusedRow;
+import io.concordkv.cli.rows.RowFields;
+import io.concordkv.cli.rows.RowFile;
+import io.concordkv.cli.rows.RowOptions;
+import io.concordkv.cli.text.ByteText;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// Stores the rows of a file as pairs.
+@Command(
+    name = "import",
+    description = "Store each row of a CSV or JSON Lines file: FILE [TEMPLATE]",
+    footer = {
+      "",
+      "concord import shops.csv 'shop/{id}'   stores each row as a JSON object",
+      "concord import saved.jsonl             stores the pairs of concord export"
+    })
+public final class ImportCommand extends ClientCommand {
+  /// Limit of the memory that finds repeated keys.
+  private static final long MAX_SEEN_BYTES = Runtime.getRuntime().maxMemory() / 4;
+
+  private static final int SEEN_KEY_BYTES = 128;
+
+  @Parameters(
+      arity = "0..*",
+      paramLabel = "FILE [TEMPLATE]",
+      description =
+          "the file, or - for standard input; the key, with {field} or {#} for the number of the row")
+  private List<String> arguments = List.of();
+
+  @Option(names = "--value", paramLabel = "FIELD", description = "store only this field, as it is")
+  private @Nullable String valueField;
+
+  @Option(names = "--dry-run", description = "print the pairs; store nothing")
+  private boolean dryRun;
+
+  @Option(
+      names = "--last-wins",
+      description = "let a row replace an earlier one with its key; default: refuse it")
+  private boolean lastWins;
+
+  @Mixin private final RowOptions rows = new RowOptions();
+
+  private interface PairReceiver {
+    void accept(long line, ByteString key, ByteString value);
+  }
+
+  @Override
+  public void run() throws IOException {
+    if (arguments.isEmpty() || arguments.size() > 2) {
+      throw badArguments(
+          "import needs a file and the template of the keys, as in: concord import shops.csv 'shop/{id}'");
+    }
+    var template = arguments.size() == 2 ? new KeyTemplate(arguments.getLast()) : null;
+    try (var file = new RowFile(arguments.getFirst(), rows, session())) {
+      if (dryRun) {
+        read(file, template, (_, key, value) -> out().line(PairRow.json(key, value)));
+      } else {
+        var batches = new PairBatches(client().kv(), file);
+        try {
+          read(file, template, batches::add);
+          batches.flush();
+        } finally {
+          out().line("Rows imported: " + batches.written()).flush();
+        }
+      }
+      file.failIfRefused();
+    }
+  }
+
+  private void read(RowFile file, @Nullable KeyTemplate template, PairReceiver receiver)
+      throws IOException {
+    var value = valueField == null && template == null ? PairRow.VALUE : valueField;
+    var exact =
+        Stream.of(template == null ? PairRow.KEY : null, value).filter(Objects::nonNull).toList();
+    var needed =
+        template == null
+            ? exact
+            : Stream.concat(template.fields().stream(), exact.stream()).toList();
+    var seen = new HashMap<ByteString, Long>();
+    var seenBytes = new AtomicLong();
+    file.read(
+        needed,
+        exact,
+        (line, row) -> {
+          if (template == null
+              && file.rows() == 1
+              && RowFields.find(row, PairRow.KEY) == null
+              && !row.has("key_base64")) {
+            throw badArguments(
+                "the rows have no field key: add the template of the keys, such as 'shop/{id}'");
+          }
+          var key =
+              template == null
+                  ? PairRow.bytes(row, PairRow.KEY)
+                  : ByteText.encode(template.key(row, file.rows()));
+          var stored =
+              value == null ? ByteString.copyFromUtf8(row.toString()) : PairRow.bytes(row, value);
+          var earlier = seen.get(key);
+          if (earlier != null) {
+            throw new RefusedRow(
+                "line %d has the same key %.100s; add a field to the template, or --last-wins"
+                    .formatted(earlier, key.toStringUtf8()));
+          }
+          if (!lastWins && seenBytes.addAndGet(SEEN_KEY_BYTES + key.size()) < MAX_SEEN_BYTES) {
+            seen.put(key, line);
+          }
+          receiver.accept(line, key, stored);
+        });
+    if (seenBytes.get() >= MAX_SEEN_BYTES) {
+      session()
+          .err()
+          .println("warning: only the first " + seen.size() + " keys were checked for repetitions");
+    }
+  }
+}

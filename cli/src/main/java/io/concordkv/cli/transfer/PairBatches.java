@@ -1,0 +1,104 @@
+package io.concordkv.cli.transfer;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.cli.rows.RowFile;
+import io.concordkv.client.ClientException;
+import io.concordkv.client.KvClient;
+import io.concordkv.client.kv.KvBatch;
+import io.concordkv.proto.etcdserverpb.PutRequest;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/// Writes the pairs of an import in transactions. If the cluster refuses one, its pairs go as
+/// single puts at the same time: that finds the wrong rows, and serves sharded keyspaces.
+final class PairBatches {
+  /// The default of `--max-txn-ops`.
+  private static final int MAX_PAIRS = 128;
+
+  private static final int MAX_BYTES = 512 << 10;
+
+  private record Row(long line, PutRequest put) {}
+
+  private final KvClient kv;
+  private final RowFile report;
+  private final Map<ByteString, Row> batch = new LinkedHashMap<>();
+  private long bytes;
+  private long written;
+  private boolean sharded;
+
+  PairBatches(KvClient kv, RowFile report) {
+    this.kv = kv;
+    this.report = report;
+  }
+
+  void add(long line, ByteString key, ByteString value) {
+    if (batch.size() == MAX_PAIRS
+        || bytes + key.size() + value.size() > MAX_BYTES
+        || batch.containsKey(key)) {
+      flush();
+    }
+    batch.put(key, new Row(line, PutRequest.newBuilder().setKey(key).setValue(value).build()));
+    bytes += key.size() + value.size();
+  }
+
+  /// The number of stored rows.
+  long written() {
+    return written;
+  }
+
+  void flush() {
+    if (sharded || (!batch.isEmpty() && !commit())) {
+      var sent =
+          batch.values().stream()
+              .map(row -> kv.putAsync(row.put).handle((_, failure) -> failure == null))
+              .toList()
+              .iterator();
+      for (var row : batch.values()) {
+        if (sent.next().join() || put(row)) {
+          written++;
+        }
+      }
+    }
+    batch.clear();
+    bytes = 0;
+  }
+
+  private boolean commit() {
+    var all = new KvBatch();
+    batch.forEach((key, row) -> all.put(key, row.put.getValue()));
+    try {
+      var _ = RepeatedWrites.run(() -> kv.txn(all));
+      written += batch.size();
+      return true;
+    } catch (ClientException.Rejected e) {
+      sharded = String.valueOf(e.getMessage()).startsWith(ErrorCode.KEYSPACE_IS_SHARDED.message());
+      if (!sharded && !isOfRow(e)) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  private boolean put(Row row) {
+    try {
+      var _ = RepeatedWrites.run(() -> kv.put(row.put));
+      return true;
+    } catch (ClientException.Rejected e) {
+      if (!isOfRow(e)) {
+        throw e;
+      }
+      report.refuse(row.line, String.valueOf(e.getMessage()));
+      return false;
+    }
+  }
+
+  /// Whether the size or the content of a pair is the cause, so that other rows can pass.
+  private static boolean isOfRow(ClientException.Rejected refused) {
+    var text = String.valueOf(refused.getMessage());
+    return refused.isInvalidArgument()
+        ? !text.equals(ErrorCode.USER_EMPTY.message())
+            && !text.startsWith(ErrorCode.LOGIN_FAILED.message())
+        : text.contains("larger than max") || text.contains("exceeds maximum size");
+  }
+}

@@ -1,0 +1,70 @@
+package io.concordkv.cli.transfer;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.cli.rows.RefusedRow;
+import io.concordkv.cli.rows.RowFields;
+import java.util.Base64;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/// A pair as a row with the fields `key` and `value`, without the loss of a byte. Bytes that are no
+/// UTF-8 are in `key_base64` or `value_base64`. A compact JSON object stands as itself.
+final class PairRow {
+  static final String KEY = "key";
+  static final String VALUE = "value";
+  private static final String BASE64 = "_base64";
+
+  /// A row is one level deeper than its value, and parsers limit the depth.
+  private static final int MAX_BRACKETS = 400;
+
+  private PairRow() {}
+
+  static String json(ByteString key, ByteString value) {
+    var row = RowFields.JSON.createObjectNode();
+    put(row, KEY, key);
+    var object = object(value);
+    var text = value.toStringUtf8();
+    if (object != null
+        && text.chars().filter(each -> each == '{' || each == '[').count() < MAX_BRACKETS
+        && object.toString().equals(text)) {
+      row.set(VALUE, object);
+    } else {
+      put(row, VALUE, value);
+    }
+    return row.toString();
+  }
+
+  private static void put(ObjectNode row, String name, ByteString bytes) {
+    if (bytes.isValidUtf8()) {
+      row.put(name, bytes.toStringUtf8());
+    } else {
+      row.put(name + BASE64, Base64.getEncoder().encodeToString(bytes.toByteArray()));
+    }
+  }
+
+  /// Returns null if the value is no JSON object.
+  static @Nullable JsonNode object(ByteString value) {
+    var text = value.toStringUtf8();
+    try {
+      return text.stripLeading().startsWith("{") && value.isValidUtf8()
+          ? RowFields.JSON.readTree(text)
+          : null;
+    } catch (JacksonException | NumberFormatException _) {
+      return null;
+    }
+  }
+
+  /// Reads the key or the value of a row.
+  static ByteString bytes(JsonNode row, String name) {
+    var encoded = row.get(name + BASE64);
+    try {
+      return encoded == null
+          ? ByteString.copyFromUtf8(RowFields.require(row, name))
+          : ByteString.copyFrom(Base64.getDecoder().decode(RowFields.text(encoded)));
+    } catch (IllegalArgumentException _) {
+      throw new RefusedRow(name + BASE64 + " is not Base64");
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/// The commands `import` and `export`.
+@NullMarked
+package io.concordkv.cli.transfer;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,103 @@
+package io.concordkv.cli.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class ImportExportIT {
+  private DataServer server;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws IOException {
+    server = new DataServer(directory);
+  }
+
+  @AfterAll
+  void stop() {
+    server.close();
+  }
+
+  @Test
+  void the_examples_of_the_manual_run() throws IOException {
+    server.runExamples("docs/import-export.md");
+  }
+
+  private List<?> pairs(String keyspace) {
+    return server.client(keyspace).kv().scanPrefix("").stream()
+        .map(pair -> Map.entry(pair.getKey(), pair.getValue()))
+        .toList();
+  }
+
+  @Test
+  void an_import_of_an_export_has_the_same_bytes() {
+    server.client("default").keyspaces().create("source");
+    server.run("", "keyspace", "create", "target", "--shards=2").succeeded();
+    var source = server.client("source").kv();
+    for (var text :
+        List.of(
+            "",
+            " ",
+            "=1+1",
+            "'=1",
+            "'a",
+            "-5",
+            "007",
+            "NA",
+            "null",
+            "a,\"b\"\r\nc;d\te",
+            "{\"a\":1.10}",
+            "{\"a\": 1e3}",
+            "{\"a\":1,\"a\":2}",
+            "{\"a\":\"\\ud800\"}",
+            "é😀")) {
+      source.put(text + "k", text);
+    }
+    source.put("key", "value");
+    source.put(" ", "");
+    for (var format : List.of("csv", "jsonl")) {
+      server
+          .run(
+              server.run("", "--keyspace=source", "export", "--format=" + format).succeeded(),
+              "--keyspace=target",
+              "import",
+              "-")
+          .succeeded();
+      assertThat(pairs("target")).as(format).isEqualTo(pairs("source"));
+      server.client("target").kv().deletePrefix("");
+      source.put(ByteString.fromHex("ff00"), ByteString.fromHex("c328"));
+    }
+  }
+
+  @Test
+  void refused_rows_are_reported_by_line_and_the_others_are_stored() {
+    var ran =
+        server.run(
+            "{\"id\":1}\n\n{\"id\":\n{}\n{\"id\":1}\n{\"id\":2,\"a\":\""
+                + "x".repeat(1_600_000)
+                + "\"}\n{\"id\":3}",
+            "import",
+            "-",
+            "row/{{ID}}");
+    assertThat(ran.exit()).isEqualTo(3);
+    assertThat(ran.err())
+        .contains(
+            "line 3: no JSON",
+            "line 4: the row has no ID",
+            "line 5: line 1 has the same key",
+            "line 6: etcdserver: request is too large",
+            "refused rows: 4");
+    assertThat(server.client("default").kv().scanPrefix("row/"))
+        .map(pair -> pair.getKey().toStringUtf8())
+        .containsExactly("row/{1}", "row/{3}");
+  }
+}

@@ -1,0 +1,97 @@
+package io.concordkv.cli.rows;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.print.ResultOutput;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
+
+final class RowFileTest {
+  private static final String CLEAN =
+      "id,name,price,day\n1,Café,1234.5,2026-01-31\n2,Tea,,2026-02-01\n";
+  private static final String ROWS =
+"""
+{"id":1,"name":"Café","price":1234.5,"day":"2026-01-31"}
+{"id":2,"name":"Tea","day":"2026-02-01"}
+""";
+
+  /// Returns the rows, the reports and the error.
+  private static String read(byte[] content, String... flags) throws IOException {
+    var out = new ByteArrayOutputStream();
+    var print = new PrintStream(out, true, StandardCharsets.UTF_8);
+    var options = new RowOptions();
+    new CommandLine(options).setCaseInsensitiveEnumValuesAllowed(true).parseArgs(flags);
+    try (var file =
+        new RowFile(
+            "-",
+            options,
+            new CommandSession(
+                new ByteArrayInputStream(content), new ResultOutput(out), print, Map.of()))) {
+      file.read(List.of("id"), List.of(), (_, row) -> print.println(row));
+    } catch (CommandFailure e) {
+      print.println(e.getMessage());
+    }
+    return out.toString(StandardCharsets.UTF_8).replaceFirst("Columns: .*\n", "");
+  }
+
+  private static String read(String text, String... flags) throws IOException {
+    return read(text.getBytes(StandardCharsets.UTF_8), flags);
+  }
+
+  @Test
+  void files_as_people_save_them_give_the_rows_of_the_clean_one() throws IOException {
+    for (var text :
+        List.of(
+            CLEAN,
+            ROWS,
+            "\ufeff" + CLEAN.replace("\n", "\r\n"),
+            CLEAN.replace("\n", "\r"),
+            CLEAN.replace(",", " | "),
+            CLEAN.replace("\n", ",,\n,,,\n\n"),
+            "Prices, 2026,,\n\n" + CLEAN,
+            "sep=;\nid;name;price;day\n1;Café;1.234,50;31.01.2026\n2;Tea;-;1.2.2026",
+            "id,name,price,day\n1, \"Café\",\"1,234.50\",1/31/2026 12:00 AM\n2.0,Tea ,N/A,2/1/2026",
+            "id\tname\tprice\tday\n1\tCafé\t1 234,5\t31-Jan-26\n2\tTea\t\tSunday, February 1st, 2026",
+            "[\n" + ROWS.replace("}\n{", "},{\n") + "]")) {
+      assertThat(read(text)).as(text).isEqualTo(ROWS);
+    }
+    assertThat(read(CLEAN.getBytes(StandardCharsets.UTF_16))).isEqualTo(ROWS);
+    assertThat(read(CLEAN.getBytes(StandardCharsets.ISO_8859_1), "--encoding=windows-1252"))
+        .isEqualTo(ROWS);
+    assertThat(read(CLEAN.substring(CLEAN.indexOf('\n')), "--columns=id,name,price,day"))
+        .isEqualTo(ROWS);
+  }
+
+  @Test
+  void a_file_with_two_readings_gives_no_row_until_an_option_decides() throws IOException {
+    assertThat(read("id;a\n1;1.234")).startsWith("line 2: 1.234").contains("--decimal");
+    assertThat(read("id;a\n1;1.234", "--decimal=comma")).contains(":1234}");
+    assertThat(read("id;a;b\n1;1.234;0,5")).contains(":1234,");
+    assertThat(read("id,a\n1,01/02/2026"))
+        .startsWith("line 2: 01/02/2026")
+        .contains("--date-order");
+    assertThat(read("id,a\n1,01/02/2026 10:00", "--date-order=dmy", "--time-zone=Europe/Paris"))
+        .contains("2026-02-01T09:00:00Z");
+    assertThat(read(CLEAN.getBytes(StandardCharsets.ISO_8859_1))).startsWith("line 2 is not UTF-8");
+    assertThat(read("id,a\n1,x\n2,\"open\n3,y\n")).contains("line 3", "quote").doesNotContain("{");
+    assertThat(read("id,a,a\n1,2,3")).contains("two columns");
+  }
+
+  @Test
+  void a_wrong_cell_refuses_its_row_and_codes_stay_text() throws IOException {
+    assertThat(read("id,a,zip\n1,5,\"1\n2\"\n2,x,0123\n3,6,4567\n4,7\n"))
+        .contains(
+            "line 4: \"x\"",
+            "{\"id\":3,\"a\":6,\"zip\":\"4567\"}",
+            "line 6: the header has 3 cells");
+  }
+}

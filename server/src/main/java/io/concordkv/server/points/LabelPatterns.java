@@ -1,0 +1,76 @@
+package io.concordkv.server.points;
+
+import com.google.re2j.PatternSyntaxException;
+import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/// Compiles the regular expressions of one selector. RE2/J matches in linear time, but has no limit
+/// for the size of an expression or for its recursion. This class adds them.
+final class LabelPatterns {
+  /// Limit of the characters of all expressions, with repetitions written out.
+  private static final int MAX_SIZE = 2000;
+
+  private static final int MAX_GROUPS = 100;
+  private static final int BYTES_PER_SIZE = 2048;
+
+  /// A list of literal values, as dashboards send it. It needs no expression, so it may be longer.
+  private static final Pattern VALUES = Pattern.compile("[\\p{L}\\p{N}_:/|@ -]*");
+
+  /// A repetition, with the end of the group or quotation that it repeats.
+  private static final Pattern REPEAT = Pattern.compile("([)E]?)\\{(\\d{1,9})(?:,(\\d{0,9}))?}");
+
+  private static final Pattern IGNORES_CASE = Pattern.compile("\\(\\?[a-zA-Z]*i");
+
+  /// RE2/J searches without end for the other case of some letters from U+1C80 on.
+  private static final Pattern HIGH_CHARACTER = Pattern.compile("[^\\x00-\\u1c7f]|\\\\x\\{");
+
+  private final LongConsumer reserve;
+  private double size;
+
+  /// @param reserve gets the memory of all expressions so far
+  LabelPatterns(LongConsumer reserve) {
+    this.reserve = reserve;
+  }
+
+  /// Returns a test of whole values. A dot matches line ends, too.
+  Predicate<String> compile(String expression) {
+    var inner =
+        expression.startsWith("(") && expression.endsWith(")")
+            ? expression.substring(1, expression.length() - 1)
+            : expression;
+    if (VALUES.matcher(inner.replace("\\.", "")).matches()) {
+      var values = "|" + inner.replace("\\.", ".") + "|";
+      return value -> !value.contains("|") && values.contains("|" + value + "|");
+    }
+    size += size(expression);
+    if (size > MAX_SIZE || expression.chars().filter(each -> each == '(').count() > MAX_GROUPS) {
+      throw SeriesName.invalid(
+          "regular expressions may have 100 groups and 2,000 characters, with their repetitions written out");
+    }
+    if (IGNORES_CASE.matcher(expression).find() && HIGH_CHARACTER.matcher(expression).find()) {
+      throw SeriesName.invalid(
+          "(?i) permits only characters below U+1C80: write both cases, as in [aA]");
+    }
+    reserve.accept((long) (size * BYTES_PER_SIZE));
+    try {
+      return com.google.re2j.Pattern.compile(expression, com.google.re2j.Pattern.DOTALL)::matches;
+    } catch (PatternSyntaxException e) {
+      throw SeriesName.invalid("%.300s".formatted(e.getMessage()));
+    }
+  }
+
+  /// An upper bound: a repeated group counts as all characters before it.
+  private static double size(String expression) {
+    double size = 0;
+    int end = 0;
+    for (var repeat = REPEAT.matcher(expression); repeat.find(); end = repeat.end()) {
+      var most =
+          repeat.group(3) == null || repeat.group(3).isEmpty() ? repeat.group(2) : repeat.group(3);
+      int times = Math.max(1, Integer.parseInt(most));
+      size += repeat.end() - end;
+      size = repeat.group(1).isEmpty() ? size + times : size * times;
+    }
+    return size + expression.length() - end;
+  }
+}

@@ -1,0 +1,152 @@
+package io.concordkv.server.prometheus;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import io.airlift.compress.v3.snappy.SnappyJavaCompressor;
+import io.airlift.compress.v3.snappy.SnappyJavaDecompressor;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.proto.v1.RemoteReadRequest;
+import io.concordkv.proto.v1.RemoteSeriesList;
+import io.concordkv.server.gateway.GatewayRequest;
+import io.concordkv.server.gateway.GatewayResponse;
+import io.concordkv.server.gateway.JsonGateway;
+import io.concordkv.server.memory.MessageWeight;
+import io.concordkv.server.metrics.MetricSamples;
+import io.concordkv.server.metrics.MetricSource;
+import io.concordkv.server.points.SeriesName;
+import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.LoggerFactory;
+
+/// Serves the two HTTP paths. Any thread may call it.
+///
+/// A sender drops a request after a status 4xx and repeats it after 5xx. So each failure that can
+/// pass, also a full quota, has the status 503.
+public final class RemoteStorage implements MetricSource {
+  /// The begin of both paths.
+  public static final String PATHS = "/api/v1/";
+
+  private static final String WRITE = PATHS + "write";
+  private static final String READ = PATHS + "read";
+  private static final int MAX_BODY_BYTES = 32 << 20;
+
+  private final LongAdder droppedHistograms = new LongAdder();
+
+  public static boolean has(String path) {
+    return path.equals(WRITE) || path.equals(READ);
+  }
+
+  /// Returns at once.
+  ///
+  /// @param gateway has the methods and the memory of the selected keyspace
+  public void serve(
+      JsonGateway gateway,
+      BasicLogins logins,
+      GatewayRequest request,
+      byte[] body,
+      GatewayResponse response) {
+    var _ =
+        Thread.startVirtualThread(() -> {
+          try (var calls = new RemoteCalls(gateway, request, logins)) {
+            response.whenGone(calls::cancel);
+            serve(calls, request, body, response);
+          } catch (StatusException e) {
+            fail(response, e.getStatus());
+          } catch (ConcordException e) {
+            fail(response, ErrorStatuses.of(e));
+          } catch (IOException | io.airlift.compress.v3.MalformedInputException _) {
+            fail(response, 400, "the body is no protobuf message in the block format of Snappy");
+          } catch (RuntimeException e) {
+            LoggerFactory.getLogger(RemoteStorage.class)
+                .error("request failed path={}", request.path(), e);
+            fail(response, 500, "the request failed: see the log of the member");
+          }
+        });
+  }
+
+  private void serve(
+      RemoteCalls calls, GatewayRequest request, byte[] body, GatewayResponse response)
+      throws IOException, StatusException {
+    var type = calls.header("Content-Type");
+    var encoding = calls.header("Content-Encoding");
+    if (!request.method().equals("POST")) {
+      response.answer(405, Map.of("Allow", "POST"), new byte[0]);
+    } else if ((type.contains("proto=") && !type.contains("prometheus.WriteRequest"))
+        || !(encoding.isEmpty() || encoding.equalsIgnoreCase("snappy"))) {
+      fail(
+          response, 415, "use remote write 1.0 (prometheus.WriteRequest) with the encoding snappy");
+    } else if (request.path().equals(WRITE)) {
+      var written =
+          RemoteSeriesList.parseFrom(decompress(body, RemoteSeriesList.getDescriptor(), calls));
+      RemoteWrite.run(written, calls);
+      written.getSeriesList().forEach(each -> droppedHistograms.add(each.getHistogramsCount()));
+      response.answer(200, Map.of(), new byte[0]);
+    } else {
+      var answer =
+          RemoteRead.run(
+              RemoteReadRequest.parseFrom(
+                  decompress(body, RemoteReadRequest.getDescriptor(), calls)),
+              calls);
+      var snappy = new SnappyJavaCompressor();
+      var out = new byte[snappy.maxCompressedLength(answer.length)];
+      int size = snappy.compress(answer, 0, answer.length, out, 0, out.length);
+      response.answer(
+          200,
+          Map.of("Content-Type", "application/x-protobuf", "Content-Encoding", "snappy"),
+          Arrays.copyOf(out, size));
+    }
+  }
+
+  /// Also reserves the memory of the parsed message.
+  private static byte[] decompress(byte[] body, Descriptor type, RemoteCalls calls)
+      throws IOException {
+    long size = CodedInputStream.newInstance(body).readRawVarint64();
+    if (size < 0 || size > MAX_BODY_BYTES) {
+      throw SeriesName.invalid(
+          "a request may have 32 MiB before compression: lower max_samples_per_send");
+    }
+    calls.reserve(size);
+    var plain = new byte[(int) size];
+    var _ = new SnappyJavaDecompressor().decompress(body, 0, body.length, plain, 0, plain.length);
+    calls.reserve(MessageWeight.of(plain, type));
+    return plain;
+  }
+
+  private static void fail(GatewayResponse response, Status status) {
+    var text = String.valueOf(status.getDescription());
+    boolean unknown =
+        text.equals(ErrorCode.USER_EMPTY.message())
+            || text.startsWith(ErrorCode.LOGIN_FAILED.message());
+    int code =
+        switch (status.getCode()) {
+          case INVALID_ARGUMENT ->
+              unknown ? 401 : text.equals(ErrorCode.AUTH_REVISION_OLD.message()) ? 503 : 400;
+          case UNAUTHENTICATED -> 401;
+          case PERMISSION_DENIED -> 403;
+          case NOT_FOUND -> 404;
+          default -> 503;
+        };
+    fail(response, code, text);
+  }
+
+  private static void fail(GatewayResponse response, int code, String text) {
+    response.answer(code, Map.of(), (text + "\n").getBytes(StandardCharsets.UTF_8));
+  }
+
+  @Override
+  public void collect(MetricSamples samples) {
+    if (droppedHistograms.sum() > 0) {
+      samples.counter(
+          "concordkv_series_dropped_histograms_total",
+          "Native histograms in remote writes, which are not stored.",
+          droppedHistograms.sum());
+    }
+  }
+}

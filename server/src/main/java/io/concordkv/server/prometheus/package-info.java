@@ -1,0 +1,5 @@
+/// Remote write 1.0 and remote read of Prometheus, as calls of the service `Series`.
+@NullMarked
+package io.concordkv.server.prometheus;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,122 @@
+package io.concordkv.server.series;
+
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.cluster.ShardRouter;
+import io.concordkv.proto.v1.AppendSeriesRequest;
+import io.concordkv.proto.v1.AppendSeriesResponse;
+import io.concordkv.proto.v1.SeriesGrpc;
+import io.concordkv.proto.v1.SeriesPoints;
+import io.concordkv.server.points.SeriesName;
+import io.concordkv.server.points.SortedPoints;
+import io.concordkv.server.sharded.ShardRequests;
+import io.concordkv.server.sharded.SplitRetries;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+/// Checks an append, and brings its series to their shards. The methods block.
+final class SeriesAppends {
+  private static final int MAX_SERIES = 10_000;
+  private static final int SERIES_BYTES = 1536;
+  private static final int LABEL_BYTES = 96;
+
+  private SeriesAppends() {}
+
+  /// Returns the memory that an append needs beside its request. Fails beyond the limits.
+  static long memoryBytes(AppendSeriesRequest request) {
+    long points = request.getSeriesList().stream().mapToLong(SeriesPoints::getTimesCount).sum();
+    long labels = request.getSeriesList().stream().mapToLong(SeriesPoints::getLabelsCount).sum();
+    if (request.getSeriesCount() > MAX_SERIES || points > TailWriter.MAX_POINTS) {
+      throw SeriesName.invalid(
+          "an append may have 10,000 series with 100,000 points in all: divide it");
+    }
+    return points * SortedPoints.MERGE_BYTES
+        + labels * LABEL_BYTES
+        + (long) request.getSeriesCount() * SERIES_BYTES
+        + 2L * request.getSerializedSize();
+  }
+
+  /// Appends to a replica on this member.
+  static AppendSeriesResponse write(
+      AppendSeriesRequest request, long oldestMillis, TailWriter writer, BooleanSupplier ended) {
+    var parts = new LinkedHashMap<SeriesName, List<SortedPoints>>();
+    long expired = 0;
+    for (var series : request.getSeriesList()) {
+      var name = SeriesName.of(series);
+      var all = SortedPoints.of(series);
+      var kept = all.after(oldestMillis - 1);
+      expired += all.size() - kept.size();
+      if (kept.size() > 0) {
+        parts.computeIfAbsent(name, _ -> new ArrayList<>()).add(kept);
+      }
+    }
+    var merged = new LinkedHashMap<SeriesName, SortedPoints>();
+    parts.forEach((name, points) -> merged.put(name, SortedPoints.merge(points)));
+    writer.append(merged, ended);
+    return AppendSeriesResponse.newBuilder().setExpired(expired).build();
+  }
+
+  /// Fails unless all series belong to a shard. A client can select any shard with a header.
+  static void checkShard(AppendSeriesRequest request, ShardRouter router, long id) {
+    if (router.all().stream().noneMatch(each -> each.id() == id)) {
+      throw new ConcordException(ErrorCode.SHARD_IS_SPLIT);
+    }
+    if (router.all().size() > 1
+        && request.getSeriesList().stream().anyMatch(each -> shard(router, each) != id)) {
+      throw new ConcordException(ErrorCode.KEY_OF_OTHER_SHARD);
+    }
+  }
+
+  private static long shard(ShardRouter router, SeriesPoints series) {
+    return router.shard(SeriesName.of(series).keys().tails().key()).id();
+  }
+
+  /// Appends to all shards at the same time. A wrong series fails the call before the first write.
+  static AppendSeriesResponse divide(
+      AppendSeriesRequest request, Supplier<ShardRouter> routers, ShardRequests requests)
+      throws StatusException {
+    request.getSeriesList().forEach(SortedPoints::check);
+    var retries = new SplitRetries(requests::ended);
+    var rest = new ArrayList<>(request.getSeriesList());
+    long expired = 0;
+    while (true) {
+      var router = routers.get();
+      var parts = rest.stream().collect(Collectors.groupingBy(series -> shard(router, series)));
+      rest.clear();
+      var sent = new HashMap<Long, CompletableFuture<AppendSeriesResponse>>();
+      parts.forEach((shard, series) -> sent.put(shard, send(requests, shard, series)));
+      for (var part : sent.entrySet()) {
+        try {
+          expired += part.getValue().join().getExpired();
+        } catch (CompletionException e) {
+          retries.await(Status.fromThrowable(e));
+          rest.addAll(parts.get(part.getKey()));
+        }
+      }
+      if (rest.isEmpty()) {
+        return AppendSeriesResponse.newBuilder().setExpired(expired).build();
+      }
+    }
+  }
+
+  private static CompletableFuture<AppendSeriesResponse> send(
+      ShardRequests requests, long shard, List<SeriesPoints> series) {
+    var answer = new CompletableFuture<AppendSeriesResponse>();
+    requests.pass(
+        shard,
+        SeriesGrpc.getAppendMethod(),
+        AppendSeriesRequest.newBuilder().addAllSeries(series).build(),
+        answer::complete,
+        status -> answer.completeExceptionally(status.asException()));
+    return answer;
+  }
+}

@@ -1,0 +1,213 @@
+package io.concordkv.server.series;
+
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
+import io.concordkv.proto.v1.ListSeriesResponse;
+import io.concordkv.proto.v1.RangeSeriesRequest;
+import io.concordkv.proto.v1.RangeSeriesResponse;
+import io.concordkv.proto.v1.SeriesColumn;
+import io.concordkv.proto.v1.SeriesPoints;
+import io.concordkv.server.memory.AssembledAnswer;
+import io.concordkv.server.points.SeriesKeys;
+import io.concordkv.server.points.SeriesName;
+import io.concordkv.server.points.SeriesSelector;
+import io.concordkv.server.points.SortedPoints;
+import io.concordkv.server.points.StepMeasures;
+import io.concordkv.server.wire.ByteStrings;
+import io.grpc.StatusException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Builds one page of `Range` or `List`. A page ends at a size or after a time, but never inside a
+/// step. Its `next` has the time and the key of the series at which the following page begins.
+final class SeriesPage {
+  /// Limit of the memory of a page. Its encoding is smaller than the 4 MiB that gRPC clients
+  /// accept.
+  private static final long MAX_BYTES = 3 << 20;
+
+  private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /// A number in a growing list, and its encoding.
+  private static final int NUMBER_BYTES = 32;
+
+  private static final int SERIES_BYTES = 1024;
+  private static final int LABEL_BYTES = 160;
+
+  private final RangeSeriesRequest request;
+  private final SeriesReader reader;
+  private final SeriesSelector selector;
+  private final AssembledAnswer.Part memory;
+  private final List<SeriesColumn.Measure> measures;
+  private final Bytes firstKey;
+  private final long firstMillis;
+  private final long startNanos = System.nanoTime();
+  private final RangeSeriesResponse.Builder page = RangeSeriesResponse.newBuilder();
+  private long bytes;
+  private boolean advanced;
+
+  SeriesPage(RangeSeriesRequest request, SeriesReader reader, AssembledAnswer answer) {
+    this.request = request;
+    this.reader = reader;
+    memory = answer.part();
+    selector =
+        new SeriesSelector(request.getSelector(), request.getMatchersList(), answer.part()::resize);
+    long step = request.getStepMillis();
+    if (step < 0
+        || step > SortedPoints.END_MILLIS
+        || (step == 0 && request.getMeasuresCount() > 0)) {
+      throw SeriesName.invalid("measures need a step from 1 millisecond to 8,000 years");
+    }
+    if (request.getMeasuresList().stream().distinct().count() < request.getMeasuresCount()) {
+      throw SeriesName.invalid("the request has a measure twice");
+    }
+    if (request.hasFromMillis()
+        && request.hasToMillis()
+        && request.getFromMillis() > request.getToMillis()) {
+      throw SeriesName.invalid("the range ends before it begins");
+    }
+    measures =
+        step > 0 && request.getMeasuresCount() == 0
+            ? List.of(SeriesColumn.Measure.AVG)
+            : request.getMeasuresList();
+    var after = new ByteReader(Bytes.wrap(request.getAfter().toByteArray()));
+    firstMillis = after.remaining() > Long.BYTES ? after.u64() : Long.MIN_VALUE;
+    firstKey = after.rest();
+    if (!firstKey.isEmpty() && !selector.span().contains(firstKey)) {
+      throw SeriesName.invalid("`after` is not the `next` of an earlier page");
+    }
+  }
+
+  ListSeriesResponse list() throws StatusException {
+    select((_, name) -> {
+      add(name.message().build());
+      return true;
+    });
+    return ListSeriesResponse.newBuilder()
+        .addAllSeries(page.getSeriesList())
+        .setNext(page.getNext())
+        .build();
+  }
+
+  /// @param oldestMillis earlier points have expired
+  RangeSeriesResponse range(long oldestMillis) throws StatusException {
+    long from =
+        request.hasFromMillis() ? Math.max(oldestMillis, request.getFromMillis()) : oldestMillis;
+    long end =
+        request.hasToMillis()
+            ? Math.clamp(request.getToMillis(), SortedPoints.FIRST_MILLIS, SortedPoints.END_MILLIS)
+            : SortedPoints.END_MILLIS;
+    select((key, name) -> {
+      var rows = new Rows(key, name);
+      reader.points(
+          SeriesKeys.of(key),
+          key.equals(firstKey) ? Math.max(from, firstMillis) : from,
+          end - 1,
+          rows::accept);
+      rows.endStep();
+      if (rows.series.getTimesCount() > 0) {
+        add(rows.series.build());
+      }
+      return page.getNext().isEmpty();
+    });
+    return page.build();
+  }
+
+  @SuppressWarnings("ThreadPriorityCheck") // Virtual threads are never preempted.
+  private void select(SeriesReader.NameVisitor visitor) throws StatusException {
+    reader.names(
+        selector.span(),
+        firstKey,
+        (key, name) -> {
+          if (advanced && (bytes >= MAX_BYTES || isLate())) {
+            continueAt(key, Long.MIN_VALUE);
+            return false;
+          }
+          boolean more = !selector.matches(name) || visitor.visit(key, name);
+          advanced = true;
+          // Expressions can take long, and other calls need the carrier of this virtual thread.
+          Thread.yield();
+          return more;
+        });
+  }
+
+  private boolean isLate() {
+    return System.nanoTime() - startNanos > MAX_NANOS;
+  }
+
+  private void continueAt(Bytes key, long millis) {
+    page.setNext(ByteStrings.of(new ByteWriter().u64(millis).raw(key).finish()));
+  }
+
+  private void add(SeriesPoints series) {
+    bytes += SERIES_BYTES;
+    series
+        .getLabelsMap()
+        .forEach((label, value) -> bytes += LABEL_BYTES + 5L * (label.length() + value.length()));
+    memory.resize(bytes);
+    page.addSeries(series);
+  }
+
+  /// The points or steps of one series.
+  private final class Rows {
+    private final Bytes key;
+    private final SeriesPoints.Builder series;
+    private @Nullable StepMeasures open;
+    private long openMillis;
+
+    Rows(Bytes key, SeriesName name) {
+      this.key = key;
+      series = name.message();
+      measures.forEach(each ->
+          series
+              .addColumnsBuilder()
+              .setMeasureValue(each == SeriesColumn.Measure.UNRECOGNIZED ? -1 : each.getNumber()));
+    }
+
+    /// Returns false if the page is complete.
+    boolean accept(SortedPoints points) {
+      long step = request.getStepMillis();
+      long rowBytes = NUMBER_BYTES * (1L + Math.max(1, measures.size()));
+      boolean late = isLate();
+      memory.resize(Math.min(MAX_BYTES, bytes + points.size() * rowBytes));
+      for (int i = 0; i < points.size(); i++) {
+        long time = points.time(i);
+        double value = points.value(i);
+        if (step > 0 && Double.isNaN(value)) {
+          continue;
+        }
+        if (open != null && time - openMillis < step) {
+          open.add(value);
+          continue;
+        }
+        endStep();
+        if (advanced && (late || bytes >= MAX_BYTES)) {
+          continueAt(key, time);
+          return false;
+        }
+        advanced = true;
+        bytes += rowBytes;
+        if (step == 0) {
+          series.addTimes(time).addValues(value);
+        } else {
+          openMillis = time - Math.floorMod(time, step);
+          open = new StepMeasures();
+          open.add(value);
+        }
+      }
+      return true;
+    }
+
+    void endStep() {
+      var ended = open;
+      if (ended != null) {
+        series.addTimes(openMillis);
+        series
+            .getColumnsBuilderList()
+            .forEach(column -> column.addValues(ended.get(column.getMeasure())));
+        open = null;
+      }
+    }
+  }
+}

@@ -1,0 +1,352 @@
+package io.concordkv.server.series;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.Span;
+import io.concordkv.node.HostedShard;
+import io.concordkv.node.Node;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.Declaration;
+import io.concordkv.node.cluster.KeyspaceSettings;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.ShardRouter;
+import io.concordkv.node.cluster.SplitPlans;
+import io.concordkv.proto.v1.AlterSeriesRequest;
+import io.concordkv.proto.v1.AppendSeriesRequest;
+import io.concordkv.proto.v1.AppendSeriesResponse;
+import io.concordkv.proto.v1.CreateSeriesRequest;
+import io.concordkv.proto.v1.DeleteSeriesRequest;
+import io.concordkv.proto.v1.DeleteSeriesResponse;
+import io.concordkv.proto.v1.ListSeriesKeyspacesRequest;
+import io.concordkv.proto.v1.ListSeriesKeyspacesResponse;
+import io.concordkv.proto.v1.ListSeriesRequest;
+import io.concordkv.proto.v1.ListSeriesResponse;
+import io.concordkv.proto.v1.RangeSeriesRequest;
+import io.concordkv.proto.v1.RangeSeriesResponse;
+import io.concordkv.proto.v1.SeriesGrpc;
+import io.concordkv.proto.v1.SeriesKeyspace;
+import io.concordkv.server.auth.CallPermission;
+import io.concordkv.server.call.ServiceBuilder;
+import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.keyspace.HostedKeyspaces;
+import io.concordkv.server.keyspace.KeyspaceMethods;
+import io.concordkv.server.memory.AssembledAnswer;
+import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.points.SeriesName;
+import io.concordkv.server.points.SeriesSelector;
+import io.concordkv.server.sharded.ShardRequests;
+import io.concordkv.server.sharded.ShardedCalls;
+import io.concordkv.server.spec.MethodScope;
+import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.spec.MethodTrait;
+import io.concordkv.server.wire.ErrorStatuses;
+import io.concordkv.server.wire.RequestLimits;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// The service `Series` for all keyspaces of a member.
+public final class SeriesService {
+  private static final MethodSpec<CreateSeriesRequest, SeriesKeyspace> CREATE =
+      MethodSpec.writes(SeriesGrpc.getCreateMethod(), CallPermission.LATEST_ROOT)
+          .in(MethodScope.CLUSTER)
+          .audits("name", "retention_millis", "shards");
+  private static final MethodSpec<AlterSeriesRequest, SeriesKeyspace> ALTER =
+      MethodSpec.writes(SeriesGrpc.getAlterMethod(), CallPermission.LATEST_ROOT)
+          .in(MethodScope.CLUSTER)
+          .audits("name", "retention_millis");
+  private static final MethodSpec<ListSeriesKeyspacesRequest, ListSeriesKeyspacesResponse>
+      KEYSPACES =
+          MethodSpec.reads(SeriesGrpc.getListKeyspacesMethod(), CallPermission.ROOT)
+              .in(MethodScope.CLUSTER);
+  private static final MethodSpec<AppendSeriesRequest, AppendSeriesResponse> APPEND =
+      MethodSpec.writes(SeriesGrpc.getAppendMethod(), CallPermission.CONTENT)
+          .that(MethodTrait.CHECKS_KEYS);
+  private static final MethodSpec<RangeSeriesRequest, RangeSeriesResponse> RANGE =
+      MethodSpec.reads(SeriesGrpc.getRangeMethod(), CallPermission.USER)
+          .audits("selector")
+          .that(MethodTrait.RESERVES_ANSWER);
+  private static final MethodSpec<ListSeriesRequest, ListSeriesResponse> LIST =
+      MethodSpec.reads(SeriesGrpc.getListMethod(), CallPermission.USER)
+          .audits("selector")
+          .that(MethodTrait.RESERVES_ANSWER);
+  private static final MethodSpec<DeleteSeriesRequest, DeleteSeriesResponse> DELETE =
+      MethodSpec.writes(SeriesGrpc.getDeleteMethod(), CallPermission.USER).audits("selector");
+
+  private static final Span ALL_KEYS = Span.prefix(Bytes.EMPTY);
+
+  private final Node node;
+  private final HostedKeyspaces keyspaces;
+  private final KeyspaceMethods methods;
+  private final SeriesUpkeep upkeep;
+  private final RequestLimits limits;
+  private final boolean closeNew;
+
+  private interface Work<A> {
+    A run() throws StatusException;
+  }
+
+  private interface Reading<A> {
+    A run(SeriesReader reader, AssembledAnswer memory, long oldestMillis) throws StatusException;
+  }
+
+  /// @param closeNew whether new keyspaces are closed while the default one has authentication
+  public SeriesService(
+      Node node,
+      HostedKeyspaces keyspaces,
+      KeyspaceMethods methods,
+      SeriesUpkeep upkeep,
+      RequestLimits limits,
+      boolean closeNew) {
+    this.node = node;
+    this.keyspaces = keyspaces;
+    this.methods = methods;
+    this.upkeep = upkeep;
+    this.limits = limits;
+    this.closeNew = closeNew;
+  }
+
+  /// @param replica null: the service of a sharded keyspace
+  public ServerServiceDefinition bind(
+      ServiceBuilder service, KeyspaceMemory memory, @Nullable HostedShard replica) {
+    return service
+        .unary(CREATE, this::create)
+        .unary(ALTER, this::alter)
+        .unary(KEYSPACES, (_, call) -> listKeyspaces(call))
+        .unary(APPEND, (request, call) -> append(request, call, memory, replica))
+        .unary(
+            RANGE,
+            (request, call) ->
+                read(
+                    call,
+                    memory,
+                    (reader, answer, oldest) ->
+                        new SeriesPage(request, reader, answer).range(oldest)))
+        .unary(
+            LIST,
+            (request, call) ->
+                read(
+                    call,
+                    memory,
+                    (reader, answer, _) -> new SeriesPage(asRange(request), reader, answer).list()))
+        .unary(DELETE, (request, call) -> delete(request, call, memory))
+        .build();
+  }
+
+  private void create(CreateSeriesRequest request, UnaryCall<SeriesKeyspace> call) {
+    var name = request.getName();
+    int shards = request.getShards();
+    if (shards < 0 || shards > SplitPlans.MAX_SHARDS) {
+      throw new ConcordException(ErrorCode.BAD_SHARD_COUNT);
+    }
+    var declaration = SeriesDeclarations.of(0, SeriesDeclarations.DEFAULTS, request.getSettings());
+    // The caller has a name exactly if the default keyspace has authentication.
+    boolean closed = shards == 0 && closeNew && !call.principal().name().isEmpty();
+    node.keyspaces()
+        .createDeclared(
+            name,
+            KeyspaceSettings.DEFAULT.withClosed(closed),
+            shards,
+            declaration,
+            describe(name, call));
+  }
+
+  private void alter(AlterSeriesRequest request, UnaryCall<SeriesKeyspace> call) {
+    node.keyspaces()
+        .change(
+            map -> {
+              int keyspace = SeriesDeclarations.keyspace(map, request.getName()).id();
+              return map.declarations()
+                  .put(
+                      SeriesDeclarations.of(
+                          keyspace,
+                          SeriesDeclarations.settings(map, keyspace),
+                          request.getSettings()));
+            },
+            describe(request.getName(), call));
+  }
+
+  /// Answers as soon as this member serves the keyspace with its new settings.
+  private Reply<ShardMap> describe(String name, UnaryCall<SeriesKeyspace> call) {
+    return call.handle(map ->
+        keyspaces.whenServed(
+            map,
+            name,
+            () ->
+                call.attempt(() ->
+                    call.answer(
+                        SeriesDeclarations.describe(
+                            map, SeriesDeclarations.keyspace(map, name))))));
+  }
+
+  private void listKeyspaces(UnaryCall<ListSeriesKeyspacesResponse> call) {
+    node.keyspaces()
+        .map(
+            call.handle(map ->
+                call.attempt(() -> {
+                  var answer = ListSeriesKeyspacesResponse.newBuilder();
+                  for (var each : map.declarations().all(Declaration.Kind.SERIES)) {
+                    answer.addKeyspaces(
+                        SeriesDeclarations.describe(
+                            map, Objects.requireNonNull(map.keyspace(each.keyspace()))));
+                  }
+                  call.answer(answer.build());
+                })));
+  }
+
+  private void append(
+      AppendSeriesRequest request,
+      UnaryCall<AppendSeriesResponse> call,
+      KeyspaceMemory memory,
+      @Nullable HostedShard replica) {
+    if (limits.exceededBy(call.requestBytes())) {
+      throw new ConcordException(ErrorCode.REQUEST_TOO_LARGE);
+    }
+    var keyspace = memory.keyspace();
+    long bytes = SeriesAppends.memoryBytes(request);
+    var requests = new ShardedCalls(methods, keyspace).of(call);
+    Work<AppendSeriesResponse> work =
+        () -> {
+          var _ = SeriesDeclarations.settings(keyspaces.map(), keyspace);
+          if (replica == null) {
+            return SeriesAppends.divide(request, () -> router(keyspace), requests);
+          }
+          try (var held = memory.requests().open()) {
+            if (!held.tryAdd(bytes)) {
+              throw memory.requests().refusal(bytes);
+            }
+            SeriesAppends.checkShard(request, router(keyspace), replica.id());
+            return SeriesAppends.write(
+                request,
+                oldestMillis(keyspace, request),
+                upkeep.replica(replica).writer(),
+                call::ended);
+          }
+        };
+    if (replica == null) {
+      answer(call, requests, work);
+    } else {
+      requireWrite(replica, call.handle(_ -> {}), () -> answer(call, requests, work));
+    }
+  }
+
+  /// The commit of an append compares keys, so in the name of the caller it would need read
+  /// permission. An etcd keyspace has its users in `access`; the guard knows those of a sharded
+  /// one.
+  private static void requireWrite(HostedShard replica, Reply<?> reply, Runnable next) {
+    replica
+        .access()
+        .requireWrite(
+            ALL_KEYS,
+            reply,
+            () -> {
+              if (replica.guard().enforced()) {
+                replica.guard().write(new Operation.DeleteRange(ALL_KEYS, false), reply, next);
+              } else {
+                next.run();
+              }
+            });
+  }
+
+  /// Points are dropped only by the latest retention: it may just have become longer.
+  private long oldestMillis(String keyspace, AppendSeriesRequest request) {
+    long oldest =
+        SeriesDeclarations.oldestMillis(SeriesDeclarations.settings(keyspaces.map(), keyspace));
+    boolean drops =
+        request.getSeriesList().stream()
+            .flatMap(each -> each.getTimesList().stream())
+            .anyMatch(time -> time < oldest);
+    return drops
+        ? SeriesDeclarations.oldestMillis(
+            SeriesDeclarations.settings(AwaitedReply.<ShardMap>of(node.keyspaces()::map), keyspace))
+        : oldest;
+  }
+
+  private static RangeSeriesRequest asRange(ListSeriesRequest request) {
+    return RangeSeriesRequest.newBuilder()
+        .setSelector(request.getSelector())
+        .addAllMatchers(request.getMatchersList())
+        .setAfter(request.getAfter())
+        .build();
+  }
+
+  private void delete(
+      DeleteSeriesRequest request, UnaryCall<DeleteSeriesResponse> call, KeyspaceMemory memory) {
+    var result = DeleteSeriesResponse.newBuilder();
+    read(
+        call,
+        memory,
+        (reader, answer, _) -> {
+          var selector =
+              new SeriesSelector(
+                  request.getSelector(), request.getMatchersList(), answer.part()::resize);
+          if (!selector.isSpecific()) {
+            throw SeriesName.invalid(
+                "a deletion needs a name, or a label with a value. {__name__=~\".+\"} selects all series");
+          }
+          reader.names(
+              selector.span(),
+              Bytes.EMPTY,
+              (key, name) -> {
+                if (selector.matches(name) && reader.delete(key)) {
+                  result.setDeleted(result.getDeleted() + 1);
+                }
+                return !call.ended();
+              });
+          return result.build();
+        });
+  }
+
+  /// Runs `reading` again with more memory as long as it lacks some.
+  private <A> void read(UnaryCall<A> call, KeyspaceMemory memory, Reading<A> reading) {
+    var keyspace = memory.keyspace();
+    long oldestMillis =
+        SeriesDeclarations.oldestMillis(SeriesDeclarations.settings(keyspaces.map(), keyspace));
+    var requests = new ShardedCalls(methods, keyspace).of(call);
+    var answer = call.assemble();
+    answer(
+        call,
+        requests,
+        () -> {
+          while (true) {
+            try {
+              var result =
+                  reading.run(
+                      new SeriesReader(requests, () -> router(keyspace), answer),
+                      answer,
+                      oldestMillis);
+              answer.trim();
+              return result;
+            } catch (StatusException e) {
+              answer.awaitRetry(e.getStatus());
+            } catch (ConcordException e) {
+              answer.awaitRetry(ErrorStatuses.of(e));
+            }
+          }
+        });
+  }
+
+  private static <A> void answer(UnaryCall<A> call, ShardRequests requests, Work<A> work) {
+    call.attemptAside(() -> {
+      try {
+        call.answer(work.run());
+      } catch (StatusException e) {
+        call.fail(e.getStatus());
+      } finally {
+        requests.end(Status.CANCELLED);
+      }
+    });
+  }
+
+  private ShardRouter router(String keyspace) {
+    var shards = keyspaces.shards(keyspace);
+    if (shards == null) {
+      throw new ConcordException(ErrorCode.KEYSPACE_NOT_FOUND);
+    }
+    return shards.router();
+  }
+}

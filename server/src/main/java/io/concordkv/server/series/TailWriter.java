@@ -1,0 +1,152 @@
+package io.concordkv.server.series;
+
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.Result;
+import io.concordkv.server.points.PointCodec;
+import io.concordkv.server.points.SeriesKeys;
+import io.concordkv.server.points.SeriesName;
+import io.concordkv.server.points.SortedPoints;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
+
+/// Appends points to one shard. Any thread may call it; the methods block.
+///
+/// Each tail takes memory on all replicas, and a read merges all tails of its series. So a commit
+/// checks their number. At a limit the writer packs tails first, which throttles it.
+final class TailWriter {
+  /// Limit of the points of one append.
+  static final int MAX_POINTS = 100_000;
+
+  /// A series with this number of tails takes no append.
+  private static final int FULL_TAILS = 64;
+
+  /// The most tails that a series can have.
+  static final int MAX_TAILS = FULL_TAILS + MAX_POINTS / PointCodec.MAX_POINTS;
+
+  private static final int MAX_ATTEMPTS = 64;
+  private static final long PATIENCE_SECONDS = 5;
+
+  private final SeriesStore store;
+  private final MemoryAccount memory;
+  private final LongSupplier maxShardTails;
+
+  /// Packers are safe without it, but would repeat the work of each other.
+  private final ReentrantLock packing = new ReentrantLock(true);
+
+  private record Entry(SeriesKeys series, Operation operation, long bytes) {}
+
+  /// @param memory for packing
+  TailWriter(SeriesStore store, MemoryAccount memory, LongSupplier maxShardTails) {
+    this.store = store;
+    this.memory = memory;
+    this.maxShardTails = maxShardTails;
+  }
+
+  /// @param ended whether the caller has left
+  void append(Map<SeriesName, SortedPoints> all, BooleanSupplier ended) {
+    var batch = new ArrayList<Entry>();
+    long bytes = 0;
+    for (var each : all.entrySet()) {
+      var entry = entry(each.getKey(), each.getValue());
+      if (bytes + entry.bytes > SeriesStore.COMMIT_BYTES) {
+        commit(batch, ended);
+        batch.clear();
+        bytes = 0;
+      }
+      batch.add(entry);
+      bytes += entry.bytes;
+    }
+    commit(batch, ended);
+  }
+
+  private static Entry entry(SeriesName name, SortedPoints points) {
+    var series = name.keys();
+    var key = series.name(name.name());
+    var labels = name.encode();
+    var operations = new ArrayList<Operation>();
+    operations.add(
+        SeriesStore.guarded(List.of(SeriesStore.put(key, labels)), SeriesStore.changedAt(key, 0)));
+    long bytes = 2L * key.length() + labels.length();
+    for (int first = 0; first < points.size(); first += PointCodec.MAX_POINTS) {
+      var value = PointCodec.encode(points.slice(first, first + PointCodec.MAX_POINTS));
+      operations.add(SeriesStore.put(series.tail(ThreadLocalRandom.current().nextLong()), value));
+      bytes += value.length() + SeriesStore.OPERATION_BYTES;
+    }
+    return new Entry(
+        series,
+        SeriesStore.guarded(operations, SeriesStore.fewerKeys(series.tails(), FULL_TAILS)),
+        bytes);
+  }
+
+  private void commit(List<Entry> batch, BooleanSupplier ended) {
+    var rest = batch;
+    for (int attempt = 0; !rest.isEmpty(); attempt++) {
+      if (attempt == MAX_ATTEMPTS || ended.getAsBoolean()) {
+        throw new ConcordException(ErrorCode.TOO_MANY_REQUESTS);
+      }
+      var done =
+          store.commit(
+              SeriesStore.guarded(
+                  rest.stream().map(Entry::operation).toList(),
+                  SeriesStore.fewerKeys(SeriesKeys.TAILS, maxShardTails.getAsLong())));
+      if (done.succeeded()) {
+        rest =
+            IntStream.range(0, rest.size())
+                .filter(i -> !((Result.Committed) done.results().get(i)).succeeded())
+                .mapToObj(rest::get)
+                .toList();
+        packFull(rest);
+      } else {
+        relieve();
+      }
+    }
+  }
+
+  private void packFull(List<Entry> refused) {
+    if (!refused.isEmpty()) {
+      pack(packer ->
+          refused.stream()
+              .map(Entry::series)
+              .filter(each -> store.keys(each.tails(), 1).count() >= FULL_TAILS)
+              .forEach(packer::pack));
+    }
+  }
+
+  /// Packs all series if the shard has half of its limit of tails.
+  void relieve() {
+    pack(packer -> {
+      if (store.keys(SeriesKeys.TAILS, 1).count() >= maxShardTails.getAsLong() / 2) {
+        packer.packAll();
+      }
+    });
+  }
+
+  /// Runs `work` as the only packer of this replica.
+  void pack(Consumer<ChunkPacker> work) {
+    try {
+      if (!packing.tryLock(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+        throw new ConcordException(ErrorCode.TOO_MANY_REQUESTS);
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new ConcordException(ErrorCode.STOPPED);
+    }
+    try (var packer = new ChunkPacker(store, memory, SeriesStore.COMMIT_BYTES)) {
+      work.accept(packer);
+      packer.flush();
+    } finally {
+      packing.unlock();
+    }
+  }
+}

@@ -1,0 +1,9 @@
+/// The service `Series`. Points are ordinary keys, so they need no code in the node.
+///
+/// - [SeriesAppends] divides an append among the shards, where [TailWriter] stores it.
+/// - [SeriesReader] reads through the service `KV`, with the permissions of its caller.
+/// - [SeriesUpkeep] lets the leader of each shard pack tails ([ChunkPacker]) and delete old data.
+@NullMarked
+package io.concordkv.server.series;
+
+import org.jspecify.annotations.NullMarked;

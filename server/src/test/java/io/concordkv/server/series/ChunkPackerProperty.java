@@ -1,0 +1,162 @@
+package io.concordkv.server.series;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.mvcc.MvccOptions;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.Outcome;
+import io.concordkv.mvcc.RangeQuery;
+import io.concordkv.mvcc.Result;
+import io.concordkv.mvcc.store.LoadedValues;
+import io.concordkv.mvcc.store.MvccStore;
+import io.concordkv.server.points.PointCodec;
+import io.concordkv.server.points.SeriesKeys;
+import io.concordkv.server.points.SeriesName;
+import io.concordkv.server.points.SortedPoints;
+import io.concordkv.storage.engine.Engine;
+import io.concordkv.storage.engine.Engines;
+import io.concordkv.storage.engine.WriteBatch;
+import io.concordkv.testkit.Simulation;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/// Appends, deletions, crashes and other packers come between any two steps of a packer. After each
+/// commit, the stored points must equal those of a map.
+final class ChunkPackerProperty {
+  private static final SeriesName NAME = new SeriesName("a", Map.of());
+  private static final SeriesKeys KEYS = NAME.keys();
+  private static final MemoryAccount MEMORY =
+      MemoryBudget.ofHeap(1L << 30).account(MemoryUse.REQUESTS, "");
+
+  private static final class DisturbedStore implements SeriesStore {
+    private final Engine engine =
+        Engines.installed().open(new Simulation(1).env("node"), "redblack", "data", Map.of());
+    private final MvccStore store = MvccStore.open(engine, MvccOptions.DEFAULT);
+    private final TreeMap<Long, Double> model = new TreeMap<>();
+    private final PointCodec codec = new PointCodec();
+    private final Random random;
+    private int depth;
+
+    DisturbedStore(long seed) {
+      random = new Random(seed);
+    }
+
+    @Override
+    public Result.Ranged read(RangeQuery query) {
+      disturb();
+      return store.range(query).run();
+    }
+
+    @Override
+    public Result.Committed commit(Operation.GuardedCommit commit) {
+      disturb();
+      var batch = new WriteBatch();
+      var outcome = store.apply(List.of(commit), LoadedValues.NOTHING, batch).outcomes().getFirst();
+      engine.write(batch);
+      if (depth > 0) {
+        check();
+      }
+      return (Result.Committed) ((Outcome.Done) outcome).result();
+    }
+
+    private void disturb() {
+      switch (depth == 0 ? -1 : random.nextInt(24)) {
+        case 0, 1 -> {
+          append();
+          if (depth < 2) {
+            pack();
+          }
+        }
+        case 2, 3 -> throw new ConcordException(ErrorCode.TIMEOUT);
+        default -> {}
+      }
+    }
+
+    void append() {
+      var points = NAME.message();
+      for (int left = 1 + random.nextInt(random.nextBoolean() ? 5 : 1200); left > 0; left--) {
+        long time = random.nextInt(-1500, 1500);
+        double value = random.nextInt(100);
+        points.addTimes(time).addValues(value);
+        model.put(time, value);
+      }
+      int outer = depth;
+      depth = 0;
+      new TailWriter(this, MEMORY, () -> 1000)
+          .append(Map.of(NAME, SortedPoints.of(points.build())), () -> false);
+      depth = outer;
+    }
+
+    void pack() {
+      depth++;
+      try (var packer = new ChunkPacker(this, MEMORY, random.nextBoolean() ? 4000 : COMMIT_BYTES)) {
+        packer.packAll();
+      } catch (ConcordException crash) {
+        assertThat(crash.code()).isEqualTo(ErrorCode.TIMEOUT);
+      }
+      depth--;
+    }
+
+    void check() {
+      var all = SortedPoints.NONE;
+      long bound = Long.MIN_VALUE;
+      for (var chunk : store.range(RangeQuery.of(KEYS.chunks())).run().pairs()) {
+        all = all.with(codec.decode(chunk).after(bound).upTo(SeriesKeys.bound(chunk.key())));
+        bound = SeriesKeys.bound(chunk.key());
+      }
+      all = all.with(codec.merge(store.range(RangeQuery.of(KEYS.tails())).run().pairs()));
+      assertThat(IntStream.range(0, all.size()).mapToLong(all::time).toArray())
+          .isEqualTo(model.keySet().stream().mapToLong(time -> time).toArray());
+      assertThat(IntStream.range(0, all.size()).mapToDouble(all::value).toArray())
+          .isEqualTo(model.values().stream().mapToDouble(value -> value).toArray());
+    }
+  }
+
+  @Test
+  void no_step_of_a_packer_changes_a_point() {
+    for (int seed = 0; seed < 8; seed++) {
+      var store = new DisturbedStore(seed);
+      for (int round = 0; round < 15; round++) {
+        store.append();
+        store.pack();
+      }
+      try (var packer = new ChunkPacker(store, MEMORY, 4000)) {
+        packer.packAll();
+        store.check();
+        assertThat(store.first(SeriesKeys.TAILS)).isNull();
+        long bound = SeriesKeys.bound(Objects.requireNonNull(store.first(KEYS.chunks())).key());
+        packer.expire(bound);
+        store.check();
+        packer.expire(bound + 1);
+        store.model.headMap(bound, true).clear();
+        store.check();
+      }
+    }
+  }
+
+  @Test
+  void writers_pack_at_the_limits_of_a_series_and_of_a_shard() {
+    for (int names : List.of(1, 50)) {
+      var store = new DisturbedStore(0);
+      var writer = new TailWriter(store, MEMORY, () -> 100);
+      for (int i = 0; i < 250; i++) {
+        writer.append(
+            Map.of(
+                new SeriesName("s" + i % names, Map.of()),
+                SortedPoints.of(NAME.message().addTimes(i).addValues(i).build())),
+            () -> false);
+        assertThat(store.keys(SeriesKeys.TAILS, 1).count()).isBetween(1L, names == 1 ? 64L : 100L);
+      }
+    }
+  }
+}
