@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Routes one call to a member that can serve it.
@@ -51,6 +52,9 @@ final class CallAttempt<Q, A> {
   /// The answer of a member that has no replica, or cannot connect to a member with one.
   private static final String NO_REPLICA =
       "concordkv: this member has no replica of the keyspace: ask another one";
+
+  private static final Pattern VALIDATOR_FAILED =
+      Pattern.compile("(keyspace [a-z0-9-]+: )?concordkv: validator ");
 
   private final CallRouter calls;
   private final MethodDescriptor<Q, A> method;
@@ -366,6 +370,9 @@ final class CallAttempt<Q, A> {
 
   /// Whether a member that received a write has not executed it and never will.
   private static boolean saysNotExecuted(Status status) {
+    if (VALIDATOR_FAILED.matcher(String.valueOf(status.getDescription())).lookingAt()) {
+      return true;
+    }
     return switch (status.getCode()) {
       case UNAVAILABLE, CANCELLED, UNKNOWN, INTERNAL, DEADLINE_EXCEEDED ->
           switch (String.valueOf(status.getDescription())) {

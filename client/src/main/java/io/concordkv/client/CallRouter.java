@@ -288,6 +288,11 @@ final class CallRouter implements MemberOrder, AutoCloseable {
         call(method, request, repeatable ? CallKind.LOCAL_READ : CallKind.LOCAL_WRITE, this));
   }
 
+  /// Sends a read or a write, and waits for its answer.
+  <Q, A> A blocking(MethodDescriptor<Q, A> method, Q request, boolean repeatable) {
+    return await(repeatable ? read(method, request) : write(method, request));
+  }
+
   /// Sends a write, which is executed at most once.
   <Q, A> CompletableFuture<A> write(MethodDescriptor<Q, A> method, Q request) {
     return call(method, request, CallKind.WRITE, this);

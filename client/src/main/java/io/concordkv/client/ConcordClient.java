@@ -10,6 +10,7 @@ import io.concordkv.client.transaction.ClientTransaction;
 import io.concordkv.client.transaction.StoreTransactions;
 import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.client.transaction.TransactionPriority;
+import io.concordkv.client.validation.ValidatorClient;
 import io.concordkv.proto.v1.JournalsGrpc;
 import io.grpc.MethodDescriptor;
 import java.util.function.Function;
@@ -71,6 +72,11 @@ public final class ConcordClient implements AutoCloseable {
 
   public ClusterClient cluster() {
     return cluster;
+  }
+
+  /// The rules for the values of this client's keyspace.
+  public ValidatorClient validators() {
+    return new ValidatorClient(calls::blocking);
   }
 
   public MaintenanceClient maintenance() {

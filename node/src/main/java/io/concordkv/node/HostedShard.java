@@ -120,6 +120,11 @@ public final class HostedShard implements EtcdStore {
     keyspace.readSerializable(commit, reply);
   }
 
+  /// Answers if the caller may run `commit`, and runs nothing.
+  public void checkPermission(Operation.GuardedCommit commit, Reply<Boolean> reply) {
+    keyspace.checkPermission(commit, reply);
+  }
+
   @Override
   public void compact(long revision, boolean physical, Reply<Answer<Result>> reply) {
     keyspace.compact(revision, physical, reply);

@@ -11,8 +11,7 @@ public interface WriteValidator extends AutoCloseable {
   /// @throws Exception if the result is unknown; the write then fails
   Optional<String> validate(byte[] key, byte[] value) throws Exception;
 
-  /// The most heap that the check of a value of this size needs. The member reserves it first. Must
-  /// not block.
+  /// The most heap that the check of a value of this size needs. The member reserves it first.
   default long memoryBytes(int valueBytes) {
     return 0;
   }

@@ -24,6 +24,9 @@ import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.LimitTrailer;
 import io.concordkv.server.metrics.CallCounts;
 import io.concordkv.server.metrics.MetricsPage;
+import io.concordkv.server.plugin.KnownValidators;
+import io.concordkv.server.plugin.ValidatorNotices;
+import io.concordkv.server.plugin.ValidatorService;
 import io.concordkv.server.rpc.EtcdServices;
 import io.concordkv.server.series.SeriesService;
 import io.concordkv.server.series.SeriesUpkeep;
@@ -101,11 +104,17 @@ public final class ConcordServer implements AutoCloseable {
     var calls = new CallCounts(rules.extensiveMetrics(), RequestProxy::isPassed);
     var load = new LoadRecorder(node, rules.metrics(), calls, loop::schedule);
     var hotspots = new Hotspots(keyspaces, node.memory());
+    var validators =
+        new ValidatorService(
+            new KnownValidators(node, config.plugins()),
+            node.keyspaces(),
+            new ValidatorNotices(node.id(), others.members(), others.channels()));
     var services =
         new EtcdServices(
             node,
             keyspaces,
             methods,
+            validators,
             config.limits().within(node.memory()),
             config.auth(),
             config.slowCalls(),

@@ -54,14 +54,17 @@ final class PluginOptions {
     }
     var values = new TreeMap<String, String>();
     var grants = new ArrayList<ExternalLogins.Grant>();
+    // The own keys come first, and win over merged ones in any letter case.
+    var entries = new TreeMap<String, Node>();
     YamlFile.entries(origin, node)
-        .forEach((key, value) -> {
-          if (key.equalsIgnoreCase("roles")) {
-            grants.addAll(grants(origin + ": roles", value));
-          } else {
-            values.put(key.toLowerCase(Locale.ROOT), text(origin + ": " + key, value));
-          }
-        });
+        .forEach((key, value) -> entries.putIfAbsent(key.toLowerCase(Locale.ROOT), value));
+    entries.forEach((key, value) -> {
+      if (key.equals("roles")) {
+        grants.addAll(grants(origin + ": roles", value));
+      } else {
+        values.put(key, text(origin + ": " + key, value));
+      }
+    });
     var plugin = values.remove("plugin");
     if (plugin == null || grants.isEmpty()) {
       throw new ConfigException(

@@ -24,6 +24,7 @@ import io.concordkv.cli.maintenance.SnapshotCommand;
 import io.concordkv.cli.migrate.MigrationCommand;
 import io.concordkv.cli.mirror.MakeMirrorCommand;
 import io.concordkv.cli.plugin.PluginCommand;
+import io.concordkv.cli.plugin.ValidatorCommand;
 import io.concordkv.cli.series.SeriesCommand;
 import io.concordkv.cli.tool.CompletionCommand;
 import io.concordkv.cli.tool.OptionsCommand;
@@ -66,6 +67,7 @@ public final class SharedCommands {
                 new ExportCommand(),
                 new CheckCommand(),
                 new PluginCommand(),
+                new ValidatorCommand(),
                 new TopCommand(),
                 new VersionCommand(),
                 new OptionsCommand(),

@@ -91,6 +91,28 @@ public final class KeyspaceRequests {
         });
   }
 
+  /// Answers if the caller may run `commit`, and runs nothing. This member may lack a new
+  /// permission, so only the latest state refuses.
+  public void checkPermission(Operation.GuardedCommit commit, Reply<Boolean> reply) {
+    dispatcher.start(
+        reply,
+        caller ->
+            permit(
+                commit,
+                new RequestStep<>(
+                    caller,
+                    caller::done,
+                    _ -> admission.admit(false, caller, () -> permit(commit, caller)))));
+  }
+
+  private void permit(Operation.GuardedCommit commit, Reply<Boolean> reply) {
+    if (guard.enforced()) {
+      guard.read(commit, reply, () -> reply.done(true));
+    } else {
+      reply.done(true);
+    }
+  }
+
   /// Runs a read-only guarded commit on the local state.
   public void readSerializable(Operation.GuardedCommit commit, Reply<Answer<Result>> reply) {
     Check.that(

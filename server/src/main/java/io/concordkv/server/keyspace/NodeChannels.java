@@ -36,7 +36,7 @@ public final class NodeChannels implements AutoCloseable {
   /// or else to any. Null: no address is known.
   ///
   /// If all have failed, the next calls dial them again.
-  @Nullable Channel to(List<Long> nodes) {
+  public @Nullable Channel to(List<Long> nodes) {
     var known = new ArrayList<ManagedChannel>();
     for (long node : nodes) {
       var url = addresses.apply(node);

@@ -20,6 +20,7 @@ import io.concordkv.proto.v1.PlacementGrpc;
 import io.concordkv.proto.v1.SeriesGrpc;
 import io.concordkv.proto.v1.SnapshotsGrpc;
 import io.concordkv.proto.v1.StoreGrpc;
+import io.concordkv.proto.v1.ValidatorsGrpc;
 import io.concordkv.proto.v3electionpb.ElectionGrpc;
 import io.concordkv.proto.v3lockpb.LockGrpc;
 import io.concordkv.server.audit.AuditLog;
@@ -52,6 +53,9 @@ import io.concordkv.server.keyspace.MemberHeader;
 import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.plugin.CommitValidation;
+import io.concordkv.server.plugin.ValidatorService;
+import io.concordkv.server.plugin.WriteValidation;
 import io.concordkv.server.series.SeriesService;
 import io.concordkv.server.sharded.ShardAccess;
 import io.concordkv.server.sharded.ShardedCalls;
@@ -85,6 +89,7 @@ public final class EtcdServices implements KeyspaceStreams {
   private final AuthOptions auth;
   private final @Nullable AuditLog audit;
   private final StoreGateway gateway;
+  private final ValidatorService validators;
   private final Node node;
   private final InspectionCalls inspection;
   private final SeriesService series;
@@ -104,6 +109,7 @@ public final class EtcdServices implements KeyspaceStreams {
       Node node,
       HostedKeyspaces keyspaces,
       KeyspaceMethods methods,
+      ValidatorService validators,
       RequestLimits limits,
       AuthOptions auth,
       SlowCallRules slowCalls,
@@ -116,6 +122,7 @@ public final class EtcdServices implements KeyspaceStreams {
         node,
         node.defaultShard(),
         new StoreGateway(node.transactions(), keyspaces, methods, limits),
+        validators,
         limits,
         auth,
         audit,
@@ -135,6 +142,7 @@ public final class EtcdServices implements KeyspaceStreams {
       Node node,
       HostedShard store,
       StoreGateway gateway,
+      ValidatorService validators,
       RequestLimits limits,
       AuthOptions auth,
       @Nullable AuditLog audit,
@@ -147,6 +155,7 @@ public final class EtcdServices implements KeyspaceStreams {
       Guard guard) {
     this.node = node;
     this.gateway = gateway;
+    this.validators = validators;
     this.limits = limits;
     this.auth = auth;
     this.audit = audit;
@@ -172,9 +181,10 @@ public final class EtcdServices implements KeyspaceStreams {
       store.access().verifyTokens(auth.jwt());
     }
     var logins = new LoginCalls(store.accounts(), process.passwords(), auth, name);
+    var validation = new WriteValidation(validators.known(), memory.keyspace(), store);
     var data =
         List.of(
-            new KvService(store, limits, streams).bind(service(KVGrpc.SERVICE_NAME)),
+            new KvService(store, limits, streams, validation).bind(service(KVGrpc.SERVICE_NAME)),
             service(WatchGrpc.SERVICE_NAME).stream(
                     EtcdMethods.WATCH,
                     (call, headers) ->
@@ -185,12 +195,20 @@ public final class EtcdServices implements KeyspaceStreams {
     var etcd =
         List.of(
             series.bind(service(SeriesGrpc.SERVICE_NAME), memory, store),
+            validators.bind(service(ValidatorsGrpc.SERVICE_NAME), validation),
             new LockService(waits).bind(service(LockGrpc.SERVICE_NAME)),
             new ElectionService(waits).bind(service(ElectionGrpc.SERVICE_NAME)),
             new AuthService(store.accounts(), logins).bind(service(AuthGrpc.SERVICE_NAME)),
             new MaintenanceService(store, limits, streams)
                 .bind(inspections(MaintenanceGrpc.SERVICE_NAME)),
-            new StoreService(gateway, store.access(), limits, streams, memory, keyspace)
+            new StoreService(
+                    gateway,
+                    new CommitValidation(validators.known()),
+                    store.access(),
+                    limits,
+                    streams,
+                    memory,
+                    keyspace)
                 .bind(service(StoreGrpc.SERVICE_NAME)),
             inspection.service(
                 inspections(InspectionGrpc.SERVICE_NAME),
@@ -274,12 +292,19 @@ public final class EtcdServices implements KeyspaceStreams {
       String name, ShardRouter router, Node node, KeyspaceMembers members) {
     return new ShardedServices(
         definitions,
+        validators,
         new ShardedRules(() -> gateway.keyspaces().router(name, router)),
         node.keyspaces(),
         new ShardedCalls(gateway.methods(), name),
         new KeyspaceClusterService(node.defaultShard().membership(), members),
         new StoreService(
-            gateway, node.defaultShard().access(), limits, streams, memoryOf(name), name),
+            gateway,
+            new CommitValidation(validators.known()),
+            node.defaultShard().access(),
+            limits,
+            streams,
+            memoryOf(name),
+            name),
         inspection,
         series,
         name,
@@ -321,6 +346,7 @@ public final class EtcdServices implements KeyspaceStreams {
         node,
         store,
         gateway,
+        validators,
         limits,
         auth.ofKeyspace(gateway.keyspaces().tokensOf(name, store)),
         audit,

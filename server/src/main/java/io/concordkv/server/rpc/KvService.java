@@ -20,6 +20,7 @@ import io.concordkv.proto.etcdserverpb.TxnResponse;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.plugin.WriteValidation;
 import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.KvAnswers;
@@ -34,10 +35,13 @@ final class KvService {
   private final EtcdStore store;
   private final RequestLimits limits;
   private final OpenStreams streams;
+  private final WriteValidation validation;
 
-  KvService(EtcdStore store, RequestLimits limits, OpenStreams streams) {
+  KvService(
+      EtcdStore store, RequestLimits limits, OpenStreams streams, WriteValidation validation) {
     this.store = store;
     this.streams = streams;
+    this.validation = validation;
     this.limits = limits;
   }
 
@@ -64,9 +68,14 @@ final class KvService {
   private void put(PutRequest request, UnaryCall<PutResponse> call) {
     RequestChecks.check(request, limits.keyBytes());
     checkSize(call);
-    store.write(
-        KvRequests.put(request),
-        call.reply(answer -> KvAnswers.put(header(answer), (Result.PutDone) answer.value())));
+    validation.admit(
+        request,
+        call,
+        () ->
+            store.write(
+                KvRequests.put(request),
+                call.reply(
+                    answer -> KvAnswers.put(header(answer), (Result.PutDone) answer.value()))));
   }
 
   private void delete(DeleteRangeRequest request, UnaryCall<DeleteRangeResponse> call) {
@@ -90,7 +99,7 @@ final class KvService {
     if (!KvRequests.onlyReads(request)) {
       checkSize(call);
     }
-    store.write(commit, reply);
+    validation.admit(request, call, () -> store.write(commit, reply));
   }
 
   private void compact(CompactionRequest request, UnaryCall<CompactionResponse> call) {

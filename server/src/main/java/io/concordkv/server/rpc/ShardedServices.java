@@ -11,6 +11,7 @@ import io.concordkv.proto.health.HealthGrpc;
 import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.SeriesGrpc;
 import io.concordkv.proto.v1.StoreGrpc;
+import io.concordkv.proto.v1.ValidatorsGrpc;
 import io.concordkv.server.call.LeaderRule;
 import io.concordkv.server.call.MemberTypeRule;
 import io.concordkv.server.call.OpenStreams;
@@ -22,6 +23,7 @@ import io.concordkv.server.inspection.InspectedKeyspace;
 import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.plugin.ValidatorService;
 import io.concordkv.server.series.SeriesService;
 import io.concordkv.server.sharded.ShardedCalls;
 import io.concordkv.server.sharded.ShardedKvService;
@@ -57,6 +59,7 @@ public final class ShardedServices implements KeyspaceStreams {
   /// @param guard adds the checks that all calls need
   ShardedServices(
       List<ServerServiceDefinition> defaults,
+      ValidatorService validators,
       ShardedRules rules,
       KeyspaceChanges keyspaces,
       ShardedCalls calls,
@@ -75,6 +78,7 @@ public final class ShardedServices implements KeyspaceStreams {
     var keys = new ShardedKvService(rules, calls, limits, streams, memory);
     var own =
         List.of(
+            validators.bind(service(ValidatorsGrpc.SERVICE_NAME), name),
             keys.bind(service(KVGrpc.SERVICE_NAME)),
             series.bind(service(SeriesGrpc.SERVICE_NAME), memory, null),
             service(WatchGrpc.SERVICE_NAME).stream(

@@ -31,6 +31,7 @@ import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.plugin.CommitValidation;
 import io.concordkv.server.sharded.SplitRetries;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.store.KeyspaceCalls;
@@ -83,6 +84,7 @@ final class StoreService {
   private static final int LARGE_BYTES = 128 << 10;
 
   private final StoreGateway gateway;
+  private final CommitValidation validation;
   private final AccessControl access;
   private final RequestLimits limits;
   private final OpenStreams streams;
@@ -92,12 +94,14 @@ final class StoreService {
   /// @param keyspace the keyspace whose services include this one; empty: the default one
   StoreService(
       StoreGateway gateway,
+      CommitValidation validation,
       AccessControl access,
       RequestLimits limits,
       OpenStreams streams,
       KeyspaceMemory memory,
       String keyspace) {
     this.gateway = gateway;
+    this.validation = validation;
     this.streams = streams;
     watches = memory.watches();
     this.access = access;
@@ -181,7 +185,13 @@ final class StoreService {
   }
 
   private void commit(CommitRequest request, UnaryCall<CommitResponse> call) {
-    gateway.commit(request, calls(call), timeoutMillis(), call::reply);
+    validation.admit(
+        request,
+        failed ->
+            new KeyspaceCalls(
+                gateway.methods(), keyspace, call.headers(), call.attributes(), failed),
+        call,
+        () -> gateway.commit(request, calls(call), timeoutMillis(), call::reply));
   }
 
   /// The time for the current call: 80 % of what the client still has, so that it gets an answer.

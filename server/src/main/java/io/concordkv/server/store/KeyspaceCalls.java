@@ -69,7 +69,7 @@ public final class KeyspaceCalls {
   /// Calls a method of a keyspace. `done` gets the answer, unless a call has failed before.
   ///
   /// @param shard the shard that gets the call; [ShardQueries#ONLY]: the only one
-  <A> void call(
+  public <A> void call(
       String keyspace,
       long shard,
       MethodDescriptor<?, A> method,

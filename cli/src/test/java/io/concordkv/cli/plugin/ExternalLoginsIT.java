@@ -1,0 +1,369 @@
+package io.concordkv.cli.plugin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.crypto.ECDSASigner;
+import com.nimbusds.jose.crypto.MACSigner;
+import com.nimbusds.jose.jwk.Curve;
+import com.nimbusds.jose.jwk.ECKey;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.PlainJWT;
+import com.nimbusds.jwt.SignedJWT;
+import com.sun.net.httpserver.HttpServer;
+import com.unboundid.ldap.listener.InMemoryDirectoryServer;
+import com.unboundid.ldap.listener.InMemoryDirectoryServerConfig;
+import com.unboundid.ldap.listener.InMemoryListenerConfig;
+import io.concordkv.cli.Etcdctl;
+import io.concordkv.cli.Eventually;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.client.Credentials;
+import io.concordkv.proto.etcdserverpb.AuthGrpc;
+import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
+import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.tls.IssuedCertificate;
+import io.grpc.netty.NettyChannelBuilder;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.IntStream;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@SuppressWarnings({"NullAway.Init", "JavaUtilDate"})
+class ExternalLoginsIT {
+  private static final String FAILED = "authentication failed";
+
+  @TempDir static Path directory;
+  private static PluginMembers members;
+  private static InMemoryDirectoryServer ldap;
+  private static HttpServer provider;
+  private static ECKey key;
+  private static String issuer;
+  private static ConcordClient root;
+
+  @BeforeAll
+  static void start() throws Exception {
+    startDirectory();
+    startProvider();
+    members = new PluginMembers(directory, 1);
+    FaultyPlugin.install(members.plugins(0).resolve("faulty"), 1);
+    var config =
+        """
+        authenticators:
+          corp: &corp
+            plugin: ldap
+            URL: ldaps://127.0.0.1:%d
+            ca-file: %s
+            user-dn: uid={},ou=people,dc=example
+            timeout: 60s
+            roles: {default: {admins: root, dev: [app, absent]}, team: {dev: root}}
+          search: {<<: *corp, url: "ldap://127.0.0.1:%d", user-dn: "", user-base: "ou=people,dc=example",
+            bind-dn: cn=reader, bind-password: "0123"}
+          plain: {<<: *corp, url: "ldap://127.0.0.1:%d"}
+          untrusted: {<<: *corp, ca-file: ""}
+          ci: {plugin: oidc, issuer: "%s", audience: concord, groups-claim: realm.roles, timeout: 60s,
+            roles: {default: {dev: app}}}
+          faulty: {plugin: faulty, timeout: 1h, roles: {default: {all: app}}}
+        """
+            .formatted(
+                ldap.getListenPort("tls"),
+                directory.resolve("ca.pem"),
+                ldap.getListenPort("start"),
+                ldap.getListenPort("plain"),
+                issuer);
+    members.start(
+        0,
+        "--config-file="
+            + Files.writeString(directory.resolve("c.yaml"), config.replace("\n", "\r\n")));
+    for (var command :
+        List.of(
+            "keyspace create team",
+            "keyspace create wide --shards=2",
+            "user add root:r",
+            "user grant-role root root",
+            "role add app",
+            "role grant-permission app readwrite app/ --prefix",
+            "auth enable")) {
+      members.run(command).succeeded();
+    }
+    root = user("root", "r");
+    root.keyspaces().resetRoot("team", "t");
+  }
+
+  private static void startDirectory() throws Exception {
+    var now = Instant.now();
+    var issued =
+        IssuedCertificate.issue(
+            new IssuedCertificate.Request(
+                "ldap",
+                "test",
+                List.of("127.0.0.1"),
+                now.minusSeconds(60),
+                now.plusSeconds(3600),
+                true),
+            null);
+    Files.writeString(directory.resolve("ca.pem"), issued.pem());
+    var store = KeyStore.getInstance("JKS");
+    store.load(null, null);
+    store.setKeyEntry(
+        "ldap",
+        issued.keys().getPrivate(),
+        new char[1],
+        new X509Certificate[] {issued.certificate()});
+    var keys = KeyManagerFactory.getInstance("SunX509");
+    keys.init(store, new char[1]);
+    var tls = SSLContext.getInstance("TLS");
+    tls.init(keys.getKeyManagers(), null, null);
+    var here = InetAddress.getLoopbackAddress();
+    var config = new InMemoryDirectoryServerConfig("dc=example");
+    config.setSchema(null);
+    config.addAdditionalBindCredentials("cn=reader", "0123");
+    config.setListenerConfigs(
+        InMemoryListenerConfig.createLDAPSConfig(
+            "tls", here, 0, tls.getServerSocketFactory(), null),
+        InMemoryListenerConfig.createLDAPConfig("start", here, 0, tls.getSocketFactory()),
+        InMemoryListenerConfig.createLDAPConfig("plain", here, 0, null));
+    ldap = new InMemoryDirectoryServer(config);
+    for (var dn : List.of("dc=example", "ou=people,dc=example", "ou=groups,dc=example")) {
+      ldap.add("dn: " + dn, "objectClass: top");
+    }
+    for (var name : List.of("ann", "bob", "eve", "local")) {
+      ldap.add(
+          "dn: uid=" + name + ",ou=people,dc=example",
+          "objectClass: person",
+          "uid: " + name,
+          "userPassword: secret");
+    }
+    ldap.add("dn: cn=admins,ou=groups,dc=example", "member: uid=ann,ou=people,dc=example");
+    ldap.add(
+        "dn: cn=dev,ou=groups,dc=example", "memberUid: bob", "memberUid: eve", "memberUid: local");
+    ldap.startListening();
+  }
+
+  private static void startProvider() throws Exception {
+    key = new ECKeyGenerator(Curve.P_256).generate();
+    provider = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    issuer = "http://127.0.0.1:" + provider.getAddress().getPort();
+    Map.of(
+            "/keys",
+            new JWKSet(key).toString(),
+            "/.well-known/openid-configuration",
+            "{\"issuer\":\"%1$s\",\"jwks_uri\":\"%1$s/keys\"}".formatted(issuer))
+        .forEach((path, body) ->
+            provider.createContext(
+                path,
+                exchange -> {
+                  exchange.sendResponseHeaders(200, 0);
+                  exchange.getResponseBody().write(body.getBytes(StandardCharsets.UTF_8));
+                  exchange.close();
+                }));
+    provider.start();
+  }
+
+  @AfterAll
+  static void stop() {
+    members.close();
+    provider.stop(0);
+    ldap.close();
+  }
+
+  private static ConcordClient user(String name, String password) {
+    return members.client(members.options(0).withUser(name, password));
+  }
+
+  /// Unlike the client, it does not try again.
+  private static void refused(String name, String password, String text) {
+    var channel =
+        NettyChannelBuilder.forTarget(URI.create(members.url(0)).getAuthority())
+            .usePlaintext()
+            .build();
+    try {
+      var request = AuthenticateRequest.newBuilder().setName(name).setPassword(password).build();
+      assertThatThrownBy(() -> AuthGrpc.newBlockingStub(channel).authenticate(request), "%s", name)
+          .hasMessageContaining(text);
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  private static JWTClaimsSet.Builder claims() {
+    return new JWTClaimsSet.Builder()
+        .issuer(issuer)
+        .audience("concord")
+        .subject("job")
+        .claim("realm", Map.of("roles", List.of("dev")))
+        .expirationTime(Date.from(Instant.now().plusSeconds(600)));
+  }
+
+  private static String signed(JWTClaimsSet.Builder claims, ECKey by) throws JOSEException {
+    var token = new SignedJWT(new JWSHeader(JWSAlgorithm.ES256), claims.build());
+    token.sign(new ECDSASigner(by));
+    return token.serialize();
+  }
+
+  @Test
+  void etcdctl_logs_in_with_a_password_or_a_token() throws Exception {
+    Etcdctl.assumePresent();
+    for (var login : List.of("corp/bob:secret", "ci/-:" + signed(claims(), key))) {
+      assertThat(
+              Etcdctl.run(
+                      members.url(0),
+                      "",
+                      List.of("--dial-timeout=60s", "--user=" + login, "put", "app/a", "1"))
+                  .succeeded())
+          .contains("OK");
+    }
+  }
+
+  @Test
+  void groups_give_the_roles_of_each_keyspace() {
+    var first =
+        IntStream.range(0, 4)
+            .mapToObj(_ ->
+                user("search/BOB", "secret")
+                    .kv()
+                    .putAsync(
+                        PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("app/a")).build()))
+            .toList();
+    first.forEach(CompletableFuture::join);
+    assertThat(root.auth().user("search/bob").getRolesList()).containsExactly("app");
+    assertThat(members.run("put other 1 --user=corp/bob:secret").err())
+        .contains("permission denied");
+    members.run("put other 1 --user=corp/bob:secret --keyspace=team").succeeded();
+    members.run("put other 1 --user=corp/ann:secret --keyspace=wide").succeeded();
+    assertThat(members.run("get a --user=corp/ann:secret --keyspace=team").err())
+        .contains("no existing role in the keyspace team");
+  }
+
+  @Test
+  void a_login_removes_the_roles_of_a_left_group() throws Exception {
+    var eve = user("corp/eve", "secret").kv();
+    eve.put("app/a", "1");
+    ldap.modify(
+        "dn: cn=dev,ou=groups,dc=example",
+        "changetype: modify",
+        "delete: memberUid",
+        "memberUid: eve");
+    refused("corp/eve", "secret", "no existing role");
+    assertThatThrownBy(() -> eve.put("app/a", "1")).hasMessageContaining("permission denied");
+  }
+
+  @Test
+  void wrong_logins_and_unprotected_connections_are_refused() {
+    refused("corp/ann", "wrong", FAILED);
+    refused("corp/ann", "", FAILED);
+    for (var name :
+        List.of(
+            "corp/",
+            "corp/nobody",
+            "corp/ann,ou=people",
+            "search/a*",
+            "search/ann)(uid=*",
+            "ann",
+            "other/ann")) {
+      refused(name, "secret", FAILED);
+    }
+    refused("plain/ann", "secret", "UNAVAILABLE: concordkv: authenticator plain: plugin ldap");
+    refused("untrusted/ann", "secret", "plugin ldap");
+    root.auth().addUser("corp/local", "own");
+    refused("corp/local", "secret", "is a local user");
+  }
+
+  @Test
+  void only_a_valid_token_of_the_provider_counts() throws Exception {
+    for (var wrong :
+        List.of(
+            claims().issuer("other"),
+            claims().audience("other"),
+            claims().expirationTime(null),
+            claims().expirationTime(new Date(0)),
+            claims().subject("other"),
+            claims().subject(null))) {
+      refused("ci/job", signed(wrong, key), FAILED);
+    }
+    var shared = new SignedJWT(new JWSHeader(JWSAlgorithm.HS256), claims().build());
+    shared.sign(new MACSigner(key.toPublicKey().getEncoded()));
+    for (var wrong :
+        List.of(
+            "text",
+            shared.serialize(),
+            new PlainJWT(claims().build()).serialize(),
+            signed(claims(), new ECKeyGenerator(Curve.P_256).generate()))) {
+      refused("ci/job", wrong, FAILED);
+    }
+  }
+
+  @Test
+  void each_login_asks_for_a_new_token() throws Exception {
+    var tokens =
+        new ConcurrentLinkedQueue<>(List.of(signed(claims(), key), signed(claims(), key) + "\n"));
+    var kv =
+        members
+            .client(
+                members
+                    .options(0)
+                    .withCredentials(new Credentials.Supplied("ci/job", tokens::remove)))
+            .kv();
+    for (int i = 0; i < 2; i++) {
+      kv.put("app/a", "1");
+      root.auth().deleteUser("ci/job");
+    }
+    assertThatThrownBy(() -> kv.put("app/a", "1")).isInstanceOf(NoSuchElementException.class);
+  }
+
+  @Test
+  void a_plugin_that_hangs_delays_no_other_login() {
+    refused("faulty/a", "error", "plugin faulty");
+    var clients = IntStream.range(0, 17).mapToObj(_ -> user("faulty/a", "hang")).toList();
+    var hanging =
+        clients.stream().map(each -> each.kv().putAsync(PutRequest.getDefaultInstance())).toList();
+    Eventually.holds(
+        "the plugin hangs", PluginMembers.PATIENCE, () -> Boolean.getBoolean(FaultyPlugin.HANGS));
+    user("corp/ann", "secret").kv().put("a", "1");
+    user("root", "r").kv().put("a", "1");
+    assertThat(hanging).noneMatch(CompletableFuture::isDone);
+    clients.forEach(ConcordClient::close);
+    user("faulty/a", "java.lang.String").kv().put("app/a", "1");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "plugin: none; plugins0",
+        "plugin: ldap; setting url is missing",
+        "plugin: oidc, isuer: x; no setting isuer",
+        "plugin: oidc, issuer: ftp://localhost; https://",
+        "plugin: faulty, timeout: soon; timeout must"
+      })
+  void a_wrong_setting_prevents_the_start(String settings, String expected) {
+    assertThatThrownBy(
+            () -> members.settings(0, "--authenticators=a: {roles: {k: {g: r}}, " + settings + "}"))
+        .hasMessageContainingAll("--authenticators: a", expected);
+  }
+}

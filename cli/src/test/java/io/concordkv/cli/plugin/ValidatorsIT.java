@@ -1,0 +1,248 @@
+package io.concordkv.cli.plugin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.cli.Eventually;
+import io.concordkv.client.ClientException;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.client.kv.KvBatch;
+import io.concordkv.client.transaction.TransactionIsolation;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.etcdserverpb.RequestOp;
+import io.concordkv.proto.etcdserverpb.TxnRequest;
+import io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@SuppressWarnings("NullAway.Init")
+class ValidatorsIT {
+  private static final String NUMBERS = " --set=schema={\"type\":\"integer\"}";
+
+  @TempDir static Path directory;
+  private static PluginMembers members;
+
+  @BeforeAll
+  static void start() throws IOException {
+    members = new PluginMembers(directory, 3);
+    FaultyPlugin.install(members.plugins(0).resolve("faulty"), 1);
+    IntStream.range(0, 3).forEach(members::start);
+    IntStream.range(0, 3).forEach(i -> client(i, "").kv().get("ready"));
+    Eventually.holds(
+        "all members have client URLs",
+        PluginMembers.PATIENCE,
+        () ->
+            members
+                    .run("member list")
+                    .out()
+                    .lines()
+                    .filter(line -> line.contains(", started"))
+                    .count()
+                == 3);
+  }
+
+  @AfterAll
+  static void stop() {
+    members.close();
+  }
+
+  private static ConcordClient client(int member, String keyspace) {
+    return members.client(members.options(member).withKeyspace(keyspace));
+  }
+
+  private static void refused(String text, ThrowingCallable call) {
+    assertThatThrownBy(call)
+        .isInstanceOf(ClientException.Rejected.class)
+        .hasMessageContaining(text);
+  }
+
+  private static void commit(ConcordClient client, String keyspace, String key, String value) {
+    client.transact(
+        TransactionIsolation.SERIALIZABLE,
+        tx -> {
+          tx.put(keyspace, "beside", value);
+          tx.put(keyspace, key, value);
+          return true;
+        });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"one,--replicas=1", "many,--shards=2"})
+  void no_call_at_any_member_stores_an_invalid_value(String keyspace, String kind)
+      throws Exception {
+    members.run("keyspace create --transactions " + keyspace + " " + kind).succeeded();
+    var created = members.run("validator create v --prefix=n/ --keyspace=" + keyspace + NUMBERS);
+    assertThat(created.err()).isEmpty();
+    var why = "validator v refuses the value";
+    for (int member = 0; member < 3; member++) {
+      var kv = client(member, keyspace).kv();
+      var outside = client(member, "");
+      kv.put("n/a", "1");
+      kv.put("free", "x");
+      kv.put(
+          PutRequest.newBuilder()
+              .setKey(ByteString.copyFromUtf8("n/a"))
+              .setIgnoreValue(true)
+              .build());
+      commit(outside, keyspace, "n/a", "2");
+      var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("n/a"));
+      var inner = TxnRequest.newBuilder().addFailure(RequestOp.newBuilder().setRequestPut(put));
+      refused(why, () -> kv.put("n/a", "1.5"));
+      refused(why, () -> kv.txn(new KvBatch().put("n/a", "x")));
+      refused(
+          why,
+          () ->
+              kv.txn(
+                  TxnRequest.newBuilder()
+                      .addSuccess(RequestOp.newBuilder().setRequestTxn(inner))
+                      .build()));
+      refused(why, () -> commit(outside, keyspace, "n/a", "x"));
+      try (var http = HttpClient.newHttpClient()) {
+        var request =
+            HttpRequest.newBuilder(URI.create(members.url(member) + "/v3/kv/put"))
+                .header("concord-keyspace", keyspace)
+                .POST(HttpRequest.BodyPublishers.ofString("{\"key\":\"bi9h\"}"));
+        assertThat(http.send(request.build(), HttpResponse.BodyHandlers.ofString()).body())
+            .contains(why);
+      }
+      for (var key : List.of("n/a", "beside")) {
+        assertThat(kv.get(key).orElseThrow().getValue().toStringUtf8()).isEqualTo("2");
+      }
+      outside.kv().put("n/a", "another keyspace");
+    }
+    assertThat(members.run("validator check v --keyspace=" + keyspace).succeeded())
+        .contains("All 1 values");
+  }
+
+  @Test
+  void commands_create_check_replace_and_drop_a_validator() throws IOException {
+    var file =
+        Files.writeString(directory.resolve("s.json"), "\uFEFF{\r\n\"type\": \"object\"}\r\n");
+    members.run("put c/old 1").succeeded();
+    for (int i = 0; i < 2; i++) {
+      members.run("validator create c --prefix=c/ --set=schema=@" + file).succeeded();
+    }
+    assertThat(members.run("validator list -w json").succeeded()).contains("json-schema", "object");
+    var checked = members.run("validator check c");
+    assertThat(checked.out()).isEqualTo("c/old: integer found, object expected\n");
+    assertThat(checked.exit()).isEqualTo(1);
+    assertThat(members.run("validator create c --prefix=c/" + NUMBERS).err()).contains("--replace");
+    members.run("validator create c --replace --prefix=c/" + NUMBERS).succeeded();
+    assertThat(members.run("put c/new {}").err()).contains("integer expected");
+    members.run("validator drop c").succeeded();
+    members.run("put c/new {}").succeeded();
+    assertThat(members.run("validator drop c").err()).contains("no validator c");
+    assertThat(members.run("validator create c --prefix=c/ --set=shema={}").err())
+        .contains("no setting shema");
+    assertThat(members.run("validator create c --prefix=c/ --plugin=../plugins0/faulty").err())
+        .contains("a name has");
+    assertThat(members.run("validator create c --prefix=c/ --plugin=ldap").err())
+        .contains("WriteValidator");
+  }
+
+  @Test
+  void the_permission_is_checked_first() {
+    for (var command :
+        List.of(
+            "keyspace create tenant --transactions",
+            "validator create v --prefix=" + NUMBERS,
+            "user add root:r",
+            "user grant-role root root",
+            "user add ann:a",
+            "role add app",
+            "role grant-permission app write own",
+            "role grant-permission app write beside",
+            "user grant-role ann app",
+            "auth enable")) {
+      members.run(command + " --keyspace=tenant").succeeded();
+    }
+    var ann = members.client(members.options(1).withKeyspace("tenant").withUser("ann", "a"));
+    ann.kv().put("own", "1");
+    commit(ann, "tenant", "own", "1");
+    refused("refuses", () -> ann.kv().put("own", "x"));
+    refused("permission denied", () -> ann.kv().put("other", "x"));
+    refused("permission denied", () -> commit(ann, "tenant", "other", "x"));
+    refused("permission denied", () -> ann.validators().drop("v"));
+    refused("permission denied", () -> ann.validators().list());
+    refused("user name is empty", () -> client(1, "tenant").kv().put("own", "x"));
+  }
+
+  @Test
+  void a_faulty_or_missing_plugin_stops_only_its_own_writes() throws IOException {
+    members.run("validator create f --prefix=f/ --plugin=faulty").succeeded();
+    members.run("validator create g --prefix=g/" + NUMBERS).succeeded();
+    var kv = client(0, "").kv();
+    kv.put("f/a", "org.slf4j.Logger");
+    refused(
+        "plugin faulty: java.lang.ClassNotFoundException",
+        () -> kv.put("f/a", "tools.jackson.core.JsonParser"));
+    refused("plugin faulty: java.lang.StackOverflowError", () -> kv.put("f/a", "error"));
+    var put =
+        PutRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("f/a"))
+            .setValue(ByteString.copyFromUtf8("hang"))
+            .build();
+    var hanging = IntStream.range(0, 20).mapToObj(_ -> kv.putAsync(put)).toList();
+    Eventually.holds(
+        "the plugin hangs", PluginMembers.PATIENCE, () -> Boolean.getBoolean(FaultyPlugin.HANGS));
+    kv.put("g/a", "1");
+    kv.put("free", "x");
+    hanging.forEach(each ->
+        assertThatThrownBy(each::join).hasMessageContaining("plugin faulty: no answer within"));
+    kv.put("f/a", "java.lang.String");
+
+    var lacking = client(1, "").kv();
+    refused("plugin faulty: there is no such folder", () -> lacking.put("f/a", "java.lang.String"));
+    lacking.put("free", "x");
+    lacking.delete("f/a");
+    FaultyPlugin.install(members.plugins(1).resolve("faulty"), 1);
+    lacking.put("f/a", "java.lang.String");
+  }
+
+  /// The write waits at the member while it has no leader, and so cannot know the validator.
+  @Test
+  @Tag("long")
+  void a_member_that_was_down_learns_a_validator_before_its_first_write() {
+    members.stop(2);
+    assertThat(members.run("validator create late --prefix=late/" + NUMBERS).err())
+        .contains("member n2 did not confirm");
+    members.stop(1);
+    members.stop(0);
+    members.start(2);
+    var channel =
+        NettyChannelBuilder.forTarget(URI.create(members.url(2)).getAuthority())
+            .usePlaintext()
+            .build();
+    try {
+      var key = ByteString.copyFromUtf8("late/a");
+      var put = KVGrpc.newFutureStub(channel).put(PutRequest.newBuilder().setKey(key).build());
+      var _ =
+          KVGrpc.newBlockingStub(channel)
+              .range(RangeRequest.newBuilder().setKey(key).setSerializable(true).build());
+      members.start(0);
+      members.start(1);
+      assertThatThrownBy(put::get).hasMessageFindingMatch("validator late refuses|timed out");
+      assertThat(client(0, "").kv().get("late/a")).isEmpty();
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+}

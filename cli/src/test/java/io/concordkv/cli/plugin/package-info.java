@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.cli.plugin;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,57 @@
+package io.concordkv.client.validation;
+
+import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.proto.v1.ChangeValidatorResponse;
+import io.concordkv.proto.v1.CheckValuesRequest;
+import io.concordkv.proto.v1.CreateValidatorRequest;
+import io.concordkv.proto.v1.DropValidatorRequest;
+import io.concordkv.proto.v1.InvalidValue;
+import io.concordkv.proto.v1.ListValidatorsRequest;
+import io.concordkv.proto.v1.ValidatorDefinition;
+import io.concordkv.proto.v1.ValidatorsGrpc;
+import io.grpc.MethodDescriptor;
+import java.util.List;
+
+/// The validators of the client's keyspace. All calls need its role `root`.
+public final class ValidatorClient {
+  /// Sends a call, and waits for its answer.
+  public interface Calls {
+    <Q, A> A call(MethodDescriptor<Q, A> method, Q request, boolean repeatable);
+  }
+
+  private final Calls calls;
+
+  /// Programs use `ConcordClient.validators()`.
+  public ValidatorClient(Calls calls) {
+    this.calls = calls;
+  }
+
+  /// Checks all further writes below a prefix. It succeeds if an equal validator exists.
+  ///
+  /// @param replace whether it replaces another validator with this name
+  public ChangeValidatorResponse create(ValidatorDefinition validator, boolean replace) {
+    var request =
+        CreateValidatorRequest.newBuilder().setValidator(validator).setReplace(replace).build();
+    return calls.call(ValidatorsGrpc.getCreateMethod(), request, false);
+  }
+
+  public ChangeValidatorResponse drop(String name) {
+    return calls.call(
+        ValidatorsGrpc.getDropMethod(),
+        DropValidatorRequest.newBuilder().setName(name).build(),
+        false);
+  }
+
+  /// Sorted by name.
+  public List<ValidatorDefinition> list() {
+    return calls
+        .call(ValidatorsGrpc.getListMethod(), ListValidatorsRequest.getDefaultInstance(), true)
+        .getValidatorsList();
+  }
+
+  /// Returns those of at most 1,024 pairs that a validator refuses. It stores nothing.
+  public List<InvalidValue> check(String name, List<KeyValue> pairs) {
+    var request = CheckValuesRequest.newBuilder().setName(name).addAllPairs(pairs).build();
+    return calls.call(ValidatorsGrpc.getCheckMethod(), request, true).getInvalidList();
+  }
+}

@@ -1,0 +1,104 @@
+package io.concordkv.server.plugin;
+
+import io.concordkv.node.cluster.ShardRouter;
+import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.proto.v1.CheckValuesRequest;
+import io.concordkv.proto.v1.CommitRequest;
+import io.concordkv.proto.v1.ValidatorsGrpc;
+import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.sharded.SplitRetries;
+import io.concordkv.server.store.KeyspaceCalls;
+import io.concordkv.server.wire.ByteStrings;
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/// Validates the puts of a commit over several keyspaces. A replica of each keyspace does it,
+/// because only it knows the permissions of the user.
+public record CommitValidation(KnownValidators known) {
+  /// Runs `commit` if all values are valid, otherwise fails `call`. ///
+  ///
+  /// @param callsOf creates the calls of the client, with a receiver of their failure
+  public void admit(
+      CommitRequest request,
+      Function<Consumer<Status>, KeyspaceCalls> callsOf,
+      UnaryCall<?> call,
+      Runnable commit) {
+    if (known.isUnused()) {
+      commit.run();
+    } else {
+      attempt(
+          request, callsOf, new SplitRetries(call::ended), call, Context.current().wrap(commit));
+    }
+  }
+
+  private void attempt(
+      CommitRequest request,
+      Function<Consumer<Status>, KeyspaceCalls> callsOf,
+      SplitRetries retries,
+      UnaryCall<?> call,
+      Runnable commit) {
+    var again = Context.current().wrap(() -> attempt(request, callsOf, retries, call, commit));
+    var calls =
+        callsOf.apply(failure ->
+            call.attemptAside(() -> {
+              try {
+                retries.await(failure);
+                again.run();
+              } catch (StatusException last) {
+                call.fail(last.getStatus());
+              }
+            }));
+    var puts = new TreeMap<String, List<PutRequest>>();
+    for (var write : request.getWritesList()) {
+      if (write.hasPut()) {
+        puts.computeIfAbsent(calls.keyspace(write.getKeyspace()), _ -> new ArrayList<>())
+            .add(write.getPut());
+      }
+    }
+    known.whenKnown(puts.keySet(), call, () -> next(puts, calls, call, commit));
+  }
+
+  private void next(
+      NavigableMap<String, List<PutRequest>> rest,
+      KeyspaceCalls calls,
+      UnaryCall<?> call,
+      Runnable commit) {
+    while (!rest.isEmpty()) {
+      var part = rest.pollFirstEntry();
+      var validators = known.of(part.getKey());
+      var pairs =
+          WriteValidation.pairs(
+              part.getValue().stream()
+                  .filter(put -> validators.stream().anyMatch(each -> each.covers(put.getKey()))));
+      if (!pairs.isEmpty()) {
+        calls.call(
+            part.getKey(),
+            shard(part.getKey(), pairs.getFirst()),
+            ValidatorsGrpc.getAdmitMethod(),
+            CheckValuesRequest.newBuilder().addAllPairs(pairs).build(),
+            _ -> call.attempt(() -> next(rest, calls, call, commit)));
+        return;
+      }
+    }
+    commit.run();
+  }
+
+  /// A shard that the commit needs anyway; 0: the only one.
+  private long shard(String name, KeyValue pair) {
+    var map = known.map();
+    var keyspace = map.keyspace(name);
+    return keyspace == null || keyspace.closing() || !keyspace.isSharded()
+        ? 0
+        : new ShardRouter(keyspace, map.shardsOf(keyspace.id()))
+            .shard(ByteStrings.of(pair.getKey()))
+            .id();
+  }
+}

@@ -1,0 +1,164 @@
+package io.concordkv.server.plugin;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryReservation;
+import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.plugin.PluginSettings;
+import io.concordkv.plugin.WriteValidator;
+import io.concordkv.plugin.WriteValidatorFactory;
+import io.concordkv.plugin.host.LoadedPlugin;
+import io.concordkv.plugin.host.PluginDirectory;
+import io.concordkv.plugin.host.PluginThreads;
+import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.proto.v1.InvalidValue;
+import io.concordkv.proto.v1.ValidatorDefinition;
+import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
+
+/// One validator of a keyspace on this member. Its first check loads the plugin, and the next one
+/// tries again after a failure. Any thread may call it; no method blocks.
+final class DeclaredValidator {
+  /// Includes the wait for a thread, and the start of the plugin.
+  private static final Duration LIMIT = Duration.ofSeconds(4);
+
+  /// A creation may wait longer for a plugin that this process has not used yet.
+  private static final Duration START_LIMIT = Duration.ofSeconds(30);
+
+  private final ValidatorDefinition definition;
+  private final PluginDirectory plugins;
+  private final PluginThreads threads;
+  private final MemoryAccount work;
+  private final MemoryAccount state;
+  private final MemoryReservation retained;
+
+  /// Guarded by this.
+  private @Nullable WriteValidator validator;
+
+  private volatile boolean closed;
+
+  DeclaredValidator(
+      ValidatorDefinition definition,
+      String keyspace,
+      PluginDirectory plugins,
+      PluginThreads threads,
+      MemoryBudget budget) {
+    this.definition = definition;
+    this.plugins = plugins;
+    this.threads = threads;
+    work = budget.account(MemoryUse.REQUESTS, keyspace);
+    state = budget.account(MemoryUse.STATE, keyspace + " validators");
+    retained = state.open();
+  }
+
+  ValidatorDefinition definition() {
+    return definition;
+  }
+
+  boolean covers(ByteString key) {
+    return key.startsWith(definition.getPrefix());
+  }
+
+  /// Fails if the plugin is unusable or refuses the settings.
+  CompletableFuture<?> start() {
+    return threads.call(START_LIMIT, () -> validator(plugins.open(definition.getPlugin())));
+  }
+
+  /// Returns the invalid ones among the pairs below the prefix, at most `limit`.
+  CompletableFuture<List<InvalidValue>> check(List<KeyValue> pairs, int limit) {
+    return threads.call(
+        LIMIT,
+        () -> {
+          var plugin = plugins.open(definition.getPlugin());
+          var started = validator(plugin);
+          var invalid = new ArrayList<InvalidValue>();
+          for (var pair : pairs) {
+            if (Thread.interrupted()) {
+              throw new InterruptedException();
+            }
+            if (invalid.size() < limit && covers(pair.getKey())) {
+              check(plugin, started, pair)
+                  .ifPresent(reason ->
+                      invalid.add(
+                          InvalidValue.newBuilder()
+                              .setKey(pair.getKey())
+                              .setReason(PluginText.line(reason))
+                              .build()));
+            }
+          }
+          return invalid;
+        });
+  }
+
+  private Optional<String> check(LoadedPlugin plugin, WriteValidator started, KeyValue pair) {
+    try (var memory = work.open()) {
+      reserve(
+          work,
+          memory,
+          pair.getSerializedSize()
+              + Math.max(0, plugin.call(() -> started.memoryBytes(pair.getValue().size()))));
+      return plugin.call(() ->
+          Objects.requireNonNull(
+              started.validate(pair.getKey().toByteArray(), pair.getValue().toByteArray())));
+    }
+  }
+
+  private synchronized WriteValidator validator(LoadedPlugin plugin) {
+    if (validator != null) {
+      return validator;
+    }
+    var values = new TreeMap<String, String>();
+    definition.getSettingsList().forEach(each -> values.put(each.getSetting(), each.getValue()));
+    var settings = new PluginSettings(values);
+    var factory = plugin.factory(WriteValidatorFactory.class);
+    try (var starting = work.open()) {
+      reserve(work, starting, plugin.call(() -> factory.memoryBytes(settings)));
+      var created = plugin.call(() -> Objects.requireNonNull(factory.create(settings)));
+      long bytes = Math.max(0, plugin.call(created::retainedBytes));
+      if (!retained.tryAdd(bytes) && !closed) {
+        plugin.run(created::close);
+        throw state.refusal(bytes);
+      }
+      validator = created;
+      return created;
+    }
+  }
+
+  private static void reserve(MemoryAccount account, MemoryReservation memory, long bytes) {
+    if (bytes > 0 && !memory.tryAdd(bytes)) {
+      throw account.refusal(bytes);
+    }
+  }
+
+  /// The status of a call whose check has no result. Clients rely on its begin.
+  Status statusOf(Throwable failure) {
+    return failure instanceof ConcordException refused
+        ? ErrorStatuses.of(refused)
+        : Status.UNAVAILABLE.withDescription(
+            "concordkv: validator %s failed, so nothing was written: %s"
+                .formatted(definition.getName(), PluginText.line(failure.getMessage())));
+  }
+
+  void close() {
+    closed = true;
+    retained.close();
+    var _ = threads.call(START_LIMIT, Executors.callable(this::closePlugin));
+  }
+
+  private synchronized void closePlugin() {
+    if (validator != null) {
+      plugins.open(definition.getPlugin()).run(validator::close);
+    }
+  }
+}

@@ -1,0 +1,159 @@
+package io.concordkv.server.plugin;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.concordkv.node.Node;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.Declaration;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.plugin.host.PluginDirectory;
+import io.concordkv.plugin.host.PluginThreads;
+import io.concordkv.proto.v1.ValidatorDefinition;
+import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.keyspace.KeyspaceSelector;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/// The validators in the shard map of this member. Any thread may call it.
+///
+/// After a start or a time without a leader, the map may lack validators that the others know. So
+/// writes then wait until the member has read the latest map. Other keyspaces must work without a
+/// quorum of the default one: their writes wait only while it has a leader, for at most
+/// [#GRACE_MILLIS].
+public final class KnownValidators {
+  private static final long GRACE_MILLIS = 3000;
+
+  /// For each plugin in each keyspace.
+  private static final int THREADS =
+      Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 2, 8);
+
+  private final Node node;
+  private final PluginDirectory plugins;
+  private volatile Map<String, List<DeclaredValidator>> byKeyspace = Map.of();
+  private volatile ShardMap map = ShardMap.EMPTY;
+  private volatile boolean current;
+  private volatile CompletableFuture<Boolean> grace = CompletableFuture.completedFuture(true);
+
+  // Only the loop uses these fields.
+  private Map<Declaration, DeclaredValidator> declared = Map.of();
+  private final Map<PluginUse, PluginThreads> threads = new HashMap<>();
+  private boolean hasLeader;
+
+  private record PluginUse(String keyspace, String plugin) {}
+
+  public KnownValidators(Node node, PluginDirectory plugins) {
+    this.node = node;
+    this.plugins = plugins;
+    node.observeShardMap(this::follow);
+    node.defaultShard().observeLeader(this::followLeader);
+  }
+
+  private void followLeader(boolean known) {
+    if (known && !hasLeader) {
+      grace =
+          new CompletableFuture<Boolean>()
+              .completeOnTimeout(false, GRACE_MILLIS, TimeUnit.MILLISECONDS);
+      node.keyspaces().map(Reply.from(this::followLatest, _ -> {}));
+    }
+    hasLeader = known;
+    if (!known) {
+      current = false;
+    }
+  }
+
+  private void followLatest(ShardMap latest) {
+    follow(latest);
+    current = hasLeader;
+    grace.complete(true);
+  }
+
+  private void follow(ShardMap next) {
+    if (next.version() <= map.version()) {
+      return;
+    }
+    var all = new HashMap<Declaration, DeclaredValidator>();
+    var named = new HashMap<String, List<DeclaredValidator>>();
+    for (var each : next.declarations().all(Declaration.Kind.VALIDATOR)) {
+      var keyspace = Objects.requireNonNull(next.keyspace(each.keyspace())).name();
+      var validator =
+          Objects.requireNonNullElseGet(
+              declared.get(each), () -> create(keyspace, definition(each)));
+      all.put(each, validator);
+      named.computeIfAbsent(keyspace, _ -> new ArrayList<>()).add(validator);
+    }
+    byKeyspace = named;
+    map = next;
+    declared.forEach((each, validator) -> {
+      if (!all.containsKey(each)) {
+        validator.close();
+      }
+    });
+    declared = all;
+    threads.keySet().removeIf(use -> next.keyspace(use.keyspace) == null);
+  }
+
+  /// An unreadable one covers all keys and has no plugin, so it refuses all values until it is
+  /// dropped.
+  private static ValidatorDefinition definition(Declaration declaration) {
+    try {
+      return ValidatorDefinition.parseFrom(declaration.message().toArray());
+    } catch (InvalidProtocolBufferException e) {
+      return ValidatorDefinition.newBuilder().setName(declaration.name()).build();
+    }
+  }
+
+  private DeclaredValidator create(String keyspace, ValidatorDefinition definition) {
+    return create(
+        new PluginUse(keyspace, definition.getPlugin()), definition.getPlugin(), definition);
+  }
+
+  /// Returns a validator that no write uses. All such trials in a keyspace share their threads. On
+  /// the loop.
+  DeclaredValidator trial(String keyspace, ValidatorDefinition definition) {
+    return create(new PluginUse(keyspace, "/"), "trial", definition);
+  }
+
+  private DeclaredValidator create(PluginUse use, String label, ValidatorDefinition definition) {
+    var own = threads.computeIfAbsent(use, _ -> new PluginThreads(label, THREADS));
+    return new DeclaredValidator(definition, use.keyspace, plugins, own, node.memory());
+  }
+
+  /// Whether all writes may skip the validation.
+  boolean isUnused() {
+    return current && byKeyspace.isEmpty();
+  }
+
+  List<DeclaredValidator> of(String keyspace) {
+    return byKeyspace.getOrDefault(keyspace, List.of());
+  }
+
+  ShardMap map() {
+    return map;
+  }
+
+  /// Runs `next` when this member knows the validators for a write to `keyspaces`.
+  void whenKnown(Collection<String> keyspaces, UnaryCall<?> call, Runnable next) {
+    if (keyspaces.stream()
+        .anyMatch(name ->
+            name.equals(KeyspaceSelector.DEFAULT) ? !current : map.keyspace(name) == null)) {
+      refresh(call, next);
+    } else {
+      var _ = grace.thenRun(() -> call.attempt(next));
+    }
+  }
+
+  /// Runs `next` on the loop, after all changes of validators that were acknowledged before.
+  void refresh(UnaryCall<?> call, Runnable next) {
+    node.keyspaces()
+        .map(
+            call.handle(latest -> {
+              followLatest(latest);
+              call.attempt(next);
+            }));
+  }
+}

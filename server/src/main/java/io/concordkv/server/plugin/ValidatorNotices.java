@@ -1,0 +1,54 @@
+package io.concordkv.server.plugin;
+
+import io.concordkv.proto.v1.RefreshValidatorsRequest;
+import io.concordkv.proto.v1.RefreshValidatorsResponse;
+import io.concordkv.proto.v1.ValidatorsGrpc;
+import io.concordkv.server.keyspace.KnownMembers;
+import io.concordkv.server.keyspace.NodeChannels;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+
+/// Makes the other members read a change of validators at once. Each of them may get a commit for
+/// any keyspace.
+///
+/// @param self the id of this member
+public record ValidatorNotices(long self, KnownMembers members, NodeChannels channels) {
+  private static final long PATIENCE_MILLIS = 2000;
+
+  /// Returns the names of the members that have not confirmed it. Blocks.
+  List<String> send() {
+    var asked = new LinkedHashMap<Long, Future<RefreshValidatorsResponse>>();
+    members.all().stream()
+        .filter(member -> member.id() != self && !member.witness())
+        .forEach(member -> asked.put(member.id(), ask(member.id())));
+    return asked.entrySet().stream()
+        .filter(each -> !confirms(each.getKey(), each.getValue()))
+        .map(each -> members.nameOf(each.getKey()))
+        .toList();
+  }
+
+  private Future<RefreshValidatorsResponse> ask(long member) {
+    var channel = channels.to(List.of(member));
+    return channel == null
+        ? CompletableFuture.completedFuture(RefreshValidatorsResponse.getDefaultInstance())
+        : ValidatorsGrpc.newFutureStub(channel)
+            .withDeadlineAfter(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
+            .refresh(RefreshValidatorsRequest.getDefaultInstance());
+  }
+
+  /// A wrong client URL may lead to another member.
+  private static boolean confirms(long member, Future<RefreshValidatorsResponse> answer) {
+    try {
+      return answer.get().getMember() == member;
+    } catch (ExecutionException silent) {
+      return false;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+}

@@ -1,0 +1,227 @@
+package io.concordkv.server.plugin;
+
+import static io.concordkv.server.auth.CallPermission.ANYBODY;
+import static io.concordkv.server.auth.CallPermission.CONTENT;
+import static io.concordkv.server.auth.CallPermission.LATEST_ROOT;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.Declaration;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.ShardMapUpdate;
+import io.concordkv.node.control.KeyspaceChanges;
+import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.proto.v1.ChangeValidatorResponse;
+import io.concordkv.proto.v1.CheckValuesRequest;
+import io.concordkv.proto.v1.CheckValuesResponse;
+import io.concordkv.proto.v1.CreateValidatorRequest;
+import io.concordkv.proto.v1.DropValidatorRequest;
+import io.concordkv.proto.v1.ListValidatorsRequest;
+import io.concordkv.proto.v1.ListValidatorsResponse;
+import io.concordkv.proto.v1.RefreshValidatorsRequest;
+import io.concordkv.proto.v1.RefreshValidatorsResponse;
+import io.concordkv.proto.v1.ValidatorDefinition;
+import io.concordkv.proto.v1.ValidatorsGrpc;
+import io.concordkv.server.call.ServiceBuilder;
+import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.spec.MethodScope;
+import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.spec.MethodTrait;
+import io.concordkv.server.spec.ServingMembers;
+import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.ServerServiceDefinition;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.IntConsumer;
+
+/// The service `Validators` of all keyspaces.
+public record ValidatorService(
+    KnownValidators known, KeyspaceChanges changes, ValidatorNotices notices) {
+  private static final MethodSpec<CreateValidatorRequest, ChangeValidatorResponse> CREATE =
+      MethodSpec.writes(ValidatorsGrpc.getCreateMethod(), LATEST_ROOT)
+          .audits("name", "prefix", "plugin");
+  private static final MethodSpec<DropValidatorRequest, ChangeValidatorResponse> DROP =
+      MethodSpec.writes(ValidatorsGrpc.getDropMethod(), LATEST_ROOT).audits("name");
+  private static final MethodSpec<ListValidatorsRequest, ListValidatorsResponse> LIST =
+      MethodSpec.reads(ValidatorsGrpc.getListMethod(), LATEST_ROOT);
+  private static final MethodSpec<CheckValuesRequest, CheckValuesResponse> CHECK =
+      MethodSpec.reads(ValidatorsGrpc.getCheckMethod(), LATEST_ROOT).audits("name");
+  private static final MethodSpec<CheckValuesRequest, CheckValuesResponse> ADMIT =
+      MethodSpec.reads(ValidatorsGrpc.getAdmitMethod(), CONTENT)
+          .in(MethodScope.SHARD)
+          .that(MethodTrait.CHECKS_KEYS)
+          .at();
+
+  /// As `AuthStatus`, it is a linearizable read that reveals no data.
+  private static final MethodSpec<RefreshValidatorsRequest, RefreshValidatorsResponse> REFRESH =
+      MethodSpec.reads(ValidatorsGrpc.getRefreshMethod(), ANYBODY)
+          .in(MethodScope.CLUSTER)
+          .servedBy(ServingMembers.WITH_DATA)
+          .at();
+
+  private static final int MAX_PAIRS = 1024;
+
+  /// The service of a replica.
+  public ServerServiceDefinition bind(ServiceBuilder service, WriteValidation writes) {
+    service.unary(
+        ADMIT,
+        (request, call) ->
+            writes.admit(
+                pairs(request), call, () -> call.answer(CheckValuesResponse.getDefaultInstance())));
+    return bind(service, writes.keyspace());
+  }
+
+  /// The service of a sharded keyspace.
+  public ServerServiceDefinition bind(ServiceBuilder service, String keyspace) {
+    return service
+        .unary(
+            CREATE,
+            (request, call) -> latest(keyspace, call, id -> create(keyspace, id, request, call)))
+        .unary(
+            DROP,
+            (request, call) -> latest(keyspace, call, id -> drop(id, request.getName(), call)))
+        .unary(LIST, (_, call) -> latest(keyspace, call, _ -> call.answer(list(keyspace))))
+        .unary(
+            CHECK, (request, call) -> latest(keyspace, call, _ -> check(keyspace, request, call)))
+        .unary(
+            REFRESH,
+            (_, call) ->
+                known.refresh(
+                    call,
+                    () ->
+                        call.answer(
+                            RefreshValidatorsResponse.newBuilder()
+                                .setMember(notices.self())
+                                .build())))
+        .build();
+  }
+
+  /// Passes on the id of the keyspace. The root of a dropped one must not act in a new one of the
+  /// same name.
+  private void latest(String name, UnaryCall<?> call, IntConsumer next) {
+    var before = known.map().keyspace(name);
+    known.refresh(
+        call,
+        () -> {
+          var now = known.map().keyspace(name);
+          if (now == null || (before != null && before.id() != now.id())) {
+            throw new ConcordException(ErrorCode.KEYSPACE_NOT_FOUND);
+          }
+          next.accept(now.id());
+        });
+  }
+
+  private void create(
+      String keyspace,
+      int id,
+      CreateValidatorRequest request,
+      UnaryCall<ChangeValidatorResponse> call) {
+    var definition = request.getValidator();
+    var declaration =
+        new Declaration(
+            id,
+            Declaration.Kind.VALIDATOR,
+            definition.getName(),
+            ThreadLocalRandom.current().nextLong(),
+            Bytes.wrap(definition.toByteArray()));
+    // The limits of names and sizes hold before a plugin sees the settings.
+    var _ = put(known.map(), declaration, request.getReplace());
+    var trial = known.trial(keyspace, definition);
+    call.whenSent(trial::close);
+    WriteValidation.after(
+        trial.start(),
+        call,
+        failure ->
+            ErrorStatuses.of(
+                failure instanceof ConcordException refused
+                    ? refused
+                    : refusal(String.valueOf(failure.getMessage()))),
+        _ -> changes.change(map -> put(map, declaration, request.getReplace()), announcing(call)));
+  }
+
+  /// A repeated creation succeeds, so that a client can resolve an unknown outcome.
+  private static ShardMapUpdate put(ShardMap map, Declaration declaration, boolean replace) {
+    var present =
+        map.declarations().find(declaration.keyspace(), declaration.kind(), declaration.name());
+    if (present != null && !replace && !present.message().equals(declaration.message())) {
+      throw refusal(
+          "another validator is called " + declaration.name() + ": replace it with --replace");
+    }
+    return map.declarations().put(declaration);
+  }
+
+  private void drop(int keyspace, String name, UnaryCall<ChangeValidatorResponse> call) {
+    changes.change(
+        map -> {
+          var present = map.declarations().find(keyspace, Declaration.Kind.VALIDATOR, name);
+          if (present == null) {
+            throw unknown(name);
+          }
+          return map.declarations().remove(present);
+        },
+        announcing(call));
+  }
+
+  private Reply<ShardMap> announcing(UnaryCall<ChangeValidatorResponse> call) {
+    return call.handle(_ ->
+        known.refresh(
+            call,
+            () ->
+                call.attemptAside(() ->
+                    call.answer(
+                        ChangeValidatorResponse.newBuilder()
+                            .addAllUnconfirmedMembers(notices.send())
+                            .build()))));
+  }
+
+  private ListValidatorsResponse list(String keyspace) {
+    return ListValidatorsResponse.newBuilder()
+        .addAllValidators(
+            known.of(keyspace).stream()
+                .map(DeclaredValidator::definition)
+                .sorted(Comparator.comparing(ValidatorDefinition::getName))
+                .toList())
+        .build();
+  }
+
+  private void check(
+      String keyspace, CheckValuesRequest request, UnaryCall<CheckValuesResponse> call) {
+    var validator =
+        known.of(keyspace).stream()
+            .filter(each -> each.definition().getName().equals(request.getName()))
+            .findFirst()
+            .orElseThrow(() -> unknown(request.getName()));
+    WriteValidation.after(
+        validator.check(pairs(request), MAX_PAIRS),
+        call,
+        validator::statusOf,
+        invalid -> call.answer(CheckValuesResponse.newBuilder().addAllInvalid(invalid).build()));
+  }
+
+  private static List<KeyValue> pairs(CheckValuesRequest request) {
+    if (request.getPairsCount() > MAX_PAIRS) {
+      throw new ConcordException(
+          ErrorCode.TRANSACTION_LIMIT,
+          ErrorCode.TRANSACTION_LIMIT.message()
+              + ": at most "
+              + MAX_PAIRS
+              + " values in a keyspace");
+    }
+    if (request.getPairsList().stream().anyMatch(pair -> pair.getKey().isEmpty())) {
+      throw new ConcordException(ErrorCode.KEY_EMPTY);
+    }
+    return request.getPairsList();
+  }
+
+  private static ConcordException unknown(String name) {
+    return refusal("there is no validator " + name + ": see concord validator list");
+  }
+
+  private static ConcordException refusal(String reason) {
+    var code = ErrorCode.BAD_DECLARATION;
+    return new ConcordException(code, code.message() + ": " + PluginText.line(reason));
+  }
+}
