@@ -15,6 +15,7 @@
   </properties>
 
   <dependencies>
+    <dependency><groupId>io.concordkv</groupId><artifactId>index</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>node</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>backup</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>proto</artifactId></dependency>

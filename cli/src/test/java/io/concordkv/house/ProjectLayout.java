@@ -41,7 +41,10 @@ record ProjectLayout(String root) {
     SEES.put("proto", List.of());
     // Contains only the files of the web console.
     SEES.put("console", List.of());
-    SEES.put("server", List.of("plugin", "node", "proto", "base", "mvcc", "txn", "backup", "tls"));
+    SEES.put("index", List.of("base", "proto"));
+    SEES.put(
+        "server",
+        List.of("plugin", "node", "index", "proto", "base", "mvcc", "txn", "backup", "tls"));
     SEES.put("client", List.of("proto", "tls"));
     SEES.put("embedded", List.of("base", "storage", "mvcc", "txn"));
     SEES.put(

@@ -157,6 +157,16 @@ public final class Node {
     return env.files().usableSpace();
   }
 
+  /// The files of this node, which are encrypted if its data is. Any thread may use them.
+  public FileSystem files() {
+    return env.files();
+  }
+
+  /// The free space on the disk that the log and the compactions need. On the loop.
+  public long diskReserveBytes() {
+    return shards.limits().diskReserveBytes();
+  }
+
   /// The open files that this node shares with its server.
   public FileBudget fileBudget() {
     return env.fileBudget();

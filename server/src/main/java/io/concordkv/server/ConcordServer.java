@@ -13,6 +13,8 @@ import io.concordkv.server.health.StoreHealth;
 import io.concordkv.server.http.HealthChecks;
 import io.concordkv.server.http.HttpPaths;
 import io.concordkv.server.http.HttpService;
+import io.concordkv.server.index.IndexService;
+import io.concordkv.server.index.LocalIndexes;
 import io.concordkv.server.inspection.load.Hotspots;
 import io.concordkv.server.inspection.load.LoadRecorder;
 import io.concordkv.server.keyspace.HostedKeyspaces;
@@ -55,6 +57,7 @@ public final class ConcordServer implements AutoCloseable {
 
   private final ServerConfig config;
   private final EtcdServices services;
+  private final LocalIndexes indexes;
   private final KeyspaceRoutes routes;
   private final MemberConnections others;
   private final GrpcPorts ports;
@@ -66,6 +69,7 @@ public final class ConcordServer implements AutoCloseable {
   private ConcordServer(
       ServerConfig config,
       EtcdServices services,
+      LocalIndexes indexes,
       KeyspaceRoutes routes,
       MemberConnections others,
       GrpcPorts ports,
@@ -76,6 +80,7 @@ public final class ConcordServer implements AutoCloseable {
     this.load = load;
     this.config = config;
     this.services = services;
+    this.indexes = indexes;
     this.routes = routes;
     this.others = others;
     this.ports = ports;
@@ -103,6 +108,7 @@ public final class ConcordServer implements AutoCloseable {
     var rules = config.httpRules();
     var calls = new CallCounts(rules.extensiveMetrics(), RequestProxy::isPassed);
     var load = new LoadRecorder(node, rules.metrics(), calls, loop::schedule);
+    var indexes = new LocalIndexes(node);
     var hotspots = new Hotspots(keyspaces, node.memory());
     var validators =
         new ValidatorService(
@@ -123,6 +129,17 @@ public final class ConcordServer implements AutoCloseable {
             InspectionAssembly.of(node, config, keyspaces, others, load, hotspots, clients, audit),
             new SeriesService(
                 node, keyspaces, methods, series, config.limits(), config.keyspaces().closeNew()),
+            new IndexService(
+                node,
+                indexes,
+                keyspaces,
+                methods,
+                others.members(),
+                new RequestProxy(
+                    others.channels(),
+                    node.memory(),
+                    others.clients()::describe,
+                    (service, _) -> service)),
             clients);
     services.closeNewKeyspaces(config.keyspaces().closeNew());
     var gateway =
@@ -148,7 +165,7 @@ public final class ConcordServer implements AutoCloseable {
         new HttpPaths("HTTP probes", node, checks, page, browsers, switches, null, arrivals);
     var assembly =
         new HandlerAssembly(node, keyspaces, services, config, calls, methods, paths, others, loop);
-    page.register(calls, keyspaces, assembly.proxy());
+    page.register(calls, indexes, keyspaces, assembly.proxy());
     page.register(paths.remoteStorage());
     var routes = assembly.routes();
     methods.searchWith(routes);
@@ -184,8 +201,9 @@ public final class ConcordServer implements AutoCloseable {
       LOG.info("listening addresses={} http={}", ports.addresses(), httpPorts.addresses());
       load.start();
       series.start();
+      indexes.start();
       return new ConcordServer(
-          config, services, routes, others, ports, httpPorts, ticks, series, load);
+          config, services, indexes, routes, others, ports, httpPorts, ticks, series, load);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -270,6 +288,7 @@ public final class ConcordServer implements AutoCloseable {
     services.stop();
     routes.stop();
     await();
+    indexes.stop();
   }
 
   /// Call after the node has stopped. Waits a bounded time until all answers are sent, then cancels

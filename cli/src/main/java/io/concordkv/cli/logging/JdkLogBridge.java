@@ -26,7 +26,7 @@ final class JdkLogBridge extends Handler {
     var log = LoggerFactory.getLogger(Objects.requireNonNullElse(record.getLoggerName(), "jdk"));
     var message = new SimpleFormatter().formatMessage(record);
     int level = record.getLevel().intValue();
-    if (isCancellation(record)) {
+    if (isCancellation(record) || isAboutVectors(record)) {
       log.debug(message, record.getThrown());
     } else if (level >= Level.SEVERE.intValue()) {
       log.error(message, record.getThrown());
@@ -35,6 +35,12 @@ final class JdkLogBridge extends Handler {
     } else {
       log.info(message, record.getThrown());
     }
+  }
+
+  /// Lucene recommends a module of the JDK for vectors, which no index has.
+  private static boolean isAboutVectors(LogRecord record) {
+    return String.valueOf(record.getLoggerName())
+        .startsWith("org.apache.lucene.internal.vectorization");
   }
 
   /// gRPC warns with a stack trace of each unsent answer of a cancelled call. Any client could fill

@@ -36,7 +36,7 @@ public final class ResultOutput {
   }
 
   /// Writes bytes of users. On a terminal, control characters become visible escapes.
-  ResultOutput foreign(ByteString bytes) {
+  public ResultOutput foreign(ByteString bytes) {
     return terminal ? text(ShownText.ofLines(bytes)) : bytes(bytes);
   }
 

@@ -10,6 +10,7 @@ import io.concordkv.cli.command.CommandRunner;
 import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.dump.DumpCommand;
 import io.concordkv.cli.engine.EngineCommand;
+import io.concordkv.cli.index.IndexCommand;
 import io.concordkv.cli.keyspace.KeyspaceCommand;
 import io.concordkv.cli.keyspace.NodeCommand;
 import io.concordkv.cli.keyspace.ShardCommand;
@@ -54,6 +55,7 @@ public final class SharedCommands {
                 new DowngradeCommand(),
                 new SnapshotCommand(),
                 new KeyspaceCommand(),
+                new IndexCommand(),
                 new NodeCommand(),
                 new ShardCommand(),
                 new TransactionCommand(),

@@ -40,6 +40,11 @@ final class KeySet {
         : reaches(below.getValue(), span);
   }
 
+  /// The parts of the range `span` that the union contains, in order.
+  List<Span> within(Span span) {
+    return new KeySet(gaps(span)).gaps(span);
+  }
+
   /// The parts of `span` that the union does not contain, in order.
   List<Span> gaps(Span span) {
     if (span.single()) {

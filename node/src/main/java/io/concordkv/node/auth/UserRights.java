@@ -21,6 +21,10 @@ final class UserRights {
     return readable.contains(span);
   }
 
+  List<Span> readable(Span span) {
+    return readable.within(span);
+  }
+
   boolean write(Span span) {
     return writable.contains(span);
   }

@@ -106,7 +106,7 @@ final class DiskReserve extends GrowthLimit {
   }
 
   /// Small keyspaces may use half of the reserve.
-  private long reserveBytes(long heldBytes) {
+  long reserveBytes(long heldBytes) {
     long standing = standingBytes();
     return (heldBytes < standing / 16 ? standing / 2 : standing)
         + COPIES * unflushedBytes.getAsLong();

@@ -99,6 +99,11 @@ public final class NodeLimits {
     return disk.isTight();
   }
 
+  /// The free space below which large keyspaces are refused.
+  public long diskReserveBytes() {
+    return disk.reserveBytes(Long.MAX_VALUE);
+  }
+
   /// Does the periodic work.
   public void sweep() {
     caches.set(blockBytes + recentPairs.bytes());

@@ -13,6 +13,7 @@ import io.concordkv.proto.etcdserverpb.SnapshotRequest;
 import io.concordkv.proto.etcdserverpb.SnapshotResponse;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
+import io.concordkv.proto.v1.IndexesGrpc;
 import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.MembersGrpc;
@@ -44,6 +45,7 @@ import io.concordkv.server.call.WaitingCalls;
 import io.concordkv.server.clients.OpenClients;
 import io.concordkv.server.copy.JournalService;
 import io.concordkv.server.health.StoreHealth;
+import io.concordkv.server.index.IndexService;
 import io.concordkv.server.inspection.InspectedKeyspace;
 import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.keyspace.HostedKeyspaces;
@@ -93,6 +95,7 @@ public final class EtcdServices implements KeyspaceStreams {
   private final Node node;
   private final InspectionCalls inspection;
   private final SeriesService series;
+  private final IndexService indexes;
   private final List<ServerServiceDefinition> definitions;
   private volatile boolean closeNew;
 
@@ -117,6 +120,7 @@ public final class EtcdServices implements KeyspaceStreams {
       @Nullable AuditLog audit,
       InspectionCalls inspection,
       SeriesService series,
+      IndexService indexes,
       OpenClients clients) {
     this(
         node,
@@ -128,6 +132,7 @@ public final class EtcdServices implements KeyspaceStreams {
         audit,
         inspection,
         series,
+        indexes,
         ProcessLimits.of(node.memory(), auth, slowCalls, observer, clients),
         services -> services.wholeCluster(node, keyspaces),
         UnaryOperator.identity(),
@@ -148,6 +153,7 @@ public final class EtcdServices implements KeyspaceStreams {
       @Nullable AuditLog audit,
       InspectionCalls inspection,
       SeriesService series,
+      IndexService indexes,
       ProcessLimits process,
       Function<EtcdServices, List<ServerServiceDefinition>> others,
       UnaryOperator<List<ServerServiceDefinition>> complete,
@@ -161,6 +167,7 @@ public final class EtcdServices implements KeyspaceStreams {
     this.audit = audit;
     this.inspection = inspection;
     this.series = series;
+    this.indexes = indexes;
     this.process = process;
     var name = keyspace.isEmpty() ? KeyspaceSelector.DEFAULT : keyspace;
     memory = memoryOf(name);
@@ -198,6 +205,7 @@ public final class EtcdServices implements KeyspaceStreams {
             validators.bind(service(ValidatorsGrpc.SERVICE_NAME), validation),
             new LockService(waits).bind(service(LockGrpc.SERVICE_NAME)),
             new ElectionService(waits).bind(service(ElectionGrpc.SERVICE_NAME)),
+            indexes.bind(service(IndexesGrpc.SERVICE_NAME), name, store),
             new AuthService(store.accounts(), logins).bind(service(AuthGrpc.SERVICE_NAME)),
             new MaintenanceService(store, limits, streams)
                 .bind(inspections(MaintenanceGrpc.SERVICE_NAME)),
@@ -307,6 +315,7 @@ public final class EtcdServices implements KeyspaceStreams {
             name),
         inspection,
         series,
+        indexes,
         name,
         memoryOf(name),
         process,
@@ -352,6 +361,7 @@ public final class EtcdServices implements KeyspaceStreams {
         audit,
         inspection,
         series,
+        indexes,
         process,
         services ->
             List.of(

@@ -8,6 +8,7 @@ import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
+import io.concordkv.proto.v1.IndexesGrpc;
 import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.SeriesGrpc;
 import io.concordkv.proto.v1.StoreGrpc;
@@ -19,6 +20,7 @@ import io.concordkv.server.call.PermissionRule;
 import io.concordkv.server.call.ProcessLimits;
 import io.concordkv.server.call.ScopedServices;
 import io.concordkv.server.call.ServiceBuilder;
+import io.concordkv.server.index.IndexService;
 import io.concordkv.server.inspection.InspectedKeyspace;
 import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.local.LocalMethods;
@@ -67,6 +69,7 @@ public final class ShardedServices implements KeyspaceStreams {
       StoreService store,
       InspectionCalls inspection,
       SeriesService series,
+      IndexService indexes,
       String name,
       KeyspaceMemory memory,
       ProcessLimits process,
@@ -89,6 +92,7 @@ public final class ShardedServices implements KeyspaceStreams {
                 .build(),
             new ShardedLeaseService(rules, calls, keyspaces, streams)
                 .bind(service(LeaseGrpc.SERVICE_NAME)),
+            indexes.bind(service(IndexesGrpc.SERVICE_NAME), name, rules),
             members.bind(service(ClusterGrpc.SERVICE_NAME)),
             store.bind(service(StoreGrpc.SERVICE_NAME)),
             new ShardedMaintenance(rules, calls).bind(service(MaintenanceGrpc.SERVICE_NAME)),

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.cli.index;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,215 @@
+package io.concordkv.index;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.proto.v1.GeoPoint;
+import io.concordkv.proto.v1.IndexField;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.apache.lucene.util.UnicodeUtil;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.TokenStreamFactory;
+import tools.jackson.core.json.JsonFactory;
+
+/// The declared fields of one value. JSON is read as a stream, so other parts take no memory.
+///
+/// A field with a wrong type, or beyond a limit, is invalid. Its usable values still count, as do
+/// the other fields. A value is a `String`, a [GeoPoint], or a `Long` of [OrderedNumbers].
+final class ExtractedFields {
+  /// Limit of a key and of a keyword.
+  static final int MAX_TERM_BYTES = 4096;
+
+  /// Limit of the text in all fields of a value.
+  static final int MAX_TEXT_CHARS = 256 << 10;
+
+  private static final int MAX_VALUES = 1024;
+  private static final Set<String> PARTS_OF_PLACE =
+      Set.of("lat", "lon", "lng", "latitude", "longitude", "type", "coordinates");
+
+  // A table of known names would keep those of users in memory.
+  private static final JsonFactory JSON =
+      JsonFactory.builder().disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES).build();
+
+  private final IndexSchema schema;
+  private final List<List<Object>> values = new ArrayList<>();
+  private final BitSet invalid = new BitSet();
+  private int textChars;
+
+  private record Scalar(JsonToken kind, String text) {}
+
+  ExtractedFields(IndexSchema schema, Bytes value) {
+    this.schema = schema;
+    boolean needsJson = false;
+    for (var column : schema.columns()) {
+      values.add(new ArrayList<>(1));
+      needsJson |= !isRaw(column);
+    }
+    if (needsJson && !readJson(value)) {
+      textChars = 0;
+      values.forEach(List::clear);
+      schema.columns().forEach(column -> invalid.set(column.number(), !isRaw(column)));
+    }
+    for (var column : schema.columns()) {
+      if (isRaw(column)) {
+        var kind =
+            column.is(IndexField.Type.NUMBER)
+                ? JsonToken.VALUE_NUMBER_FLOAT
+                : JsonToken.VALUE_STRING;
+        add(column, new Scalar(kind, value.toUtf8()));
+      }
+    }
+  }
+
+  private static boolean isRaw(IndexSchema.Column column) {
+    return column.path().equals(IndexSchema.WHOLE_VALUE) && !column.is(IndexField.Type.GEO);
+  }
+
+  List<Object> of(IndexSchema.Column column) {
+    return values.get(column.number());
+  }
+
+  boolean isInvalid(IndexSchema.Column column) {
+    return invalid.get(column.number());
+  }
+
+  List<String> texts(IndexSchema.Column column) {
+    return of(column).stream()
+        .map(value ->
+            switch (value) {
+              case Long number -> OrderedNumbers.text(column, number);
+              case GeoPoint place ->
+                  OrderedNumbers.text(place.getLat()) + "," + OrderedNumbers.text(place.getLon());
+              default -> value.toString();
+            })
+        .toList();
+  }
+
+  private boolean readJson(Bytes value) {
+    try (var json =
+        JSON.createParser(
+            ObjectReadContext.empty(), value.sharedArray(), value.sharedOffset(), value.length())) {
+      if (json.nextToken() == null) {
+        return false;
+      }
+      var _ = read(json, "", false);
+      return json.nextToken() == null;
+    } catch (JacksonException _) {
+      return false;
+    }
+  }
+
+  /// Reads the current element, and adds it to the columns at its path.
+  ///
+  /// @param ofPlace whether the caller needs it as a part of a place
+  private @Nullable Object read(JsonParser json, String path, boolean ofPlace) {
+    var columns = schema.at(path);
+    var kind = json.currentToken();
+    if (kind == JsonToken.VALUE_NULL || (columns == null && !ofPlace)) {
+      json.skipChildren();
+      return null;
+    }
+    if (kind == JsonToken.START_ARRAY) {
+      var pair = new ArrayList<Object>(2);
+      while (json.nextToken() != JsonToken.END_ARRAY) {
+        if (read(json, path, ofPlace) instanceof Scalar element && pair.size() < 2) {
+          pair.add(element);
+        }
+      }
+      return pair;
+    }
+    var here = Objects.requireNonNullElse(columns, List.<IndexSchema.Column>of());
+    Object element =
+        kind == JsonToken.START_OBJECT
+            ? readObject(json, path, !here.isEmpty())
+            : new Scalar(kind, json.getString());
+    for (var column : here) {
+      if (!isRaw(column)) {
+        add(column, element);
+      }
+    }
+    return element;
+  }
+
+  private Map<String, Object> readObject(JsonParser json, String path, boolean mayBePlace) {
+    var parts = new HashMap<String, Object>();
+    for (var name = json.nextName(); name != null; name = json.nextName()) {
+      json.nextToken();
+      boolean needed = mayBePlace && PARTS_OF_PLACE.contains(name);
+      var part = read(json, path + "." + name, needed);
+      if (needed && part != null) {
+        parts.put(name, part);
+      }
+    }
+    return parts;
+  }
+
+  private void add(IndexSchema.Column column, Object element) {
+    var value =
+        switch (element) {
+          case Scalar scalar -> convert(column, scalar);
+          case Map<?, ?> parts when column.is(IndexField.Type.GEO) -> place(parts);
+          default -> null;
+        };
+    if (value == null || of(column).size() == MAX_VALUES) {
+      invalid.set(column.number());
+    } else {
+      of(column).add(value);
+    }
+  }
+
+  private @Nullable Object convert(IndexSchema.Column column, Scalar scalar) {
+    var text = scalar.text;
+    boolean number = scalar.kind.isNumeric();
+    return switch (column.type()) {
+      case TEXT -> fitting(column, text);
+      case KEYWORD ->
+          UnicodeUtil.calcUTF16toUTF8Length(text, 0, text.length()) <= MAX_TERM_BYTES ? text : null;
+      case NUMBER -> number ? OrderedNumbers.parse(column, text) : null;
+      case TIME -> number ? OrderedNumbers.millis(text) : OrderedNumbers.parse(column, text);
+      case GEO, UNSPECIFIED, UNRECOGNIZED -> null;
+    };
+  }
+
+  private String fitting(IndexSchema.Column column, String text) {
+    int chars = Math.min(text.length(), MAX_TEXT_CHARS - textChars);
+    textChars += chars;
+    if (chars < text.length()) {
+      invalid.set(column.number());
+    }
+    return text.substring(0, chars);
+  }
+
+  private static @Nullable GeoPoint place(Map<?, ?> parts) {
+    if (parts.get("type") instanceof Scalar type
+        && type.text.equals("Point")
+        && parts.get("coordinates") instanceof List<?> pair
+        && pair.size() == 2) {
+      return place(pair.get(1), pair.get(0));
+    }
+    return parts.containsKey("lat")
+        ? place(parts.get("lat"), parts.get(parts.containsKey("lon") ? "lon" : "lng"))
+        : place(parts.get("latitude"), parts.get("longitude"));
+  }
+
+  private static @Nullable GeoPoint place(@Nullable Object latitude, @Nullable Object longitude) {
+    double lat = degrees(latitude);
+    double lon = degrees(longitude);
+    return Math.abs(lat) <= 90 && Math.abs(lon) <= 180
+        ? GeoPoint.newBuilder().setLat(lat).setLon(lon).build()
+        : null;
+  }
+
+  private static double degrees(@Nullable Object part) {
+    return part instanceof Scalar(var kind, var text) && kind.isNumeric()
+        ? Double.parseDouble(text)
+        : Double.NaN;
+  }
+}

@@ -1,0 +1,6 @@
+/// The index of one replica on Lucene, the queries of it, and the merging of answers from several
+/// shards. It knows neither the store nor the network.
+@NullMarked
+package io.concordkv.index;
+
+import org.jspecify.annotations.NullMarked;

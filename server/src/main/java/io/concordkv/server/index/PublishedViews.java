@@ -1,0 +1,75 @@
+package io.concordkv.server.index;
+
+import io.concordkv.index.IndexView;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// Hands the views of an index from its follower to queries. Waiting queries share one new view.
+final class PublishedViews {
+  /// The content of an index at one revision. Its owner closes it.
+  record Version(IndexView view, long era, long revision) implements AutoCloseable {
+    boolean has(IndexedKeys.Mark mark) {
+      return era >= mark.era() && revision >= mark.revision();
+    }
+
+    @Override
+    public void close() throws IOException {
+      view.close();
+    }
+  }
+
+  private final Runnable wake;
+  private final List<IndexedKeys.Mark> wanted = new ArrayList<>();
+  private @Nullable Version current;
+
+  /// @param wake tells the follower that a query waits
+  PublishedViews(Runnable wake) {
+    this.wake = wake;
+  }
+
+  /// Waits for a version with `mark`. Returns the newest one, which may be older after `patience`.
+  /// Null: the index is being built.
+  synchronized @Nullable Version await(IndexedKeys.Mark mark, Duration patience)
+      throws InterruptedException {
+    long end = System.nanoTime() + patience.toNanos();
+    wanted.add(mark);
+    try {
+      while ((current == null || !current.has(mark)) && end - System.nanoTime() > 0) {
+        wake.run();
+        TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
+      }
+    } finally {
+      wanted.remove(mark);
+    }
+    return current == null || current.era < mark.era()
+        ? null
+        : new Version(current.view.share(), current.era, current.revision);
+  }
+
+  synchronized boolean isReady() {
+    return current != null;
+  }
+
+  /// Whether a query waits for such a mark.
+  synchronized boolean isWanted(Predicate<IndexedKeys.Mark> test) {
+    return wanted.stream().anyMatch(test);
+  }
+
+  /// @param next null: the index cannot serve
+  void publish(@Nullable Version next) throws IOException {
+    Version old;
+    synchronized (this) {
+      old = current;
+      current = next;
+      notifyAll();
+    }
+    if (old != null) {
+      old.close();
+    }
+  }
+}

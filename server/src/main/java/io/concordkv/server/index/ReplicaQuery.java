@@ -1,0 +1,162 @@
+package io.concordkv.server.index;
+
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.index.QueryAllowance;
+import io.concordkv.index.TermRange;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.Result;
+import io.concordkv.mvcc.Span;
+import io.concordkv.node.HostedShard;
+import io.concordkv.node.api.Answer;
+import io.concordkv.proto.v1.IndexStatus;
+import io.concordkv.proto.v1.ShardQueryRequest;
+import io.concordkv.proto.v1.ShardQueryResponse;
+import io.concordkv.server.wire.ByteStrings;
+import io.concordkv.server.wire.KvAnswers;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The part of the local replica of a shard in one call. Its methods block.
+///
+/// 1. A linearizable read gives the revision with all acknowledged writes.
+/// 2. The node names the keys that the caller may read.
+/// 3. The query waits for a view with that revision, and searches these keys.
+record ReplicaQuery(LocalIndexes indexes, HostedShard replica, QueryCall call) {
+  private static final Duration BUILD_PATIENCE = Duration.ofSeconds(1);
+  private static final Duration LAG_PATIENCE = Duration.ofSeconds(3);
+
+  /// For queries that accept an older view.
+  private static final Duration SHORT_PATIENCE = Duration.ofMillis(20);
+
+  private static final int MAX_PAIRS = 1000;
+
+  /// @param memory counts the answer
+  ShardQueryResponse answer(ShardQueryRequest request, QueryAllowance memory)
+      throws InterruptedException {
+    if (request.hasPairs()) {
+      return pairs(request.getPairs());
+    }
+    var follower = indexes.await(replica.id(), request.getId(), BUILD_PATIENCE);
+    if (follower == null) {
+      throw notReady("this member has not opened it");
+    }
+    var query =
+        request.hasSearch()
+            ? request.getSearch().getQuery()
+            : request.hasAggregate() ? request.getAggregate().getQuery() : request.getStatus();
+    var mark = follower.keys.mark(call.answers(), query.getSerializable());
+    var readable = readable(follower.keys.span());
+    var patience =
+        !follower.views.isReady()
+            ? BUILD_PATIENCE
+            : query.getSerializable() ? SHORT_PATIENCE : LAG_PATIENCE;
+    var threads = indexes.shared().threads;
+    try (var version =
+        follower.views.await(mark, request.hasStatus() ? SHORT_PATIENCE : patience)) {
+      if (request.hasStatus()) {
+        var status =
+            version == null
+                ? follower.progress()
+                : call.compute(threads, version.view()::status)
+                    .setLagRevisions(Math.max(0, mark.revision() - version.revision()));
+        var shown = readable == null ? status.setTotalKeys(mark.keys()) : status.clear();
+        return ShardQueryResponse.newBuilder().setStatus(shown.setReady(version != null)).build();
+      }
+      if (version == null) {
+        throw notReady(
+            readable == null ? progress(follower.progress(), mark) : "it is being built");
+      }
+      if (!query.getSerializable() && !version.has(mark)) {
+        throw notReady(
+            "it is %d revisions behind the writes, which a serializable query accepts"
+                .formatted(mark.revision() - version.revision()));
+      }
+      return call.compute(threads, () -> run(request, version, readable, memory));
+    } catch (IOException e) {
+      follower.damaged(e);
+      throw notReady("a file is damaged, so it is built again");
+    }
+  }
+
+  private ShardQueryResponse run(
+      ShardQueryRequest request,
+      PublishedViews.Version version,
+      @Nullable List<TermRange> readable,
+      QueryAllowance memory)
+      throws IOException {
+    memory.checkTime();
+    if (request.hasAggregate()) {
+      return version.view().aggregate(request.getAggregate(), readable, memory).build();
+    }
+    try (var working = call.allowance()) {
+      var answer =
+          version
+              .view()
+              .search(request.getSearch(), readable, working)
+              .setRevision(version.revision())
+              .build();
+      memory.reserve(2L * answer.getSerializedSize());
+      return answer;
+    }
+  }
+
+  /// Null: all keys of the span.
+  private @Nullable List<TermRange> readable(Span span) {
+    var parts = call.readable(span);
+    if (parts.isEmpty()) {
+      throw new ConcordException(ErrorCode.PERMISSION_DENIED);
+    }
+    return parts.equals(List.of(span))
+        ? null
+        : parts.stream().map(each -> new TermRange(each.key(), each.upper())).toList();
+  }
+
+  private static String progress(IndexStatus.Builder status, IndexedKeys.Mark mark) {
+    return status.getProblem().isEmpty()
+        ? "it has %d of %d keys".formatted(status.getIndexedKeys(), mark.keys())
+        : status.getProblem();
+  }
+
+  private ConcordException notReady(String reason) {
+    var code = ErrorCode.INDEX_NOT_READY;
+    return new ConcordException(
+        code,
+        "%s: in shard %d, %s. Try again later".formatted(code.message(), replica.id(), reason));
+  }
+
+  /// Reads the pairs of hits from the store, as the caller.
+  private ShardQueryResponse pairs(ShardQueryRequest.Pairs wanted) {
+    if (wanted.getKeysCount() > MAX_PAIRS) {
+      throw new ConcordException(ErrorCode.BAD_QUERY);
+    }
+    var reads =
+        wanted.getKeysList().stream()
+            .<Operation>map(key ->
+                new Operation.Range(
+                    IndexedKeys.query(Span.of(ByteStrings.of(key)), wanted.getKeysOnly(), false)
+                        .at(wanted.getRevision())))
+            .toList();
+    var answer = ShardQueryResponse.newBuilder();
+    for (var result :
+        ((Result.Committed) read(new Operation.GuardedCommit(List.of(), reads, List.of())).value())
+            .results()) {
+      ((Result.Ranged) result).pairs().forEach(pair -> answer.addPairs(KvAnswers.pair(pair)));
+    }
+    return answer.build();
+  }
+
+  private Answer<Result> read(Operation.GuardedCommit reads) {
+    try {
+      return call.answers().await(reply -> replica.readSerializable(reads, reply));
+    } catch (ConcordException e) {
+      if (e.code() != ErrorCode.FUTURE_REVISION) {
+        throw e;
+      }
+      // The hits are from a replica that is ahead of this one.
+      return call.answers().await(reply -> replica.write(reads, reply));
+    }
+  }
+}
