@@ -4,6 +4,7 @@ import "./transactions";
 import "./overview/OverviewPage";
 import "./performance/PerformancePage";
 import "./keys";
+import "./query/QueryPage";
 import "./watch";
 import "./access/AccessPage";
 import "./audit/AuditPage";

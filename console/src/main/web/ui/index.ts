@@ -6,6 +6,7 @@ export * from "./Chart";
 export * from "./controls";
 export * from "./dialogs";
 export * from "./display";
+export * from "./download";
 export * from "./Icon";
 export * from "./layout";
 export * from "./registry";

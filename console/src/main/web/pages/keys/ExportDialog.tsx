@@ -1,6 +1,5 @@
 import { formatCount, type KeyRange, plural, writePairs } from "../../formats";
-import { ActionDialog, KeyText, Notice, toast } from "../../ui";
-import { download } from "./files";
+import { ActionDialog, download, KeyText, Notice, toast } from "../../ui";
 import { MAX_TRANSFER_KEYS, readAll } from "./transfer";
 import { useProgress } from "./useProgress";
 

@@ -2,9 +2,9 @@ import { Download, Undo2, Upload } from "lucide-static";
 import { useEffect, useState } from "react";
 import type { etcd } from "../../api";
 import { equalBytes, NO_BYTES } from "../../formats";
-import { Button, Notice, ValueView } from "../../ui";
+import { Button, download, Notice, ValueView } from "../../ui";
 import { useDraft } from "./drafts";
-import { download, FileButton, MAX_VALUE_BYTES } from "./files";
+import { FileButton, MAX_VALUE_BYTES } from "./files";
 import { SaveDialog } from "./SaveDialog";
 
 interface ValueTabProps {

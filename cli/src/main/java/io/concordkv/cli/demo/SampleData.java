@@ -43,6 +43,7 @@ public final class SampleData {
           .keyspaces()
           .createSharded(SESSIONS, settings(96), 6, Partitioning.getDefaultInstance());
       configuration(client.kv());
+      SampleBranches.write(client);
       var now = Instant.now();
       SampleValues.SERVICES.forEach(each -> client.kv().txn(KubernetesObjects.of(each, now)));
       access(client);

@@ -1,0 +1,137 @@
+import { Plus, Search, Trash2 } from "lucide-static";
+import { type ComponentType, useState } from "react";
+import { call, useCall, useSession, type v1 } from "../../api";
+import { escapeText, formatCount, formatSize, plural } from "../../formats";
+import {
+  ActionDialog,
+  Badge,
+  Button,
+  Empty,
+  FilterInput,
+  goTo,
+  Loaded,
+  Panel,
+  Select,
+  Toolbar,
+  useParam,
+} from "../../ui";
+import { Conditions, choices } from "./Conditions";
+import { CreateIndexDialog } from "./CreateIndexDialog";
+import { fieldsOf, parseConditions, type Selection, select } from "./model";
+
+type View = ComponentType<{ selection: Selection }>;
+
+function Status({ name }: { name: string }) {
+  const status = useCall("Indexes/List", { name }, { everyMillis: 3000 }).data?.status;
+  if (!status) return null;
+  if (!status.ready)
+    return (
+      <Badge tone="warning">
+        {escapeText(status.problem) ||
+          `Building: ${formatCount(status.indexed_keys)} of ${plural(status.total_keys, "key")}`}
+      </Badge>
+    );
+  return (
+    <>
+      {status.indexed_keys > 0 && (
+        <span className="faint small">{`${plural(status.indexed_keys, "key")} · ${formatSize(status.size_bytes)}`}</span>
+      )}
+      {status.invalid_keys > 0 && (
+        <Badge
+          tone="warning"
+          title={`concord index search ${name} --invalid`}
+        >{`${plural(status.invalid_keys, "key")} with an invalid field`}</Badge>
+      )}
+    </>
+  );
+}
+
+function Selected({ index, view: Result }: { index: v1.IndexDeclaration; view: View }) {
+  const [text, setText] = useParam("text", "", { replace: true });
+  const [where, setWhere] = useParam("where", "[]", { replace: true });
+  const conditions = parseConditions(where);
+  return (
+    <>
+      <div className="query-filters">
+        {fieldsOf(index, "TEXT").length > 0 && (
+          <FilterInput
+            label="Words"
+            placeholder={'words, "a phrase", -not, prefix*, typo~1'}
+            value={text}
+            onChange={setText}
+          />
+        )}
+        <Conditions index={index} conditions={conditions} onChange={(next) => setWhere(JSON.stringify(next))} />
+      </div>
+      <Result selection={select(index, text.trim(), conditions)} />
+    </>
+  );
+}
+
+/** The choice of an index and of its keys, above a view of the result. */
+export function IndexTab({ view }: { view: View }) {
+  const list = useCall("Indexes/List", {});
+  const [name] = useParam("index");
+  const [tab] = useParam("tab");
+  const [dialog, setDialog] = useState<"create" | "drop">();
+  const session = useSession().data;
+  const refusal = !!session?.user && !session.roles.includes("root") && "This needs the role root.";
+  const index = list.data?.indexes.find((each) => each.name === name) ?? list.data?.indexes[0];
+  const open = (next?: string) => goTo("query", { tab, index: next });
+  const close = () => setDialog(undefined);
+  const create = (
+    <Button icon={Plus} disabledReason={refusal} onClick={() => setDialog("create")}>
+      New index
+    </Button>
+  );
+  return (
+    <>
+      <Loaded query={list}>
+        {({ indexes }) =>
+          index ? (
+            <div className="stack">
+              <Toolbar>
+                <Select
+                  aria-label="Index"
+                  options={choices(indexes.map((each) => each.name))}
+                  value={index.name}
+                  onChange={open}
+                />
+                <Status name={index.name} />
+                <span className="grow" />
+                {create}
+                <Button
+                  icon={Trash2}
+                  label="Drop the index"
+                  disabledReason={refusal}
+                  onClick={() => setDialog("drop")}
+                />
+              </Toolbar>
+              <Selected key={index.name} index={index} view={view} />
+            </div>
+          ) : (
+            <Panel>
+              <Empty icon={Search} title="This keyspace has no index" action={create}>
+                An index finds keys by the words, fields and places in their values.
+              </Empty>
+            </Panel>
+          )
+        }
+      </Loaded>
+      {dialog === "create" && <CreateIndexDialog onCreated={open} onClose={close} />}
+      {dialog === "drop" && index && (
+        <ActionDialog
+          danger
+          title={`Drop the index ${index.name}`}
+          action="Drop index"
+          confirmName={index.name}
+          command={["index", "drop", index.name]}
+          run={() => call("Indexes/Drop", { name: index.name }).then(() => open())}
+          onClose={close}
+        >
+          <p>Its queries will fail. The keys stay.</p>
+        </ActionDialog>
+      )}
+    </>
+  );
+}
