@@ -159,6 +159,9 @@ test-package: dist ## build programs in Java, Go and C++ from the archive and fr
 test-benchmark: ROUNDS = 1
 test-benchmark: bench ## run a short benchmark, to check that it works
 
+lint-queries: ## check types and lint of the scripts of bench-queries
+	@bench/queries/run.sh lint
+
 lint-deploy: ## lint the Dockerfile and the manifests for Kubernetes
 	@deploy/check.sh
 
@@ -247,6 +250,9 @@ bench-transactions: cache ## measure transactions over two keyspaces
 bench-stalls: cache ## measure what other clients notice of long operations: COUNT=1000000 WORKLOADS=lease-expiry,delete-range ETCD=path
 	@export ETCD='$(ETCD)' COUNT='$(COUNT)' WORKLOADS='$(WORKLOADS)' && $(java) -XX:+UseSerialGC -Xmn640m -Xmx1g \
 	  $(bench) io.concordkv.bench.stalls.StallsBench
+
+bench-queries: cache ## compare answers and speeds of queries with SQLite, PostGIS and DuckDB: PARTS='text geo analytics'
+	@ROUNDS='$(ROUNDS)' bench/queries/run.sh $(PARTS)
 
 bench-catch-up: build ## measure the recovery of a node that missed MB=1024 megabytes
 	@$(java) $(bench) io.concordkv.bench.CatchUp '$(MB)'

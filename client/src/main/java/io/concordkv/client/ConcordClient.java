@@ -1,4 +1,4 @@
-package io.concordkv.client ; 
+package io.concordkv.client;
 
 import io.concordkv.client.index.IndexClient;
 import io.concordkv.client.inspection.InspectionClient;
@@ -21,90 +21,180 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-
 /// A client of one cluster. It is thread-safe and keeps one connection per endpoint, opened on
 /// first use.
-public final class ConcordClient implements AutoCloseable { private final CallRouter calls ; private final KvClient kv ; private final LeaseClient lease ; private final WatchClient watch ; private final ClusterClient cluster ; private final MaintenanceClient maintenance ; private final AuthClient auth ; private final KeyspaceClient keyspaces ; private final StoreClient store ; private final StoreTransactions transactions ; private final PlacementClient placement ; private final InspectionClient inspection ; 
+public final class ConcordClient implements AutoCloseable {
+  private final CallRouter calls;
+  private final KvClient kv;
+  private final LeaseClient lease;
+  private final WatchClient watch;
+  private final ClusterClient cluster;
+  private final MaintenanceClient maintenance;
+  private final AuthClient auth;
+  private final KeyspaceClient keyspaces;
+  private final StoreClient store;
+  private final StoreTransactions transactions;
+  private final PlacementClient placement;
+  private final InspectionClient inspection;
 
-private ConcordClient ( ClientOptions options ) { this.calls = new CallRouter ( options ) ; this.kv = new KvClient ( calls ) ; this.lease = new LeaseClient ( calls ) ; this.watch = new WatchClient ( calls ) ; this.cluster = new ClusterClient ( calls ) ; this.maintenance = new MaintenanceClient ( calls ) ; this.auth = new AuthClient ( calls ) ; this.keyspaces = new KeyspaceClient ( calls ) ; this.store = new StoreClient ( calls ) ; this.transactions = new StoreTransactions ( store ) ; this.placement = new PlacementClient ( calls ) ; this.inspection = new InspectionClient ( calls :: leaderless ) ; } 
+  private ConcordClient(ClientOptions options) {
+    this.calls = new CallRouter(options);
+    this.kv = new KvClient(calls);
+    this.lease = new LeaseClient(calls);
+    this.watch = new WatchClient(calls);
+    this.cluster = new ClusterClient(calls);
+    this.maintenance = new MaintenanceClient(calls);
+    this.auth = new AuthClient(calls);
+    this.keyspaces = new KeyspaceClient(calls);
+    this.store = new StoreClient(calls);
+    this.transactions = new StoreTransactions(store);
+    this.placement = new PlacementClient(calls);
+    this.inspection = new InspectionClient(calls::leaderless);
+  }
 
-/// Creates a client. It connects on the first call.
-///
-/// @throws io.concordkv.tls.TlsException if a certificate or key is unusable
-public static ConcordClient open ( ClientOptions options ) { return new ConcordClient ( options ) ; } 
+  /// Creates a client. It connects on the first call.
+  ///
+  /// @throws io.concordkv.tls.TlsException if a certificate or key is unusable
+  public static ConcordClient open(ClientOptions options) {
+    return new ConcordClient(options);
+  }
 
-public static ConcordClient open ( String... endpoints ) { return open ( ClientOptions.of ( endpoints ) ) ; } 
+  public static ConcordClient open(String... endpoints) {
+    return open(ClientOptions.of(endpoints));
+  }
 
-public KvClient kv ( ) { return kv ; } 
+  public KvClient kv() {
+    return kv;
+  }
 
-public LeaseClient lease ( ) { return lease ; } 
+  public LeaseClient lease() {
+    return lease;
+  }
 
-public WatchClient watch ( ) { return watch ; } 
+  public WatchClient watch() {
+    return watch;
+  }
 
-public ClusterClient cluster ( ) { return cluster ; } 
+  public ClusterClient cluster() {
+    return cluster;
+  }
 
-/// The rules for the values of this client's keyspace.
-public ValidatorClient validators ( ) { return new ValidatorClient ( calls :: blocking ) ; } 
+  /// The rules for the values of this client's keyspace.
+  public ValidatorClient validators() {
+    return new ValidatorClient(calls::blocking);
+  }
 
-public MaintenanceClient maintenance ( ) { return maintenance ; } 
+  public MaintenanceClient maintenance() {
+    return maintenance;
+  }
 
-public AuthClient auth ( ) { return auth ; } 
+  public AuthClient auth() {
+    return auth;
+  }
 
-/// Creates and drops keyspaces. Use it with a client of the default keyspace.
-public KeyspaceClient keyspaces ( ) { return keyspaces ; } 
+  /// Creates and drops keyspaces. Use it with a client of the default keyspace.
+  public KeyspaceClient keyspaces() {
+    return keyspaces;
+  }
 
-/// The time series of this client's keyspace.
-public SeriesClient series ( ) { return new SeriesClient ( this :: call ) ; } 
+  /// The time series of this client's keyspace.
+  public SeriesClient series() {
+    return new SeriesClient(this::call);
+  }
 
-private < Q , A > A call ( MethodDescriptor < Q , A > method , Q request , boolean repeatable ) { return CallRouter.await ( repeatable ? calls.read ( method , request ) : calls.write ( method , request ) ) ; } 
+  private <Q, A> A call(MethodDescriptor<Q, A> method, Q request, boolean repeatable) {
+    return CallRouter.await(
+        repeatable ? calls.read(method, request) : calls.write(method, request));
+  }
 
-/// An index of this client's keyspace, for text search, geo queries and analytics.
-public IndexClient index ( String name ) { return new IndexClient ( this :: callIndexes , name ) ; } 
+  /// An index of this client's keyspace, for text search, geo queries and analytics.
+  public IndexClient index(String name) {
+    return new IndexClient(this::callIndexes, name);
+  }
 
-/// The indexes of this client's keyspace.
-public List < IndexDeclaration > indexes ( ) { return callIndexes ( IndexesGrpc.getListMethod ( ) , ListIndexesRequest.getDefaultInstance ( ) , true , false ) .getIndexesList ( ) ; } 
+  /// The indexes of this client's keyspace.
+  public List<IndexDeclaration> indexes() {
+    return callIndexes(
+            IndexesGrpc.getListMethod(), ListIndexesRequest.getDefaultInstance(), true, false)
+        .getIndexesList();
+  }
 
-private < Q , A > A callIndexes ( MethodDescriptor < Q , A > method , Q request , boolean repeatable , boolean local ) { if ( local ) { return calls.leaderless ( method , request , repeatable ) ; } return CallRouter.await ( repeatable ? calls.read ( method , request ) : calls.write ( method , request ) ) ; } 
+  private <Q, A> A callIndexes(
+      MethodDescriptor<Q, A> method, Q request, boolean repeatable, boolean local) {
+    if (local) {
+      return calls.leaderless(method, request, repeatable);
+    }
+    return CallRouter.await(
+        repeatable ? calls.read(method, request) : calls.write(method, request));
+  }
 
-/// Reads and atomic commits over several keyspaces.
-public StoreClient store ( ) { return store ; } 
+  /// Reads and atomic commits over several keyspaces.
+  public StoreClient store() {
+    return store;
+  }
 
-/// Lists and moves the replicas of keyspaces. Use it with a client of the default keyspace.
-public PlacementClient placement ( ) { return placement ; } 
+  /// Lists and moves the replicas of keyspaces. Use it with a client of the default keyspace.
+  public PlacementClient placement() {
+    return placement;
+  }
 
-/// The raw calls of backups and standby clusters.
-public JournalClient journals ( ) { return ( request , writes , timeout ) -> writes ? calls.within ( timeout , JournalsGrpc.getWriteMethod ( ) , request , CallKind.WRITE ) : calls.within ( timeout , JournalsGrpc.getReadMethod ( ) , request , CallKind.READ ) ; } 
+  /// The raw calls of backups and standby clusters.
+  public JournalClient journals() {
+    return (request, writes, timeout) ->
+        writes
+            ? calls.within(timeout, JournalsGrpc.getWriteMethod(), request, CallKind.WRITE)
+            : calls.within(timeout, JournalsGrpc.getReadMethod(), request, CallKind.READ);
+  }
 
-/// Shows the state of the running cluster, also without a quorum.
-public InspectionClient inspection ( ) { return inspection ; } 
+  /// Shows the state of the running cluster, also without a quorum.
+  public InspectionClient inspection() {
+    return inspection;
+  }
 
-/// Runs `block` in a transaction and commits its writes in one request. If another client has
-/// changed a key that the block read or writes, the block runs again, up to
-/// [TransactionLoop#MAX_RUNS] times. So it must have no other effects. An exception from the
-/// block ends the transaction without a write.
-///
-/// The commit is sent once. [ClientException.OutcomeUnknown] means that it may have been
-/// executed.
-///
-/// @throws ClientException.Rejected with the code `ABORTED` if every run met a conflict
-public < T extends @Nullable Object > T transact ( Function < OptimisticTransaction , T > block ) { return transact ( IsolationLevel.SERIALIZABLE_SNAPSHOT , block ) ; } 
+  /// Runs `block` in a transaction and commits its writes in one request. If another client has
+  /// changed a key that the block read or writes, the block runs again, up to
+  /// [TransactionLoop#MAX_RUNS] times. So it must have no other effects. An exception from the
+  /// block ends the transaction without a write.
+  ///
+  /// The commit is sent once. [ClientException.OutcomeUnknown] means that it may have been
+  /// executed.
+  ///
+  /// @throws ClientException.Rejected with the code `ABORTED` if every run met a conflict
+  public <T extends @Nullable Object> T transact(Function<OptimisticTransaction, T> block) {
+    return transact(IsolationLevel.SERIALIZABLE_SNAPSHOT, block);
+  }
 
-/// As [#transact(Function)], at another isolation level.
-public < T extends @Nullable Object > T transact ( IsolationLevel level , Function < OptimisticTransaction , T > block ) { return new TransactionLoop ( kv :: txn ) .run ( level , block , calls :: aborted ) ; } 
+  /// As [#transact(Function)], at another isolation level.
+  public <T extends @Nullable Object> T transact(
+      IsolationLevel level, Function<OptimisticTransaction, T> block) {
+    return new TransactionLoop(kv::txn).run(level, block, calls::aborted);
+  }
 
-/// Runs `block` in a transaction over several keyspaces. All of them need the setting
-/// `transactions`. If another client has changed a key that the block has read, the block runs
-/// again, up to [StoreTransactions#MAX_RUNS] times. So it must have no other effects. An
-/// exception from the block ends the transaction without a write.
-///
-/// If the commit gets no answer, the client sends it again until it knows the outcome. The commit
-/// takes effect once.
-///
-/// @throws ClientException.Rejected with the code `ABORTED` if every run met a conflict
-public < T extends @Nullable Object > T transact ( TransactionIsolation isolation , Function < ClientTransaction , T > block ) { return transact ( isolation , TransactionPriority.NORMAL , block ) ; } 
+  /// Runs `block` in a transaction over several keyspaces. All of them need the setting
+  /// `transactions`. If another client has changed a key that the block has read, the block runs
+  /// again, up to [StoreTransactions#MAX_RUNS] times. So it must have no other effects. An
+  /// exception from the block ends the transaction without a write.
+  ///
+  /// If the commit gets no answer, the client sends it again until it knows the outcome. The commit
+  /// takes effect once.
+  ///
+  /// @throws ClientException.Rejected with the code `ABORTED` if every run met a conflict
+  public <T extends @Nullable Object> T transact(
+      TransactionIsolation isolation, Function<ClientTransaction, T> block) {
+    return transact(isolation, TransactionPriority.NORMAL, block);
+  }
 
-/// As [#transact(TransactionIsolation, Function)], with a priority.
-public < T extends @Nullable Object > T transact ( TransactionIsolation isolation , TransactionPriority priority , Function < ClientTransaction , T > block ) { return transactions.run ( isolation , priority , block , calls :: aborted ) ; } 
+  /// As [#transact(TransactionIsolation, Function)], with a priority.
+  public <T extends @Nullable Object> T transact(
+      TransactionIsolation isolation,
+      TransactionPriority priority,
+      Function<ClientTransaction, T> block) {
+    return transactions.run(isolation, priority, block, calls::aborted);
+  }
 
-/// Cancels all calls and closes all connections.
-@Override public void close ( ) { calls.close ( ) ; } } 
+  /// Cancels all calls and closes all connections.
+  @Override
+  public void close() {
+    calls.close();
+  }
+}
