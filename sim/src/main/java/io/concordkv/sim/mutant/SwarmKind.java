@@ -10,6 +10,9 @@ enum SwarmKind {
   TRANSACTIONS("transactions", TransactionsSeedRun.class, 1),
   /// As `KEYSPACES`, with splits and leases in a sharded one.
   SPLITS("splits", SplitsSeedRun.class, 1),
+  /// Tests a primary cluster and its standby with each seed.
+  STANDBY("standby", StandbySeedRun.class, 1),
+
   /// Tests one engine with each seed. A seed takes a fiftieth of the time of a cluster seed, so
   /// there are more seeds.
   ENGINE("engine", EngineSeedRun.class, 10),

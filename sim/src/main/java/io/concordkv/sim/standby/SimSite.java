@@ -1,0 +1,169 @@
+package io.concordkv.sim.standby;
+
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.HostedShard;
+import io.concordkv.node.Node;
+import io.concordkv.node.api.Bootstrap;
+import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.cluster.ShardDescriptor;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.copy.ClusterCall;
+import io.concordkv.node.copy.ClusterLink;
+import io.concordkv.node.journal.PairState;
+import io.concordkv.sim.net.SimNetwork;
+import io.concordkv.testkit.SimEnv;
+import io.concordkv.testkit.Simulation;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+
+/// One of the two simulated clusters, and its link to the other one.
+final class SimSite {
+  final String name;
+  final SimNetwork network;
+
+  /// Whether the messages from this site to the other one are lost.
+  boolean mute;
+
+  /// Whether clients avoid this site.
+  boolean closed;
+
+  /// The longest delay of such a message.
+  int delayMillis = 20;
+
+  private final Simulation simulation;
+  private final RandomGenerator random;
+  private final NodeConfig config;
+  private final TreeMap<String, List<String>> members = new TreeMap<>();
+  private final TreeMap<String, SimEnv> envs = new TreeMap<>();
+  private final TreeMap<String, Node> nodes = new TreeMap<>();
+  private SimSite other = this;
+  private boolean stopped;
+
+  /// The replica of an etcd keyspace on a member.
+  record Store(SimSite site, Node node, HostedShard shard) {}
+
+  SimSite(Simulation simulation, String name, int size, NodeConfig config) {
+    this.simulation = simulation;
+    this.name = name;
+    this.config = config;
+    random = simulation.random(name);
+    network = new SimNetwork(simulation, (_, _, _) -> {});
+    for (int i = 0; i < size; i++) {
+      members.put(name + i, List.of("http://" + name + i + ":2380"));
+      simulation.clock(name + i).drift(random.nextInt(-20_000, 20_000));
+    }
+  }
+
+  void pairWith(SimSite peer) {
+    other = peer;
+    peer.other = this;
+  }
+
+  SimSite other() {
+    return other;
+  }
+
+  void start() {
+    stopped = false;
+    members.keySet().forEach(this::start);
+  }
+
+  private void start(String member) {
+    if (stopped || envs.containsKey(member)) {
+      return;
+    }
+    var env = simulation.env(member);
+    envs.put(member, env);
+    env.loop().post(() -> {
+      var bootstrap = new Bootstrap(member, name, members, List.of("http://" + member + ":2379"));
+      var node = Node.open(env, config, bootstrap, (id, _, _) -> network.attach(env, id));
+      var peers = new TreeMap<String, ClusterLink>();
+      peers.put(other.name, (call, request, reply) -> send(env, call, request, reply));
+      node.standby().connect(peers);
+      nodes.put(member, node);
+    });
+  }
+
+  /// Cuts the power of all members.
+  void stop() {
+    stopped = true;
+    members.keySet().forEach(this::crash);
+  }
+
+  /// Cuts the power of a member, which soon starts again.
+  void crash(String member) {
+    if (envs.remove(member) != null) {
+      simulation.powerCut(member);
+      var node = nodes.remove(member);
+      if (node != null) {
+        network.hangUp(node.id());
+      }
+      simulation.world().after(Duration.ofMillis(random.nextInt(100, 3000)), () -> start(member));
+    }
+  }
+
+  List<SimEnv> envs() {
+    return List.copyOf(envs.values());
+  }
+
+  List<Node> nodes() {
+    return List.copyOf(nodes.values());
+  }
+
+  /// Any running member.
+  Optional<Node> any() {
+    return nodes.isEmpty() ? Optional.empty() : Optional.of(nodes().get(random.nextInt(nodes.size())));
+  }
+
+  Optional<Store> store(String keyspace) {
+    return any().flatMap(node -> shards(node, keyspace).stream().findFirst().map(shard -> new Store(this, node, shard)));
+  }
+
+  static ShardMap map(Node node) {
+    return node.defaultShard().stateMachine().shardMap();
+  }
+
+  static PairState pair(Node node) {
+    return node.defaultShard().stateMachine().copies().pair();
+  }
+
+  /// The replicas of a keyspace on a member, in the order of their ranges.
+  static List<HostedShard> shards(Node node, String name) {
+    var keyspace = map(node).keyspace(name);
+    return keyspace == null ? List.of() : map(node).shardsOf(keyspace.id()).stream()
+        .sorted(Comparator.comparing(ShardDescriptor::from)).flatMap(each -> Stream.ofNullable(node.hosted(each.id()))).toList();
+  }
+
+  /// Whether some member runs, and `condition` holds for all that do.
+  boolean is(Predicate<PairState> condition) {
+    return !nodes.isEmpty() && nodes.values().stream().allMatch(node -> condition.test(pair(node)));
+  }
+
+  private void send(SimEnv caller, ClusterCall call, Bytes request, Completion<Bytes> reply) {
+    var open = new ArrayDeque<>(List.of(reply));
+    Consumer<Consumer<Completion<Bytes>>> end = how -> caller.loop().post(() -> Optional.ofNullable(open.poll()).ifPresent(how));
+    var patience = Collections.min(List.of(call.timeout(), Duration.ofSeconds(call.writes() ? 30 : 4)));
+    simulation.world().after(patience, () -> end.accept(each -> each.failed(new ConcordException(ErrorCode.TIMEOUT))));
+    carry(() -> other.any().ifPresent(node -> node.journals().send(call, request, Completion.of(
+        answer -> other.carry(() -> end.accept(each -> each.done(answer))),
+        error -> other.carry(() -> end.accept(each -> each.failed(error)))))));
+  }
+
+  private void carry(Runnable arrival) {
+    if (!mute) {
+      simulation.world().after(Duration.ofMillis(random.nextInt(1, delayMillis + 1)), arrival);
+    }
+  }
+}
