@@ -178,6 +178,10 @@ sim-engines: SEEDS = 1-1000
 sim-engines: build ## simulate an engine on a failing disk for each of SEEDS=1-1000; ENGINE=lsm tests only that one
 	@$(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.engine.EngineSim '$(SEEDS)' '$(ENGINE)'
 
+sim-standby: SEEDS = 1-100
+sim-standby: build ## simulate switchovers and failovers between two clusters for each of SEEDS=1-100
+	@$(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.standby.StandbyRun '$(SEEDS)'
+
 sim-stores: SEEDS = 1-1000
 sim-stores: build ## simulate an embedded store with crashes and disk failures for each of SEEDS=1-1000; ENGINE=lsm
 	@$(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.store.StoreSim '$(SEEDS)' '$(ENGINE)'

@@ -39,6 +39,7 @@ final class PairRows {
       case StoredPair.Applied(var mark) -> applied(row.kind("applied"), mark);
       case StoredPair.OfUsers(var what) -> row.kind("users").text("pair", what);
       case StoredPair.OfTransactions(var what) -> row.kind("transactions").text("row", what);
+      case StoredPair.OfJournal(var what) -> row.kind("journal").text("row", what);
       case StoredPair.OfShardMap(var what) -> row.kind("shardMap").text("row", what);
       case StoredPair.OfKeyspace(var of) -> keyspace(row, of);
       case StoredPair.Unknown _ -> {

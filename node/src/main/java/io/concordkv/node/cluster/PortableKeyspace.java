@@ -8,12 +8,15 @@ import io.concordkv.base.Bytes;
 /// another cluster takes over. The format is docs/formats/journal.md.
 ///
 /// @param rank the copies of a ranked keyspace at its creation; else 0
-public record PortableKeyspace(KeyspaceDescriptor descriptor, int rank, Bytes declarations) {
+/// @param cursorId as [ShardDescriptor#cursorId]
+public record PortableKeyspace(
+    KeyspaceDescriptor descriptor, int rank, int cursorId, Bytes declarations) {
   public static PortableKeyspace of(ShardMap map, KeyspaceDescriptor keyspace) {
     var settings = keyspace.settings().withReplicas(keyspace.settings().replicas());
     return new PortableKeyspace(
         named(keyspace.with(settings), 0, ""),
         keyspace.ranked() ? map.shardsOf(keyspace.id()).getFirst().firstCopies() : 0,
+        map.shardsOf(keyspace.id()).getFirst().cursorId(),
         map.declarations().export(keyspace.id()));
   }
 
@@ -34,12 +37,14 @@ public record PortableKeyspace(KeyspaceDescriptor descriptor, int rank, Bytes de
     return new ByteWriter()
         .bytes(ShardMapFormat.row(descriptor).value())
         .u8(rank)
+        .u32(cursorId)
         .bytes(declarations)
         .finish();
   }
 
   public static PortableKeyspace read(ByteReader in) {
-    var read = new PortableKeyspace(ShardMapFormat.keyspace(0, in.bytes()), in.u8(), in.bytes());
+    var read =
+        new PortableKeyspace(ShardMapFormat.keyspace(0, in.bytes()), in.u8(), in.u32(), in.bytes());
     // Damage must show now, and not in the promotion.
     var _ = ShardMap.EMPTY.declarations().rowsToImport(0, read.declarations);
     return read;

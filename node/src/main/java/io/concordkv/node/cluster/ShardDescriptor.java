@@ -12,6 +12,7 @@ import java.util.List;
 /// @param historyShard the shard id in the keys of history rows
 /// @param parent the shard of which this one is a half; 0: none
 /// @param startIndex in a half: its [#firstCopies]
+/// @param startTerm in a pair of clusters: its [#cursorId]
 /// @param founders the nodes that start the Raft group, before it has a leader
 /// @param placement the nodes that should have a replica
 /// @param reserved whether the shard does not exist yet: a split is in progress
@@ -42,6 +43,27 @@ public record ShardDescriptor(
   public static ShardDescriptor part(
       long id, int keyspace, Bytes from, Bytes to, List<Long> founders) {
     return new ShardDescriptor(id, keyspace, from, to, 0, id, 0, 0, 0, founders, founders, false);
+  }
+
+  /// The number of its keyspace in the cursors of watches. A standby has that of its primary.
+  public int cursorId() {
+    return startTerm == 0 ? keyspace : (int) startTerm;
+  }
+
+  public ShardDescriptor withCursorId(int cursorId) {
+    return new ShardDescriptor(
+        id,
+        keyspace,
+        from,
+        to,
+        epoch,
+        historyShard,
+        parent,
+        startIndex,
+        cursorId,
+        founders,
+        placement,
+        reserved);
   }
 
   public ShardDescriptor placedOn(List<Long> nodes) {

@@ -59,7 +59,7 @@ public final class ShardMapDraft {
     add(map.put(Objects.requireNonNull(map.keyspace(KeyspaceDescriptor.DEFAULT.id()))).rows());
   }
 
-  private void add(List<Row> more) {
+  public void add(List<Row> more) {
     if (!more.isEmpty()) {
       more.forEach(row -> rows.put(row.key(), row));
       map = map.with(new ShardMapUpdate(map.version(), more));

@@ -105,7 +105,7 @@ public final class SplitPlans {
                 lower + i,
                 parent.id(),
                 parent.firstCopies(),
-                0,
+                parent.startTerm(),
                 nodes,
                 nodes,
                 reserved))

@@ -13,13 +13,14 @@ import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
 import io.concordkv.node.command.EnableShardGrowth;
+import io.concordkv.node.journal.JournalReader;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.placement.PlacementNode;
 import io.concordkv.node.placement.PlacementRules;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.transaction.TransactionDriver;
 import java.util.List;
-import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -35,7 +36,7 @@ public final class KeyspaceChanges {
   private final LoadSurvey survey;
   private final ShardMapChanges changes;
   private final KeyspaceRemoval removal;
-  private BiConsumer<ShardMap, ShardMapUpdate> guard = (_, _) -> {};
+  private BiFunction<ShardMap, ShardMapUpdate, ShardMapUpdate> guard = (_, update) -> update;
 
   KeyspaceChanges(
       Env env,
@@ -238,6 +239,11 @@ public final class KeyspaceChanges {
     return !granted;
   }
 
+  boolean hasBackupReaders() {
+    return shards.cluster().copies().readers().keySet().stream()
+        .anyMatch(name -> !name.equals(JournalReader.STANDBY));
+  }
+
   KeyspaceRemoval removal() {
     return removal;
   }
@@ -260,17 +266,11 @@ public final class KeyspaceChanges {
   /// Applies the update that `edit` computes from the current map. `edit` throws a
   /// [ConcordException] to refuse the change.
   public void change(Function<ShardMap, ShardMapUpdate> edit, Reply<ShardMap> reply) {
-    changeUnguarded(
-        map -> {
-          var update = edit.apply(map);
-          guard.accept(map, update);
-          return update;
-        },
-        reply);
+    changeUnguarded(map -> guard.apply(map, edit.apply(map)), reply);
   }
 
-  /// Sets a check of each [#change], which throws a [ConcordException] to refuse it. On the loop.
-  public void guardWith(BiConsumer<ShardMap, ShardMapUpdate> check) {
+  /// Sets a check of each [#change]. It returns the update to apply, or throws. On the loop.
+  public void guardWith(BiFunction<ShardMap, ShardMapUpdate, ShardMapUpdate> check) {
     guard = check;
   }
 

@@ -45,7 +45,7 @@ public final class ClusterJournals implements ClusterLink {
     exchange = new MemberExchange(context, transport, keepers, this::serve);
     shards = new ShardCalls(exchange);
     var keyspaces = new CopiedKeyspaces(context);
-    context.keyspaces().guardWith(keyspaces::guard);
+    context.keyspaces().guardWith(new CatalogGuard(context.copies())::check);
     driver = new SinkDriver(context, shards, keyspaces);
     source = new SourceCalls(context, exchange, shards);
     source.register(handlers);

@@ -30,6 +30,9 @@ public final class ClusterSink implements RestoreSink {
   private static final Duration PAUSE = Duration.ofMillis(250);
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
+  /// The job of a standby then reports the failure, and begins again.
+  private static final Duration STANDBY_PATIENCE = Duration.ofSeconds(15);
+
   private final Env env;
   private final ClusterLink link;
   private final @Nullable Plan plan;
@@ -231,8 +234,11 @@ public final class ClusterSink implements RestoreSink {
       Consumer<ByteWriter> request,
       Function<ByteReader, T> answer,
       Completion<T> reply) {
-    // The job of a standby repeats calls itself, and only while its member leads.
-    long patience = plan == null ? 0 : PATIENCE.toNanos();
+    // The member of a standby's job may no longer lead, and must not end the job of its successor.
+    long patience =
+        plan == null && call == ClusterCall.OPEN
+            ? 0
+            : (plan == null ? STANDBY_PATIENCE : PATIENCE).toNanos();
     send(
         call,
         CallPayloads.encode(request),
@@ -247,7 +253,8 @@ public final class ClusterSink implements RestoreSink {
         Completion.of(
             reply::done,
             error -> {
-              if (isTemporary(error.code()) && env.clock().nanos() - endNanos < 0) {
+              boolean stops = plan == null && error.code() == ErrorCode.STOPPED;
+              if (isTemporary(error.code()) && !stops && env.clock().nanos() - endNanos < 0) {
                 env.loop().after(PAUSE, () -> send(call, request, endNanos, reply));
               } else {
                 reply.failed(error);

@@ -11,7 +11,6 @@ import io.concordkv.node.cluster.PortableKeyspace;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapDraft;
-import io.concordkv.node.cluster.ShardMapUpdate;
 import io.concordkv.node.cluster.ShardMapUpdate.Row;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.CopyErrors;
@@ -41,36 +40,6 @@ final class CopiedKeyspaces {
   CopiedKeyspaces(CopyContext context) {
     this.context = context;
     copies = context.copies();
-  }
-
-  /// Throws if a change by a user would disturb the copy.
-  void guard(ShardMap map, ShardMapUpdate update) {
-    if (copies.allowsCatalogChanges() && !copies.sink().isRestoring()) {
-      return;
-    }
-    var next = map.with(update);
-    var changed =
-        next.keyspaces().stream().filter(each -> !each.equals(map.keyspace(each.id()))).toList();
-    if (!copies.allowsCatalogChanges()) {
-      if (changed.stream().anyMatch(KeyspaceDescriptor::closing)
-          || next.nextShard() != map.nextShard()
-          || !SourceCalls.keyspaces(map).equals(SourceCalls.keyspaces(next))) {
-        throw CopyErrors.of(
-            ErrorCode.NOT_PRIMARY, "change keyspaces in the cluster " + copies.pair().peer());
-      }
-      return;
-    }
-    for (var keyspace : changed) {
-      boolean takesName =
-          map.keyspace(keyspace.id()) == null
-              && copies.keyspaces().values().stream()
-                  .anyMatch(each -> each.name().equals(keyspace.name()));
-      if (takesName || keyspace.isHidden()) {
-        throw CopyErrors.of(
-            ErrorCode.KEYSPACE_EXISTS,
-            "a restore uses it. Wait, or end that with `concord backup restore --cancel`");
-      }
-    }
   }
 
   private String hiddenName(ClusterCatalog.Keyspace source) {
@@ -165,6 +134,11 @@ final class CopiedKeyspaces {
     }
     int replicas = keyspace.settings().replicas();
     var founders = context.keyspaces().founders(draft.map(), replicas, missing.size());
+    // No cursor continues in a restored keyspace.
+    int cursorId =
+        copies.sink().plan() == null
+            ? portable.cursorId()
+            : new CatalogGuard(copies).newCursorId(keyspace.id());
     var created = new ArrayList<ShardDescriptor>();
     for (var shard : missing) {
       long id = draft.map().nextShard() + created.size();
@@ -180,7 +154,7 @@ final class CopiedKeyspaces {
               id,
               0,
               portable.rank(),
-              0,
+              cursorId,
               nodes,
               nodes,
               !keyspace.isHidden()));

@@ -74,6 +74,11 @@ public record CopyContext(
   }
 
   void store(long ifVersion, List<Row> rows, Completion<Boolean> reply) {
+    store(ifVersion, rows, MAX_ATTEMPTS, reply);
+  }
+
+  /// Clients that overload the default shard must not stop a copy.
+  private void store(long ifVersion, List<Row> rows, int attempts, Completion<Boolean> reply) {
     Runnable stored = () -> env.loop().post(() -> reply.done(!rows.isEmpty()));
     if (rows.isEmpty()) {
       stored.run();
@@ -81,7 +86,13 @@ public record CopyContext(
       shards.submit(
           new UpdateCopies(ifVersion, rows),
           stored,
-          error -> env.loop().post(() -> reply.failed(error)));
+          error -> {
+            if (error.code() == ErrorCode.TOO_MANY_REQUESTS && attempts > 1) {
+              env.loop().after(POLL, () -> store(ifVersion, rows, attempts - 1, reply));
+            } else {
+              env.loop().post(() -> reply.failed(error));
+            }
+          });
     }
   }
 

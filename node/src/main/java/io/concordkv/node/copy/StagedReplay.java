@@ -2,6 +2,7 @@ package io.concordkv.node.copy;
 
 import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.JournalItem;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Timer;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.EnvelopeCodec;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// replay rests until the next request.
 final class StagedReplay {
   private static final Duration PATIENCE = Duration.ofSeconds(1);
+  private static final Duration PAUSE = Duration.ofMillis(20);
   private static final int MAX_COMMANDS = 256;
 
   private final ShardContext shard;
@@ -32,6 +34,7 @@ final class StagedReplay {
   private @Nullable Runnable waiting;
   private @Nullable Timer timer;
   private int proposed;
+  private boolean overloaded;
 
   StagedReplay(ShardContext shard, JournalReads reads) {
     this.shard = shard;
@@ -76,7 +79,10 @@ final class StagedReplay {
 
   private void propose(long first, List<JournalItem> items) {
     proposed = 1;
-    for (int from = 0, commands = 0; from < items.size() && commands < MAX_COMMANDS; commands++) {
+    overloaded = false;
+    for (int from = 0, commands = 0;
+        from < items.size() && commands < MAX_COMMANDS && !overloaded;
+        commands++) {
       int to = from;
       while (to < items.size() && isSmall(items.get(to))) {
         to++;
@@ -88,7 +94,10 @@ final class StagedReplay {
           .submitAsLeader(
               new JournalCommand.Replay(first + from, items.subList(from, to)),
               () -> ended(first),
-              _ -> ended(first));
+              error -> {
+                overloaded |= error.code() == ErrorCode.TOO_MANY_REQUESTS;
+                ended(first);
+              });
       from = to;
     }
     ended(first);
@@ -102,9 +111,12 @@ final class StagedReplay {
 
   private void ended(long first) {
     if (--proposed == 0) {
-      running = journal.replayed() > first;
-      if (running) {
+      boolean advanced = journal.replayed() > first;
+      running = advanced || overloaded;
+      if (advanced) {
         shard.env().loop().post(this::next);
+      } else if (overloaded) {
+        shard.env().loop().after(PAUSE, this::next);
       }
     }
   }

@@ -10,6 +10,9 @@ import io.concordkv.base.ByteWriter;
 /// @param stamp differs for each renewal
 /// @param durable the positions that it no longer needs
 public record JournalReader(String name, long expiryMillis, long stamp, ShardPositions durable) {
+  /// The name of the reader of a standby cluster.
+  public static final String STANDBY = "standby";
+
   public void write(ByteWriter out) {
     durable.write(out.text(name).varint(expiryMillis).varint(stamp));
   }

@@ -6,6 +6,7 @@ import io.concordkv.node.auth.StoredAuth;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
 import io.concordkv.node.intent.TransactionKeys;
+import io.concordkv.node.journal.JournalKeys;
 import io.concordkv.node.table.Member;
 import io.concordkv.node.table.ShardKeys;
 import io.concordkv.raft.SnapshotMark;
@@ -40,6 +41,11 @@ public sealed interface StoredPair {
   /// @param what the kind and the transaction
   record OfTransactions(String what) implements StoredPair {}
 
+  /// A row of the journal or of a copy.
+  ///
+  /// @param what the kind and the number, without the content: it may have hashes of passwords
+  record OfJournal(String what) implements StoredPair {}
+
   /// A row of a keyspace.
   record OfKeyspace(StoredRow row) implements StoredPair {}
 
@@ -69,6 +75,10 @@ public sealed interface StoredPair {
     var transactions = TransactionKeys.describe(key);
     if (transactions != null) {
       return new OfTransactions(transactions);
+    }
+    var journal = JournalKeys.describe(key);
+    if (journal != null) {
+      return new OfJournal(journal);
     }
     var row = StoredRow.read(key, value);
     return row == null ? new Unknown() : new OfKeyspace(row);

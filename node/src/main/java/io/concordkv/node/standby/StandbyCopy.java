@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class StandbyCopy implements CopyJob.Listener {
   /// The reader of a standby ends with the pair, and not by time.
   static final JournalReader READER =
-      new JournalReader("standby", Long.MAX_VALUE, 0, ShardPositions.NONE);
+      new JournalReader(JournalReader.STANDBY, Long.MAX_VALUE, 0, ShardPositions.NONE);
 
   private static final Duration POLL = Duration.ofMillis(200);
   private static final Duration COMMIT = Duration.ofMillis(50);

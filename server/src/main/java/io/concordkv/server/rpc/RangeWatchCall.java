@@ -115,8 +115,8 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
     missing.set(shards.size());
     var works = new ArrayList<Work>();
     for (var shard : shards) {
-      var start = firstRevision(request.getCursorList(), keyspace.id(), shard);
-      boolean ahead = isAhead(request.getCursorList(), keyspace.id(), shard);
+      var start = firstRevision(request.getCursorList(), shard.cursorId(), shard);
+      boolean ahead = isAhead(request.getCursorList(), shard.cursorId(), shard);
       if (ahead || start == null) {
         end(ahead ? MEMBER_BEHIND : OTHER_KEYSPACE);
         return;
@@ -130,7 +130,7 @@ final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeRespon
                 start(half::run);
               });
       works.add(one::run);
-      one.add(1, watch.setStartRevision(start).build(), new Part(keyspace.id(), shard));
+      one.add(1, watch.setStartRevision(start).build(), new Part(shard.cursorId(), shard));
     }
     if (works.isEmpty()) {
       end(EMPTY_RANGE);

@@ -197,8 +197,8 @@ public final class EngineSim {
     double minutes = (System.nanoTime() - began) / 60e9;
     return String.format(
         Locale.ROOT,
-        "%d seeds %s, %d failed; %d batches, %d crashes, %d faults of the disk, %d times damage was"
-            + " noticed; per minute: %.0f seeds, %.1f hours of engines",
+        "%d seeds %s, %d failed; %d batches, %d crashes, %d faults, %d times damage was"
+            + " noticed; per minute: %.0f seeds, %.1f virtual hours",
         seeds,
         seedsOf,
         failed,

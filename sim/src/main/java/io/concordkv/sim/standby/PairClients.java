@@ -75,17 +75,24 @@ final class PairClients {
   }
 
   private void repeat(int mostMillis, Runnable task) {
-    simulation.world().after(Duration.ofMillis(random.nextInt(1, mostMillis)), () -> {
-      if (!stopped) {
-        task.run();
-        repeat(mostMillis, task);
-      }
-    });
+    simulation
+        .world()
+        .after(
+            Duration.ofMillis(random.nextInt(1, mostMillis)),
+            () -> {
+              if (!stopped) {
+                task.run();
+                repeat(mostMillis, task);
+              }
+            });
   }
 
   /// The second cluster gets requests once it belongs to the pair.
   private SimSite site() {
-    var site = random.nextBoolean() && first.other().is(pair -> pair.generation() > 0) ? first.other() : first;
+    var site =
+        random.nextBoolean() && first.other().is(pair -> pair.generation() > 0)
+            ? first.other()
+            : first;
     return site.closed ? site.other() : site;
   }
 
@@ -101,13 +108,20 @@ final class PairClients {
   private <T> Reply<T> served(Node node, BiConsumer<T, Long> then) {
     long start = simulation.nanos();
     boolean odd = first.nodes().contains(node);
-    return Reply.from(answer -> {
-      // A member may not know the latest generation of its cluster. The clusters take turns.
-      long known = (odd ? first : first.other()).nodes().stream().mapToLong(each -> SimSite.pair(each).generation()).max().orElse(0);
-      long generation = Math.max(1, (known % 2 == 1) == odd ? known : known - 1);
-      history.served(generation, start);
-      then.accept(answer, generation);
-    }, _ -> {});
+    return Reply.from(
+        answer -> {
+          // A member may not know the latest generation of its cluster. The clusters take turns.
+          long known =
+              (odd ? first : first.other())
+                  .nodes().stream()
+                      .mapToLong(each -> SimSite.pair(each).generation())
+                      .max()
+                      .orElse(0);
+          long generation = Math.max(1, (known % 2 == 1) == odd ? known : known - 1);
+          history.served(generation, start);
+          then.accept(answer, generation);
+        },
+        _ -> {});
   }
 
   private static <T> Reply<T> ignored() {
@@ -125,24 +139,47 @@ final class PairClients {
   private void put(String keyspace, SimSite.Store store) {
     var write = new Write(List.of(place(keyspace)));
     history.writes.add(write);
-    store.shard().write(put(write.places.getFirst().key(), 0), served(store.node(), (answer, generation) -> {
-      write.generation = generation;
-      write.revision = answer.value().revision();
-      latest = write;
-    }));
+    store
+        .shard()
+        .write(
+            put(write.places.getFirst().key(), 0),
+            served(
+                store.node(),
+                (answer, generation) -> {
+                  write.generation = generation;
+                  write.revision = answer.value().revision();
+                  latest = write;
+                }));
   }
 
   private void read() {
     var write = latest;
     if (write != null) {
       var place = write.places.getFirst();
-      at(place.keyspace(), (_, store) -> store.shard().range(RangeQuery.of(Span.of(place.key())), false, served(store.node(),
-          (answer, _) -> Violation.unless(answer.value().count() == 1 || !history.mustExist(write), "standby.switchover", () -> "a read lacks " + place))));
+      at(
+          place.keyspace(),
+          (_, store) ->
+              store
+                  .shard()
+                  .range(
+                      RangeQuery.of(Span.of(place.key())),
+                      false,
+                      served(
+                          store.node(),
+                          (answer, _) ->
+                              Violation.unless(
+                                  answer.value().count() == 1 || !history.mustExist(write),
+                                  "standby.switchover",
+                                  () -> "a read lacks " + place))));
     }
   }
 
   private void commit() {
-    var places = Stream.of("default", "a", "b", SHARDED, SHARDED).filter(_ -> random.nextBoolean()).map(this::place).toList();
+    var places =
+        Stream.of("default", "a", "b", SHARDED, SHARDED)
+            .filter(_ -> random.nextBoolean())
+            .map(this::place)
+            .toList();
     if (places.size() > 1) {
       var write = new Write(places);
       history.writes.add(write);
@@ -152,43 +189,82 @@ final class PairClients {
 
   /// Some commits are sent again although they have succeeded, as after a lost answer.
   private void send(Write write, Bytes key, int attempt) {
-    site().any().ifPresent(node -> {
-      boolean once = attempt == 0 && random.nextInt(4) == 0 && SimSite.map(node).keyspace(TRANSIENT) != null;
-      var operations = new TreeMap<Integer, List<Operation>>();
-      for (var place : once ? Stream.concat(write.places.stream(), Stream.of(place(TRANSIENT))).toList() : write.places) {
-        var keyspace = SimSite.map(node).keyspace(place.keyspace());
-        if (keyspace == null) {
-          return;
-        }
-        operations.computeIfAbsent(keyspace.id(), _ -> new ArrayList<>()).add(put(place.key(), 0));
-      }
-      var parts = operations.entrySet().stream().map(each -> new CommitRequest.Part(each.getKey(), Principal.NOBODY, List.of(), List.of(), each.getValue())).toList();
-      node.transactions().commit(new CommitRequest(parts, Priority.NORMAL, null, key, attempt > 0, 2000), served(node, (outcome, generation) -> {
-        if (outcome instanceof CommitOutcome.Committed && write.generation < 0) {
-          write.generation = generation;
-        }
-      }));
-      if (!once && attempt == 0 && random.nextInt(3) == 0) {
-        simulation.world().after(Duration.ofSeconds(3), () -> send(write, key, 1));
-      }
-    });
+    site()
+        .any()
+        .ifPresent(node -> {
+          boolean once =
+              attempt == 0
+                  && random.nextInt(4) == 0
+                  && SimSite.map(node).keyspace(TRANSIENT) != null;
+          var operations = new TreeMap<Integer, List<Operation>>();
+          for (var place :
+              once
+                  ? Stream.concat(write.places.stream(), Stream.of(place(TRANSIENT))).toList()
+                  : write.places) {
+            var keyspace = SimSite.map(node).keyspace(place.keyspace());
+            if (keyspace == null) {
+              return;
+            }
+            operations
+                .computeIfAbsent(keyspace.id(), _ -> new ArrayList<>())
+                .add(put(place.key(), 0));
+          }
+          var parts =
+              operations.entrySet().stream()
+                  .map(each ->
+                      new CommitRequest.Part(
+                          each.getKey(), Principal.NOBODY, List.of(), List.of(), each.getValue()))
+                  .toList();
+          node.transactions()
+              .commit(
+                  new CommitRequest(parts, Priority.NORMAL, null, key, attempt > 0, 2000),
+                  served(
+                      node,
+                      (outcome, generation) -> {
+                        if (outcome instanceof CommitOutcome.Committed && write.generation < 0) {
+                          write.generation = generation;
+                        }
+                      }));
+          if (!once && attempt == 0 && random.nextInt(3) == 0) {
+            simulation.world().after(Duration.ofSeconds(3), () -> send(write, key, 1));
+          }
+        });
   }
 
   private void renew(String keyspace, SimSite.Store store) {
     var last = renewal;
     long start = simulation.nanos();
     // A grant just before a failover may be lost.
-    int failovers = store.site().other().is(pair -> pair.role().follows()) && !store.site().mute ? history.failovers() : -1;
+    int failovers =
+        store.site().other().is(pair -> pair.role().follows()) && !store.site().mute
+            ? history.failovers()
+            : -1;
     if (last == null) {
       long id = ++numbers;
-      store.shard().grantLease(id, LEASE_SECONDS, served(store.node(), (_, _) -> renewal = new Renewal(id, start, failovers)));
+      store
+          .shard()
+          .grantLease(
+              id,
+              LEASE_SECONDS,
+              served(store.node(), (_, _) -> renewal = new Renewal(id, start, failovers)));
       return;
     }
-    store.shard().keepAlive(last.lease, served(store.node(), (answer, _) -> {
-      boolean due = simulation.nanos() - last.startNanos > LEASE_SECONDS * 950_000_000L || last.failovers != history.failovers();
-      Violation.unless(answer.value() > 0 || due, "standby.switchover", "a lease of " + keyspace + " has ended early");
-      renewal = answer.value() > 0 ? new Renewal(last.lease, start, failovers) : null;
-    }));
+    store
+        .shard()
+        .keepAlive(
+            last.lease,
+            served(
+                store.node(),
+                (answer, _) -> {
+                  boolean due =
+                      simulation.nanos() - last.startNanos > LEASE_SECONDS * 950_000_000L
+                          || last.failovers != history.failovers();
+                  Violation.unless(
+                      answer.value() > 0 || due,
+                      "standby.switchover",
+                      "a lease of " + keyspace + " has ended early");
+                  renewal = answer.value() > 0 ? new Renewal(last.lease, start, failovers) : null;
+                }));
   }
 
   /// The other kinds of records. The comparison of both clusters checks them.
@@ -198,13 +274,25 @@ final class PairClients {
     var key = Bytes.of("other" + random.nextInt(5));
     var role = "role" + random.nextInt(3);
     switch (random.nextInt(6)) {
-      case 0 -> shard.grantLease(id, 2, Reply.from(_ -> shard.write(put(key, id), ignored()), _ -> {}));
-      case 1 -> shard.write(new Operation.DeleteRange(Span.prefix(Bytes.of("other")), true), ignored());
-      case 2 -> shard.accounts().change(random.nextBoolean() ? new AuthChange.AddRole(role) : new AuthChange.DeleteRole(role), ignored());
-      case 3 -> shard.compact(Math.max(1, watched.getOrDefault(keyspace, 0L) - 100), false, ignored());
+      case 0 ->
+          shard.grantLease(id, 2, Reply.from(_ -> shard.write(put(key, id), ignored()), _ -> {}));
+      case 1 ->
+          shard.write(new Operation.DeleteRange(Span.prefix(Bytes.of("other")), true), ignored());
+      case 2 ->
+          shard
+              .accounts()
+              .change(
+                  random.nextBoolean()
+                      ? new AuthChange.AddRole(role)
+                      : new AuthChange.DeleteRole(role),
+                  ignored());
+      case 3 ->
+          shard.compact(Math.max(1, watched.getOrDefault(keyspace, 0L) - 100), false, ignored());
       default -> {
         var exists = new Compare(Span.of(key), Compare.Target.VALUE, Compare.Result.EQUAL, 0, key);
-        shard.write(new Operation.GuardedCommit(List.of(exists), List.of(), List.of(put(key, 0))), ignored());
+        shard.write(
+            new Operation.GuardedCommit(List.of(exists), List.of(), List.of(put(key, 0))),
+            ignored());
       }
     }
   }
@@ -224,7 +312,8 @@ final class PairClients {
   private void watch(String keyspace, SimSite.Store store) {
     long from = Math.max(2, watched.getOrDefault(keyspace, 0L) - random.nextInt(10));
     var handle = store.shard().watch(new Watcher(keyspace, from), Caller.NOBODY);
-    handle.create(new WatchRequest(Span.prefix(Bytes.EMPTY), from, 0, false, false, false, false, false));
+    handle.create(
+        new WatchRequest(Span.prefix(Bytes.EMPTY), from, 0, false, false, false, false, false));
     simulation.world().after(Duration.ofSeconds(2), handle::close);
   }
 
@@ -245,12 +334,21 @@ final class PairClients {
     @Override
     public void send(WatchAnswer answer) {
       if (answer.compactRevision() > watched.getOrDefault(keyspace, 0L)) {
-        Violation.unless(history.failovers() > 0, "standby.switchover", "a watch of " + keyspace + " must list again");
+        Violation.unless(
+            history.failovers() > 0,
+            "standby.switchover",
+            "a watch of " + keyspace + " must list again");
         watched.put(keyspace, answer.compactRevision() + 10);
       }
-      answer.events().stream().collect(Collectors.groupingBy(each -> each.pair().modRevision(), TreeMap::new, Collectors.toList()))
+      answer.events().stream()
+          .collect(
+              Collectors.groupingBy(
+                  each -> each.pair().modRevision(), TreeMap::new, Collectors.toList()))
           .forEach((revision, events) -> {
-            Violation.unless(revision == next, "standby.switchover", () -> "a watch of %s got revision %d, not %d".formatted(keyspace, revision, next));
+            Violation.unless(
+                revision == next,
+                "standby.switchover",
+                () -> "a watch of %s got revision %d, not %d".formatted(keyspace, revision, next));
             history.saw(keyspace, next++, events);
             watched.merge(keyspace, revision, Math::max);
           });

@@ -48,8 +48,11 @@ final class PairHistory {
   void served(long generation, long startNanos) {
     openedNanos.putIfAbsent(generation, simulation.nanos());
     // The first pair raises the generation without a change of the primary.
-    Violation.unless(openedNanos.tailMap(Math.max(1, generation) + 1).values().stream().allMatch(opened -> opened >= startNanos),
-        "standby.one-primary", () -> "generation " + generation + " serves after its successor");
+    Violation.unless(
+        openedNanos.tailMap(Math.max(1, generation) + 1).values().stream()
+            .allMatch(opened -> opened >= startNanos),
+        "standby.one-primary",
+        () -> "generation " + generation + " serves after its successor");
   }
 
   void failsOver(StandbyStatus status) {
@@ -65,13 +68,17 @@ final class PairHistory {
   /// Whether no failover was allowed to lose the write.
   boolean mustExist(Write write) {
     var promise = promises.get(Math.max(1, write.generation));
-    return write.generation >= 0 && (promise == null || write.revision <= promise.getOrDefault(write.places.getFirst().keyspace, 0L));
+    return write.generation >= 0
+        && (promise == null
+            || write.revision <= promise.getOrDefault(write.places.getFirst().keyspace, 0L));
   }
 
   void saw(String keyspace, long revision, List<Event> events) {
     var meaning = events.stream().map(each -> each.kind() + " " + each.pair()).toList();
     var before = meanings.putIfAbsent(keyspace + "@" + revision, meaning);
-    Violation.unless(before == null || before.equals(meaning), "standby.prefix",
+    Violation.unless(
+        before == null || before.equals(meaning),
+        "standby.prefix",
         () -> "revision %d of %s was %s, and is %s".formatted(revision, keyspace, before, meaning));
   }
 
@@ -79,7 +86,8 @@ final class PairHistory {
   void checkWrites(Map<Place, Long> versions) {
     for (var write : writes) {
       var found = write.places.stream().map(place -> versions.getOrDefault(place, 0L)).toList();
-      Supplier<String> what = () -> write.places + " of generation " + write.generation + " have the versions " + found;
+      Supplier<String> what =
+          () -> write.places + " of generation " + write.generation + " have the versions " + found;
       Violation.unless(found.stream().distinct().count() == 1, "standby.atomic", what);
       Violation.unless(found.getFirst() <= 1, "standby.switchover", what);
       Violation.unless(found.getFirst() == 1 || !mustExist(write), "standby.loss", what);

@@ -86,14 +86,16 @@ final class SimSite {
     }
     var env = simulation.env(member);
     envs.put(member, env);
-    env.loop().post(() -> {
-      var bootstrap = new Bootstrap(member, name, members, List.of("http://" + member + ":2379"));
-      var node = Node.open(env, config, bootstrap, (id, _, _) -> network.attach(env, id));
-      var peers = new TreeMap<String, ClusterLink>();
-      peers.put(other.name, (call, request, reply) -> send(env, call, request, reply));
-      node.standby().connect(peers);
-      nodes.put(member, node);
-    });
+    env.loop()
+        .post(() -> {
+          var bootstrap =
+              new Bootstrap(member, name, members, List.of("http://" + member + ":2379"));
+          var node = Node.open(env, config, bootstrap, (id, _, _) -> network.attach(env, id));
+          var peers = new TreeMap<String, ClusterLink>();
+          peers.put(other.name, (call, request, reply) -> send(env, call, request, reply));
+          node.standby().connect(peers);
+          nodes.put(member, node);
+        });
   }
 
   /// Cuts the power of all members.
@@ -124,11 +126,15 @@ final class SimSite {
 
   /// Any running member.
   Optional<Node> any() {
-    return nodes.isEmpty() ? Optional.empty() : Optional.of(nodes().get(random.nextInt(nodes.size())));
+    return nodes.isEmpty()
+        ? Optional.empty()
+        : Optional.of(nodes().get(random.nextInt(nodes.size())));
   }
 
   Optional<Store> store(String keyspace) {
-    return any().flatMap(node -> shards(node, keyspace).stream().findFirst().map(shard -> new Store(this, node, shard)));
+    return any()
+        .flatMap(node ->
+            shards(node, keyspace).stream().findFirst().map(shard -> new Store(this, node, shard)));
   }
 
   static ShardMap map(Node node) {
@@ -142,8 +148,12 @@ final class SimSite {
   /// The replicas of a keyspace on a member, in the order of their ranges.
   static List<HostedShard> shards(Node node, String name) {
     var keyspace = map(node).keyspace(name);
-    return keyspace == null ? List.of() : map(node).shardsOf(keyspace.id()).stream()
-        .sorted(Comparator.comparing(ShardDescriptor::from)).flatMap(each -> Stream.ofNullable(node.hosted(each.id()))).toList();
+    return keyspace == null
+        ? List.of()
+        : map(node).shardsOf(keyspace.id()).stream()
+            .sorted(Comparator.comparing(ShardDescriptor::from))
+            .flatMap(each -> Stream.ofNullable(node.hosted(each.id())))
+            .toList();
   }
 
   /// Whether some member runs, and `condition` holds for all that do.
@@ -153,12 +163,26 @@ final class SimSite {
 
   private void send(SimEnv caller, ClusterCall call, Bytes request, Completion<Bytes> reply) {
     var open = new ArrayDeque<>(List.of(reply));
-    Consumer<Consumer<Completion<Bytes>>> end = how -> caller.loop().post(() -> Optional.ofNullable(open.poll()).ifPresent(how));
-    var patience = Collections.min(List.of(call.timeout(), Duration.ofSeconds(call.writes() ? 30 : 4)));
-    simulation.world().after(patience, () -> end.accept(each -> each.failed(new ConcordException(ErrorCode.TIMEOUT))));
-    carry(() -> other.any().ifPresent(node -> node.journals().send(call, request, Completion.of(
-        answer -> other.carry(() -> end.accept(each -> each.done(answer))),
-        error -> other.carry(() -> end.accept(each -> each.failed(error)))))));
+    Consumer<Consumer<Completion<Bytes>>> end =
+        how -> caller.loop().post(() -> Optional.ofNullable(open.poll()).ifPresent(how));
+    var patience =
+        Collections.min(List.of(call.timeout(), Duration.ofSeconds(call.writes() ? 30 : 4)));
+    simulation
+        .world()
+        .after(
+            patience,
+            () -> end.accept(each -> each.failed(new ConcordException(ErrorCode.TIMEOUT))));
+    carry(() ->
+        other
+            .any()
+            .ifPresent(node ->
+                node.journals()
+                    .send(
+                        call,
+                        request,
+                        Completion.of(
+                            answer -> other.carry(() -> end.accept(each -> each.done(answer))),
+                            error -> other.carry(() -> end.accept(each -> each.failed(error)))))));
   }
 
   private void carry(Runnable arrival) {

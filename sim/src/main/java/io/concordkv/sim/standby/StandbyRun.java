@@ -41,10 +41,21 @@ import java.util.stream.Stream;
 /// One seed: an operator moves the service between two clusters several times, while members crash
 /// and links fail. At the end both must have the same data, and all that clients were promised.
 public final class StandbyRun {
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  static final WalOptions SMALL_LOG =
+      new WalOptions(256 << 10, Long.MAX_VALUE, 128 << 20, 256 << 20);
+
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final Duration FENCE = Duration.ofSeconds(3);
   private static final List<String> MARKS =
-      List.of("standby/step", "standby/step", "backup/promotion", "backup/settling", "backup/opened", "backup/loading", "backup/staged", "backup/frozen");
+      List.of(
+          "standby/step",
+          "standby/step",
+          "backup/promotion",
+          "backup/settling",
+          "backup/opened",
+          "backup/loading",
+          "backup/staged",
+          "backup/frozen");
 
   private final Simulation simulation;
   private final RandomGenerator random;
@@ -64,17 +75,32 @@ public final class StandbyRun {
     random = simulation.random("operator");
     history = new PairHistory(simulation);
     fence = random.nextBoolean() ? FENCE : Duration.ZERO;
-    var limits = BackgroundLimits.builder().snapshotChunkBytes(2048 << random.nextInt(6)).leaseCheckpoints(random.nextBoolean())
-        .journalBytes(random.nextInt(3) == 0 ? 8192 : 1 << 30);
-    var config = NodeConfig.builder().snapshotEntries(300).catchUpEntries(random.nextBoolean() ? 10 : 1000)
-        .wal(new WalOptions(256 << 10, Long.MAX_VALUE, 128 << 20, 256 << 20)).background(limits.build()).build();
+    var limits =
+        BackgroundLimits.builder()
+            .snapshotChunkBytes(2048 << random.nextInt(6))
+            .leaseCheckpoints(random.nextBoolean())
+            .journalBytes(random.nextInt(3) == 0 ? 8192 : 1 << 30);
+    var config =
+        NodeConfig.builder()
+            .snapshotEntries(300)
+            .catchUpEntries(random.nextBoolean() ? 10 : 1000)
+            .wal(SMALL_LOG)
+            .background(limits.build())
+            .build();
     primary = new SimSite(simulation, "east", random.nextBoolean() ? 3 : 1, config);
     primary.pairWith(new SimSite(simulation, "west", random.nextBoolean() ? 3 : 1, config));
   }
 
   /// Runs many seeds: `StandbyRun SEEDS`, as [EngineSim].
   public static void main(String[] arguments) throws InterruptedException {
-    EngineSim.main(arguments, new EngineSim.Swarm("standby", "make sim-standby", MARKS, (seed, _) -> run(seed, _ -> {}), (seed, _, story) -> run(seed, story)));
+    EngineSim.main(
+        arguments,
+        new EngineSim.Swarm(
+            "standby",
+            "make sim-standby",
+            MARKS,
+            (seed, _) -> run(seed, _ -> {}),
+            (seed, _, story) -> run(seed, story)));
   }
 
   /// @param story gets a line for each command and fault
@@ -89,8 +115,17 @@ public final class StandbyRun {
       violation = new Violation("standby.crash", failure.toString(), failure);
     }
     var simulation = run.simulation;
-    return new EngineReport(seed, run.fence.isZero() ? "unfenced" : "fenced", simulation.trace(), simulation.nanos(),
-        run.history.writes.size(), run.crashes, run.faults, 0, simulation.marks(), violation);
+    return new EngineReport(
+        seed,
+        run.fence.isZero() ? "unfenced" : "fenced",
+        simulation.trace(),
+        simulation.nanos(),
+        run.history.writes.size(),
+        run.crashes,
+        run.faults,
+        0,
+        simulation.marks(),
+        violation);
   }
 
   private void operate() {
@@ -118,10 +153,15 @@ public final class StandbyRun {
 
   private void createKeyspaces() {
     var settings = PairClients.SETTINGS;
-    this.<ShardMap>insist(primary, (node, reply) -> node.keyspaces().alter("default", each -> each.withTransactions(true), reply));
+    this.<ShardMap>insist(
+        primary,
+        (node, reply) ->
+            node.keyspaces().alter("default", each -> each.withTransactions(true), reply));
     this.<ShardMap>insist(primary, (node, reply) -> node.keyspaces().create("a", settings, reply));
     var hashed = KeyspaceDescriptor.Partitioning.hashed(KeyspaceDescriptor.HashInput.KEY, 0);
-    this.<ShardMap>insist(primary, (node, reply) -> node.keyspaces().create(PairClients.SHARDED, settings, hashed, 2, reply));
+    this.<ShardMap>insist(
+        primary,
+        (node, reply) -> node.keyspaces().create(PairClients.SHARDED, settings, hashed, 2, reply));
     this.<ShardMap>insist(primary, (node, reply) -> node.keyspaces().create("b", settings, reply));
   }
 
@@ -152,15 +192,20 @@ public final class StandbyRun {
       }
       case 3 -> {
         var links = LinkSet.of(site.any().orElseThrow().id());
-        NetworkFault fault = random.nextBoolean() ? new NetworkFault.Clog(links)
-            : new NetworkFault.Foul(links, new NetworkQuality(50, 100, 0, 100, 5000, 50, 2_000_000, true));
+        NetworkFault fault =
+            random.nextBoolean()
+                ? new NetworkFault.Clog(links)
+                : new NetworkFault.Foul(
+                    links, new NetworkQuality(50, 100, 0, 100, 5000, 50, 2_000_000, true));
         site.network.add(fault);
         simulation.world().after(time, () -> site.network.remove(fault));
       }
       default -> {
         var mark = MARKS.get(random.nextInt(MARKS.size()));
         var delay = Duration.ofMillis(random.nextInt(30));
-        site.envs().forEach(env -> env.atMark(mark, () -> simulation.world().after(delay, () -> crash(site, env))));
+        site.envs()
+            .forEach(env ->
+                env.atMark(mark, () -> simulation.world().after(delay, () -> crash(site, env))));
       }
     }
   }
@@ -173,13 +218,28 @@ public final class StandbyRun {
 
   private void follow() {
     var standby = primary.other();
-    until("follow", () -> standby.is(pair -> pair.role().follows()),
-        () -> this.<StandbyStatus>ask(standby, (node, reply) -> node.standby().follow(primary.name, fence, history.failovers() > 0, reply)));
+    until(
+        "follow",
+        () -> standby.is(pair -> pair.role().follows()),
+        () ->
+            this.<StandbyStatus>ask(
+                standby,
+                (node, reply) ->
+                    node.standby().follow(primary.name, fence, history.failovers() > 0, reply)));
     awaitReady();
   }
 
   private void awaitReady() {
-    until("the standby is ready", () -> primary.other().is(pair -> pair.role() == PairRole.STANDBY && pair.complete() && pair.fenceMillis() == fence.toMillis()), () -> {});
+    until(
+        "the standby is ready",
+        () ->
+            primary
+                .other()
+                .is(pair ->
+                    pair.role() == PairRole.STANDBY
+                        && pair.complete()
+                        && pair.fenceMillis() == fence.toMillis()),
+        () -> {});
   }
 
   private StandbyStatus status(SimSite site) {
@@ -190,18 +250,26 @@ public final class StandbyRun {
     var standby = primary.other();
     long generation = status(standby).generation();
     // A request that arrives late must not switch back, so only the old standby gets it.
-    until("switchover", () -> status(standby).generation() > generation,
-        () -> this.<StandbyStatus>ask(standby, (node, reply) -> {
-          if (SimSite.pair(node).role() == PairRole.STANDBY) {
-            node.standby().switchover(reply);
-          }
-        }));
+    until(
+        "switchover",
+        () -> status(standby).generation() > generation,
+        () ->
+            this.<StandbyStatus>ask(
+                standby,
+                (node, reply) -> {
+                  if (SimSite.pair(node).role() == PairRole.STANDBY) {
+                    node.standby().switchover(reply);
+                  }
+                }));
     awaitPrimary(standby, generation);
     awaitReady();
   }
 
   private void awaitPrimary(SimSite site, long ended) {
-    until(site.name + " serves", () -> site.is(pair -> pair.role() == PairRole.PRIMARY && pair.generation() > ended), () -> {});
+    until(
+        site.name + " serves",
+        () -> site.is(pair -> pair.role() == PairRole.PRIMARY && pair.generation() > ended),
+        () -> {});
     primary = site;
   }
 
@@ -214,8 +282,12 @@ public final class StandbyRun {
     }
     var promise = status(standby);
     history.failsOver(promise);
-    until("failover", () -> status(standby).generation() > promise.generation(),
-        () -> this.<StandbyStatus>ask(standby, (node, reply) -> node.standby().failover(fence.isZero(), false, reply)));
+    until(
+        "failover",
+        () -> status(standby).generation() > promise.generation(),
+        () ->
+            this.<StandbyStatus>ask(
+                standby, (node, reply) -> node.standby().failover(fence.isZero(), false, reply)));
     awaitPrimary(standby, promise.generation());
     pause();
     // Without a fence, the operator keeps clients away until the old primary has learned its fate.
@@ -237,16 +309,25 @@ public final class StandbyRun {
   private void compare() {
     var versions = new LinkedHashMap<PairHistory.Place, Long>();
     var all = RangeQuery.of(Span.prefix(Bytes.EMPTY));
-    until("equal clusters", () -> content(primary).equals(content(primary.other())), () -> lastError = content(primary) + " and " + content(primary.other()));
-    for (var keyspace : Stream.concat(PairClients.WHOLE.stream(), Stream.of(PairClients.SHARDED)).toList()) {
+    until(
+        "equal clusters",
+        () -> content(primary).equals(content(primary.other())),
+        () -> lastError = content(primary) + " and " + content(primary.other()));
+    for (var keyspace :
+        Stream.concat(PairClients.WHOLE.stream(), Stream.of(PairClients.SHARDED)).toList()) {
       for (var shard : SimSite.shards(primary.any().orElseThrow(), keyspace)) {
-        this.<Answer<Result.Ranged>>insist(primary, (_, reply) -> shard.range(all, false, reply)).value().pairs()
-            .forEach(pair -> versions.put(new PairHistory.Place(keyspace, pair.key()), pair.version()));
+        this.<Answer<Result.Ranged>>insist(primary, (_, reply) -> shard.range(all, false, reply))
+            .value()
+            .pairs()
+            .forEach(
+                pair -> versions.put(new PairHistory.Place(keyspace, pair.key()), pair.version()));
       }
     }
     history.checkWrites(versions);
-    List<Standby.Comparison> hashes = insist(primary.other(), (node, reply) -> node.standby().verify(reply));
-    Violation.unless(hashes.stream().allMatch(Standby.Comparison::equal), "standby.prefix", hashes::toString);
+    List<Standby.Comparison> hashes =
+        insist(primary.other(), (node, reply) -> node.standby().verify(reply));
+    Violation.unless(
+        hashes.stream().allMatch(Standby.Comparison::equal), "standby.prefix", hashes::toString);
   }
 
   /// The keyspaces of all members, without the keys. Equal members count once.
@@ -256,9 +337,21 @@ public final class StandbyRun {
       for (var keyspace : SimSite.map(node).keyspaces()) {
         for (var shard : SimSite.shards(node, keyspace.name())) {
           var state = shard.stateMachine();
-          Violation.unless(state.notices().alarms().isEmpty(), "standby.prefix", keyspace.name() + " has an alarm in " + site.name);
-          lines.add(List.of(keyspace.name(), keyspace.settings().transactions(), state.journal().position(), state.store().revision(), state.store().leases(),
-              state.auth().roleNames(), state.auth().revision(), state.transactions().intents()).toString());
+          Violation.unless(
+              state.notices().alarms().isEmpty(),
+              "standby.prefix",
+              keyspace.name() + " has an alarm in " + site.name);
+          lines.add(
+              List.of(
+                      keyspace.name(),
+                      keyspace.settings().transactions(),
+                      state.journal().position(),
+                      state.store().revision(),
+                      state.store().leases(),
+                      state.auth().roleNames(),
+                      state.auth().revision(),
+                      state.transactions().intents())
+                  .toString());
         }
       }
     }
@@ -269,7 +362,10 @@ public final class StandbyRun {
     tell(goal);
     long end = simulation.nanos() + PATIENCE.toNanos();
     while (!reached.getAsBoolean()) {
-      Violation.unless(simulation.nanos() < end, "standby.progress", () -> goal + ": " + lastError + "; " + status(primary) + "; " + status(primary.other()));
+      Violation.unless(
+          simulation.nanos() < end,
+          "standby.progress",
+          () -> goal + ": " + lastError + "; " + status(primary) + "; " + status(primary.other()));
       attempt.run();
       simulation.runFor(Duration.ofMillis(200));
     }
@@ -281,7 +377,10 @@ public final class StandbyRun {
       if (!answer.isEmpty()) {
         return answer.getFirst();
       }
-      Violation.unless(simulation.nanos() < end, "standby.progress", site.name + " does not answer: " + lastError);
+      Violation.unless(
+          simulation.nanos() < end,
+          "standby.progress",
+          site.name + " does not answer: " + lastError);
       simulation.runFor(Duration.ofMillis(200));
     }
   }
@@ -290,10 +389,11 @@ public final class StandbyRun {
   private <T> List<T> ask(SimSite site, BiConsumer<Node, Reply<T>> command) {
     var answers = new ArrayList<T>();
     var errors = new ArrayList<ConcordException>();
-    site.any().ifPresent(node -> {
-      command.accept(node, Reply.from(answers::add, errors::add));
-      simulation.runUntil(() -> !answers.isEmpty() || !errors.isEmpty(), Duration.ofSeconds(8));
-    });
+    site.any()
+        .ifPresent(node -> {
+          command.accept(node, Reply.from(answers::add, errors::add));
+          simulation.runUntil(() -> !answers.isEmpty() || !errors.isEmpty(), Duration.ofSeconds(8));
+        });
     for (var error : errors) {
       lastError = String.valueOf(error.getMessage());
       tell(lastError);

@@ -1,0 +1,57 @@
+package io.concordkv.node.copy;
+
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.ShardMapDraft;
+import io.concordkv.node.cluster.ShardMapUpdate;
+import io.concordkv.node.journal.ClusterCopies;
+import io.concordkv.node.journal.CopyErrors;
+
+/// Checks the changes of the shard map that users ask for, while the cluster has a copy or a peer.
+record CatalogGuard(ClusterCopies copies) {
+  private static final int KEYSPACE_BITS = 20;
+
+  /// Returns the update to apply. Throws if it would disturb the copy.
+  ShardMapUpdate check(ShardMap map, ShardMapUpdate update) {
+    if (!copies.isUsed()) {
+      return update;
+    }
+    var draft = new ShardMapDraft(map);
+    draft.add(update.rows());
+    var next = draft.map();
+    var changed =
+        next.keyspaces().stream().filter(each -> !each.equals(map.keyspace(each.id()))).toList();
+    if (!copies.allowsCatalogChanges()
+        && (changed.stream().anyMatch(KeyspaceDescriptor::closing)
+            || next.nextShard() != map.nextShard()
+            || !SourceCalls.keyspaces(map).equals(SourceCalls.keyspaces(next)))) {
+      throw CopyErrors.of(
+          ErrorCode.NOT_PRIMARY, "change keyspaces in the cluster " + copies.pair().peer());
+    }
+    for (var keyspace : changed) {
+      boolean created = map.keyspace(keyspace.id()) == null;
+      boolean takesName =
+          created
+              && copies.keyspaces().values().stream()
+                  .anyMatch(each -> each.name().equals(keyspace.name()));
+      if (copies.sink().isRestoring() && (takesName || keyspace.isHidden())) {
+        throw CopyErrors.of(
+            ErrorCode.KEYSPACE_EXISTS,
+            "a restore uses it. Wait, or end that with `concord backup restore --cancel`");
+      } else if (created) {
+        draft.put(
+            next.shardsOf(keyspace.id()).stream()
+                .map(each -> each.withCursorId(newCursorId(keyspace.id())))
+                .toList());
+      }
+    }
+    return draft.finish();
+  }
+
+  /// Both clusters of a pair count their keyspaces. The generation keeps their numbers apart.
+  int newCursorId(int keyspace) {
+    long generation = copies.pair().generation();
+    return generation == 0 ? 0 : (int) (generation << KEYSPACE_BITS ^ keyspace) & Integer.MAX_VALUE;
+  }
+}

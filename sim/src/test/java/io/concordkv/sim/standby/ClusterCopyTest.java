@@ -1,0 +1,189 @@
+package io.concordkv.sim.standby;
+
+import static io.concordkv.sim.standby.TwoSites.node;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.journal.JournalItem;
+import io.concordkv.backup.journal.JournalSource;
+import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.RestoreSink.Scope;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.node.command.Command;
+import io.concordkv.node.copy.ClusterCall;
+import io.concordkv.node.copy.ClusterLink;
+import io.concordkv.node.copy.ClusterSink;
+import io.concordkv.node.copy.ClusterSource;
+import io.concordkv.node.journal.JournalKeys;
+import io.concordkv.node.journal.JournalRecords;
+import io.concordkv.node.standby.StandbyStatus;
+import io.concordkv.node.table.ShardKeys;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/// One cluster as the source, and another as the sink of a restore.
+class ClusterCopyTest {
+  private final TwoSites sites = new TwoSites(4096);
+  private final SimSite east = sites.east;
+  private final SimSite west = sites.west;
+  private final ClusterSource source =
+      new ClusterSource(link(east), "test", Duration.ofSeconds(30));
+
+  private static ClusterLink link(SimSite site) {
+    return (call, request, reply) -> node(site).journals().send(call, request, reply);
+  }
+
+  private ClusterSink sink(SimSite site, Scope scope) {
+    return new ClusterSink(
+        site.other().envs().getFirst(), link(site), new RestoreSink.Plan("plan", scope, true, 0));
+  }
+
+  private List<JournalItem> base(long shard) {
+    sites.<Boolean>call(reply -> source.retain(ShardPositions.NONE, reply));
+    var items = new ArrayList<JournalItem>();
+    for (var part = part(shard, Bytes.EMPTY); ; part = part(shard, part.cursor())) {
+      items.add(part.piece());
+      if (part.end() != null) {
+        items.add(part.end());
+        return items;
+      }
+    }
+  }
+
+  private JournalSource.BasePart part(long shard, Bytes cursor) {
+    return sites.call(reply -> source.base(shard, cursor, reply));
+  }
+
+  private JournalSource.Records records(long after) {
+    return sites.call(reply -> source.records(1, after, reply));
+  }
+
+  private ClusterSink staged(ClusterSink sink) {
+    var catalog = sites.call(source::catalog);
+    sites.call(sink::open);
+    sites.<Boolean>call(reply -> sink.catalog(catalog, reply));
+    var cut = new TreeMap<Long, Long>();
+    for (long shard : catalog.shardIds()) {
+      var items = base(shard);
+      sites.<Boolean>call(reply -> sink.append(shard, items, reply));
+      cut.put(shard, items.getLast().position());
+    }
+    sites.<Boolean>call(reply -> sink.commit(new ShardPositions(cut), reply));
+    return sink;
+  }
+
+  private void promote(ClusterSink sink) {
+    sites.<Boolean>call(reply -> sink.promote(List.of(), reply));
+  }
+
+  private void fill(int keys) {
+    for (int i = 0; i < keys; i++) {
+      sites.put(east, "default", "k" + i);
+    }
+  }
+
+  @Test
+  void a_record_has_the_documented_bytes() {
+    var put =
+        new Command.Change(new Operation.Put(Bytes.of("k"), Bytes.of("v"), 0, false, false, false));
+    assertThat(
+            HexFormat.ofDelimiter(" ")
+                .formatHex(JournalRecords.of(2, 5, 3, put, ShardPositions.NONE).encode().toArray()))
+        .isEqualTo("01 02 05 03 00 00 00 00 08 01 01 00 00 01 6b 01 76");
+  }
+
+  @Test
+  void a_journal_begins_with_a_reader_stays_within_its_size_and_ends_with_the_reader() {
+    var journal = node(east).defaultShard().stateMachine().journal();
+    fill(1);
+    sites.call(source::catalog);
+    assertThat(journal.isUsed()).isFalse();
+    long position = base(1).getLast().position();
+    fill(2);
+    assertThat(records(position).records())
+        .extracting(JournalItem.Change::revision)
+        .containsExactly(3L, 4L);
+    fill(100);
+    sites.until(() -> journal.bytes() <= 4096);
+    assertThat(records(position).needsBase()).isTrue();
+    assertThat(records(journal.position() - 1).records()).hasSize(1);
+    sites.until(() -> !journal.isRecording());
+    assertThat(
+            node(east)
+                .defaultShard()
+                .stateMachine()
+                .engine()
+                .count(JournalKeys.records(0, Long.MAX_VALUE)))
+        .isZero();
+  }
+
+  @Test
+  void a_write_during_a_restore_into_an_empty_cluster_is_kept() {
+    sites.create(east, "a");
+    var sink = staged(sink(west, Scope.EMPTY_CLUSTER));
+    assertThatThrownBy(() -> sites.create(west, "a")).hasMessageContaining("a restore uses it");
+    sites.put(west, "default", "own");
+    assertThatThrownBy(() -> promote(sink)).hasMessageContaining("Nothing was replaced");
+    assertThat(sites.keys(west, "default")).containsExactly("own");
+    assertThat(TwoSites.names(west)).containsExactly("default");
+  }
+
+  @Test
+  void a_promotion_continues_after_a_restart_amid_a_base() {
+    fill(60);
+    staged(sink(west, Scope.EMPTY_CLUSTER)).promote(List.of(), Completion.of(_ -> {}, _ -> {}));
+    var state = node(west).defaultShard().stateMachine();
+    sites.until(() -> state.journal().replayed() == 2);
+    long index = state.applied().last().index();
+    state.flushAlone();
+    sites.until(() -> state.durableIndex() >= index);
+    west.crash("west0");
+    sites.pass(8);
+    assertThat(sites.keys(west, "default")).hasSize(60);
+  }
+
+  @Test
+  void a_newer_job_ends_the_older_one_and_invalid_items_are_refused() {
+    var older = staged(sink(west, Scope.EMPTY_CLUSTER));
+    var newer = sink(west, Scope.EMPTY_CLUSTER);
+    assertThat(sites.call(newer::open).of(1)).isPositive();
+    assertThatThrownBy(() -> promote(older)).hasMessageContaining("another job");
+    var rows = new ByteWriter().varint(1).bytes(ShardKeys.APPLIED).bytes(Bytes.EMPTY).finish();
+    assertThatThrownBy(() ->
+            sites.<Boolean>call(reply ->
+                newer.append(1, List.of(new JournalItem.BasePiece(9, 0, List.of(), rows)), reply)))
+        .hasMessageContaining("another table");
+    for (var call : ClusterCall.values()) {
+      assertThatThrownBy(
+              () -> sites.<Bytes>call(reply -> link(west).send(call, Bytes.of("abc"), reply)))
+          .hasMessageContaining("is invalid");
+    }
+    assertThat(sites.call(newer::cancel)).isTrue();
+  }
+
+  @Test
+  void a_standby_follows_a_restore_that_replaces_keyspaces() {
+    sites.create(east, "a");
+    sites.put(east, "a", "saved");
+    sites.<StandbyStatus>ask(
+        reply -> node(west).standby().follow("east", Duration.ZERO, false, reply));
+    var sink = staged(sink(east, Scope.REPLACE));
+    sites.put(east, "a", "later");
+    sites.put(east, "default", "later");
+    sites.pass(3);
+    promote(sink);
+    sites.pass(25);
+    sites.ask(node(west).standby()::switchover);
+    assertThat(TwoSites.names(west)).containsExactly("default", "a");
+    assertThat(sites.keys(west, "a")).containsExactly("saved");
+    assertThat(sites.keys(west, "default")).isEmpty();
+  }
+}

@@ -1,0 +1,166 @@
+package io.concordkv.sim.standby;
+
+import static io.concordkv.sim.standby.TwoSites.node;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.journal.PairRole;
+import io.concordkv.node.standby.Standby;
+import io.concordkv.node.standby.StandbyStatus;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Test;
+
+class PairCommandsTest {
+  private final TwoSites sites = new TwoSites(1 << 20);
+  private final SimSite east = sites.east;
+  private final SimSite west = sites.west;
+
+  private void run(SimSite site, BiConsumer<Standby, Reply<StandbyStatus>> command) {
+    sites.<StandbyStatus>ask(reply -> command.accept(node(site).standby(), reply));
+  }
+
+  private void follow(int fenceSeconds, boolean discard) {
+    run(
+        west,
+        (standby, reply) ->
+            standby.follow("east", Duration.ofSeconds(fenceSeconds), discard, reply));
+    sites.until(
+        () -> west.is(pair -> pair.complete() && pair.fenceMillis() == fenceSeconds * 1000L));
+  }
+
+  private void failover(boolean stopped) {
+    run(west, (standby, reply) -> standby.failover(stopped, false, reply));
+  }
+
+  @Test
+  void wrong_commands_are_refused_with_the_reason() {
+    sites.put(west, "default", "own");
+    assertThatThrownBy(() -> failover(true)).hasMessageContaining("belongs to no pair");
+    assertThatThrownBy(() -> follow(0, false)).hasMessageContaining("has data");
+    assertThatThrownBy(() -> follow(1, true)).hasMessageContaining("between 3s and 1h");
+    assertThat(node(east).defaultShard().stateMachine().copies().isUsed()).isFalse();
+    follow(0, true);
+    assertThatThrownBy(() -> sites.put(west, "default", "k"))
+        .hasMessageContaining("Use the cluster east");
+    assertThatThrownBy(() -> sites.keys(west, "default")).hasMessageContaining("is a standby");
+    assertThatThrownBy(() -> sites.create(west, "a")).hasMessageContaining("in the cluster east");
+    assertThatThrownBy(() -> failover(true)).hasMessageContaining("east is alive");
+    east.stop();
+    sites.pass(4);
+    assertThatThrownBy(() -> failover(false)).hasMessageContaining("--primary-is-stopped");
+    assertThatThrownBy(() -> run(west, Standby::switchover))
+        .hasMessageContaining("east does not answer");
+    failover(true);
+    assertThat(sites.keys(west, "default")).isEmpty();
+  }
+
+  @Test
+  void a_cluster_cannot_follow_itself() {
+    node(west).standby().connect(new TreeMap<>(Map.of("east", node(west).journals())));
+    assertThatThrownBy(() -> follow(0, false)).hasMessageContaining("cannot follow itself");
+  }
+
+  @Test
+  void a_standby_does_not_copy_a_stranger_at_the_address_of_its_primary() {
+    sites.create(east, "a");
+    follow(0, false);
+    var stranger =
+        new SimSite(
+            sites.simulation, "north", 1, NodeConfig.builder().wal(StandbyRun.SMALL_LOG).build());
+    stranger.start();
+    west.pairWith(stranger);
+    sites.pass(10);
+    assertThat(TwoSites.names(west)).contains("a");
+    assertThat(sites.ask(node(west).standby()::status).problem()).contains("has left the pair");
+  }
+
+  @Test
+  void a_primary_with_a_fence_stops_without_its_standby_until_it_is_detached() {
+    follow(3, false);
+    sites.put(east, "default", "a");
+    west.stop();
+    sites.pass(4);
+    assertThatThrownBy(() -> sites.put(east, "default", "b"))
+        .hasMessageContaining("standby detach");
+    run(east, Standby::detach);
+    assertThat(sites.keys(east, "default")).containsExactly("a");
+  }
+
+  @Test
+  void a_detached_standby_keeps_its_data_and_both_clusters_serve() {
+    sites.put(east, "default", "a");
+    follow(3, false);
+    run(west, Standby::detach);
+    sites.pass(5);
+    assertThat(sites.put(west, "default", "b")).isGreaterThan(sites.put(east, "default", "c"));
+    assertThat(sites.keys(west, "default")).containsExactly("a", "b");
+    assertThat(node(east).defaultShard().stateMachine().journal().isRecording()).isFalse();
+  }
+
+  @Test
+  void a_switchover_that_loses_its_link_reopens_the_primary() {
+    follow(0, false);
+    node(west).standby().switchover(Reply.from(_ -> {}, _ -> {}));
+    sites.until(() -> east.is(pair -> pair.role() == PairRole.DRAINING));
+    east.mute = true;
+    sites.until(() -> east.is(pair -> pair.role() == PairRole.PRIMARY));
+    long revision = sites.put(east, "default", "a");
+    east.mute = false;
+    sites.pass(8);
+    run(east, Standby::switchover);
+    assertThat(sites.put(west, "default", "b")).isEqualTo(revision + 1);
+  }
+
+  @Test
+  void a_failover_after_the_commit_point_of_a_switchover_loses_nothing() {
+    follow(0, false);
+    sites.put(east, "default", "a");
+    node(west).standby().switchover(Reply.from(_ -> {}, _ -> {}));
+    sites.until(() -> east.is(pair -> pair.role() == PairRole.STANDBY));
+    east.mute = true;
+    failover(true);
+    assertThat(sites.keys(west, "default")).containsExactly("a");
+    east.mute = false;
+    long revision = sites.put(west, "default", "b");
+    sites.until(() -> node(east).defaultShard().stateMachine().store().revision() == revision);
+  }
+
+  @Test
+  void a_fenced_primary_lists_the_lost_writes() {
+    follow(3, false);
+    east.mute = true;
+    long lost = sites.put(east, "default", "late");
+    failover(false);
+    assertThat(sites.put(west, "default", "new")).isGreaterThan(lost + 1_000_000);
+    east.mute = false;
+    sites.until(() -> east.is(pair -> pair.role() == PairRole.FENCED));
+    Standby.Loss loss = sites.ask(reply -> node(east).standby().lost(10, reply));
+    assertThat(loss.changes()).extracting(Standby.LostChange::summary).containsExactly("put late");
+  }
+
+  @Test
+  void cursors_fit_a_keyspace_in_both_clusters_but_not_its_successor() {
+    sites.create(east, "gone");
+    sites.<ShardMap>ask(reply -> node(east).keyspaces().drop("gone", reply));
+    sites.create(east, "a");
+    int id = cursorId(east);
+    follow(0, false);
+    run(west, Standby::switchover);
+    assertThat(cursorId(west)).isEqualTo(id);
+    sites.<ShardMap>ask(reply -> node(west).keyspaces().drop("a", reply));
+    sites.create(west, "a");
+    assertThat(cursorId(west)).isNotEqualTo(id);
+  }
+
+  private static int cursorId(SimSite site) {
+    return Objects.requireNonNull(SimSite.map(node(site)).shard(TwoSites.shard(site, "a").id()))
+        .cursorId();
+  }
+}

@@ -1,0 +1,24 @@
+package io.concordkv.sim.standby;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class StandbyRunTest {
+  @Test
+  void the_service_moves_between_two_clusters_under_faults() {
+    var report = StandbyRun.run(1, _ -> {});
+    assertThat(report.violation()).isNull();
+    assertThat(report.marks()).contains("backup/opened");
+  }
+
+  @Test
+  @Tag("long")
+  void more_seeds_pass_and_repeat() {
+    for (long seed = 2; seed <= 20; seed++) {
+      assertThat(StandbyRun.run(seed, _ -> {}).violation()).as("seed " + seed).isNull();
+    }
+    assertThat(StandbyRun.run(2, _ -> {}).trace()).isEqualTo(StandbyRun.run(2, _ -> {}).trace());
+  }
+}

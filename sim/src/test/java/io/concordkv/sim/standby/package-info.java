@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.sim.standby;
+
+import org.jspecify.annotations.NullMarked;
