@@ -27,7 +27,7 @@ final class CopyAttempt {
   private final CopyJob job;
   private final CutFinder finder;
   private final ShardReaders readers;
-  private final TreeMap<Long, CopiedShard> shards = new TreeMap<>();
+  private final TreeMap<Long, ShardProgress> shards = new TreeMap<>();
   private final ArrayDeque<Report> reports = new ArrayDeque<>();
   private ShardPositions committed;
   private @Nullable ShardPositions retained;
@@ -52,8 +52,8 @@ final class CopyAttempt {
     cut.byShard().keySet().forEach(this::shard);
   }
 
-  private CopiedShard shard(long id) {
-    return shards.computeIfAbsent(id, _ -> new CopiedShard(id, committed.of(id)));
+  private ShardProgress shard(long id) {
+    return shards.computeIfAbsent(id, _ -> new ShardProgress(id, committed.of(id)));
   }
 
   void poll() {
@@ -95,7 +95,7 @@ final class CopyAttempt {
                 waiting.stream()
                     .collect(
                         Collectors.groupingBy(
-                            CopiedShard::surveyGroup, TreeMap::new, Collectors.toList()))
+                            ShardProgress::surveyGroup, TreeMap::new, Collectors.toList()))
                     .forEach(this::survey);
                 job.source.recentPositions(polling(positions -> polled(asked, read, positions)));
               });
@@ -120,12 +120,12 @@ final class CopyAttempt {
     }
   }
 
-  private void follow(ClusterCatalog read, List<CopiedShard> known) {
+  private void follow(ClusterCatalog read, List<ShardProgress> known) {
     for (var keyspace : read.keyspaces()) {
       for (var listed : keyspace.shards()) {
         var shard = shard(listed.id());
         shard.keyspace = keyspace.name();
-        shard.group = keyspace.transactional() ? CopiedShard.TRANSACTIONAL : keyspace.id();
+        shard.group = keyspace.transactional() ? ShardProgress.TRANSACTIONAL : keyspace.id();
       }
     }
     var present = new TreeSet<>(read.shardIds());
@@ -136,7 +136,7 @@ final class CopyAttempt {
 
   private void polled(long asked, ClusterCatalog read, ShardPositions positions) {
     var goal = new TreeMap<Long, Long>();
-    var silent = new ArrayList<CopiedShard>();
+    var silent = new ArrayList<ShardProgress>();
     for (var shard : List.copyOf(shards.values())) {
       shard.want(positions.of(shard.id));
       if (committed.of(shard.id) < shard.wanted) {
@@ -164,7 +164,7 @@ final class CopyAttempt {
   }
 
   /// Reads the positions of a group, after a catalog that was read after the waiting items.
-  private void survey(long group, List<CopiedShard> waiting) {
+  private void survey(long group, List<ShardProgress> waiting) {
     waiting.forEach(each -> each.inSurvey = true);
     var needs = new TreeMap<Long, Long>();
     var asked = new ArrayList<Long>();
@@ -174,8 +174,8 @@ final class CopyAttempt {
         if (shard.group == group || group < 0 || shard.keyspace.isEmpty()) {
           needs.put(shard.id, ShardPositions.DROPPED);
         }
-      } else if (group == CopiedShard.OF_DROP
-          ? shard.group == CopiedShard.TRANSACTIONAL
+      } else if (group == ShardProgress.OF_DROP
+          ? shard.group == ShardProgress.TRANSACTIONAL
               || committed.of(shard.id) == ShardPositions.ABSENT
           : shard.group == group) {
         asked.add(shard.id);
@@ -203,12 +203,12 @@ final class CopyAttempt {
             }));
   }
 
-  private void reportSilent(CopiedShard shard) {
+  private void reportSilent(ShardProgress shard) {
     job.listener.sourceFailed(shard.id, shard.failure(ErrorCode.NO_LEADER, "it has no leader"));
   }
 
   /// The sink has accepted these items.
-  void appended(CopiedShard shard, List<JournalItem> items) {
+  void appended(ShardProgress shard, List<JournalItem> items) {
     for (var item : items) {
       finder.add(shard.id, item);
       // The next catalog tells whether an unknown shard is new or dropped.

@@ -29,7 +29,7 @@ final class ShardReaders {
   }
 
   /// Continues the copy of a shard if it is behind.
-  void offer(CopiedShard shard) {
+  void offer(ShardProgress shard) {
     if (shard.busy || shard.position >= shard.wanted) {
       return;
     }
@@ -58,7 +58,7 @@ final class ShardReaders {
     startQueued();
   }
 
-  private void readRecords(CopiedShard shard) {
+  private void readRecords(ShardProgress shard) {
     job.source.records(
         shard.id,
         shard.position,
@@ -84,7 +84,7 @@ final class ShardReaders {
             }));
   }
 
-  private void readBase(CopiedShard shard, Bytes cursor) {
+  private void readBase(ShardProgress shard, Bytes cursor) {
     job.source.base(
         shard.id,
         cursor,
@@ -113,14 +113,14 @@ final class ShardReaders {
             }));
   }
 
-  private void awaitSurvey(CopiedShard shard, List<JournalItem> items) {
+  private void awaitSurvey(ShardProgress shard, List<JournalItem> items) {
     shard.unsurveyed = items;
     waitingBytes += sizeBytes(items);
   }
 
   /// Appends the waiting items. The first shard gets the survey as its needs, and the others need
   /// that shard. So the needs of a thousand bases have two thousand positions, not a million.
-  void surveyed(List<CopiedShard> waiting, ShardPositions survey) {
+  void surveyed(List<ShardProgress> waiting, ShardPositions survey) {
     var first = waiting.getFirst();
     var indirect = new TreeMap<Long, Long>();
     indirect.put(first.id, first.unsurveyed.getLast().position());
@@ -147,7 +147,7 @@ final class ShardReaders {
         .toList();
   }
 
-  private void append(CopiedShard shard, List<JournalItem> items) {
+  private void append(ShardProgress shard, List<JournalItem> items) {
     job.sink.append(
         shard.id,
         items,
@@ -161,11 +161,11 @@ final class ShardReaders {
         }));
   }
 
-  private <T> Completion<T> reading(CopiedShard shard, Consumer<T> next) {
+  private <T> Completion<T> reading(ShardProgress shard, Consumer<T> next) {
     return attempt.guarded(next, error -> fail(shard, error.code(), error.getMessage()));
   }
 
-  private void fail(CopiedShard shard, ErrorCode code, @Nullable String why) {
+  private void fail(ShardProgress shard, ErrorCode code, @Nullable String why) {
     shard.busy = false;
     if (code != ErrorCode.KEYSPACE_NOT_FOUND) {
       job.listener.sourceFailed(shard.id, shard.failure(code, why));

@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The progress of a copy job in one shard.
-final class CopiedShard {
+final class ShardProgress {
   /// The group of all shards that may have transactions with other keyspaces.
   static final long TRANSACTIONAL = -1;
 
@@ -40,7 +40,7 @@ final class CopiedShard {
 
   boolean inSurvey;
 
-  CopiedShard(long id, long position) {
+  ShardProgress(long id, long position) {
     this.id = id;
     this.position = position;
     wanted = Math.max(0, position);

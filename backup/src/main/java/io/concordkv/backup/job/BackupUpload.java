@@ -1,0 +1,154 @@
+package io.concordkv.backup.job;
+
+import io.concordkv.base.env.Clock;
+import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.base.ConcordException;
+import io.concordkv.backup.copy.CopyJob;
+import java.time.Duration;
+import io.concordkv.base.env.Env;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.backup.journal.JournalItem;
+import io.concordkv.backup.journal.JournalSource;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import io.concordkv.backup.journal.ShardPositions;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// A copy job into one backup, with its progress and its present problem. On the loop.
+public final class BackupUpload {
+  /// Failures of the source that are further apart are unrelated.
+  private static final long RELATED_NANOS = Duration.ofSeconds(15).toNanos();
+
+  private final Clock clock;
+  private final JournalSource source;
+  private final RepositorySink sink;
+  private final CopyJob job;
+  private final TreeSet<Long> based = new TreeSet<>();
+  private final TreeMap<Long, Failures> failures = new TreeMap<>();
+  private @Nullable ConcordException sinkError;
+  private int shards;
+  private long copiedBytes;
+  private long savedMillis;
+
+  private record Failures(long firstNanos, long lastNanos, ConcordException last) {}
+
+  /// Starts the job.
+  ///
+  /// @param continuous false: it stops when the backup is complete
+  public BackupUpload(Env env, JournalSource source, RepositorySink sink, CopyJob.Options options, boolean continuous) {
+    clock = env.clock();
+    this.source = source;
+    this.sink = sink;
+    job = new CopyJob(env, source, sink, options, new Events(continuous));
+  }
+
+  private final class Events implements CopyJob.Listener {
+    private final boolean continuous;
+
+    Events(boolean continuous) {
+      this.continuous = continuous;
+    }
+
+    @Override
+    public void polled(ClusterCatalog catalog, ShardPositions positions) {
+      shards = catalog.shardIds().size();
+      failures.remove(0L);
+    }
+
+    @Override
+    public void copied(long shard, List<JournalItem> items) {
+      failures.remove(shard);
+      copiedBytes += items.stream().mapToLong(JournalItem::sizeBytes).sum();
+      if (items.getLast() instanceof JournalItem.BaseEnd) {
+        based.add(shard);
+      }
+    }
+
+    @Override
+    public void committed(ShardPositions cut) {
+      if (sink.saved() != null) {
+        sinkError = null;
+        if (!continuous) {
+          job.stop();
+        }
+      }
+    }
+
+    @Override
+    public void caughtUp(long askedNanos) {
+      failures.values().removeIf(each -> each.lastNanos - askedNanos < 0);
+      savedMillis = clock.wall().minusNanos(clock.nanos() - askedNanos).toEpochMilli();
+    }
+
+    @Override
+    public void sourceFailed(long shard, ConcordException error) {
+      forgetOldFailures();
+      long now = clock.nanos();
+      failures.merge(shard, new Failures(now, now, error), (old, _) -> new Failures(old.firstNanos, now, error));
+    }
+
+    @Override
+    public void sinkFailed(ConcordException error) {
+      sinkError = error;
+      copiedBytes = 0;
+      based.clear();
+    }
+  }
+
+  private void forgetOldFailures() {
+    failures.values().removeIf(each -> clock.nanos() - each.lastNanos > RELATED_NANOS);
+  }
+
+  /// A failure of the target, or one of the source that has lasted for `patience`; null: none.
+  public @Nullable ConcordException problem(Duration patience) {
+    forgetOldFailures();
+    return sinkError != null ? sinkError : failures.values().stream()
+        .filter(each -> each.lastNanos - each.firstNanos >= patience.toNanos() || each.last.code() == ErrorCode.MEMBERS_TOO_OLD)
+        .map(Failures::last).findFirst().orElse(null);
+  }
+
+  /// Null until this job has written an index.
+  public RepositorySink.@Nullable Saved saved() {
+    return sink.saved();
+  }
+
+  /// The backup has all that the source reported at this time; 0: unknown.
+  public long savedMillis() {
+    return savedMillis;
+  }
+
+  public long copiedBytes() {
+    return copiedBytes;
+  }
+
+  public int shards() {
+    return shards;
+  }
+
+  /// The number of shards with a complete base.
+  public int copiedShards() {
+    return Math.min(shards, based.size());
+  }
+
+  /// Keeps the reader registered while the target fails and the job does not.
+  public void keepJournals() {
+    if (sinkError != null) {
+      source.retain(ShardPositions.NONE, Completion.of(_ -> {}, _ -> {}));
+    }
+  }
+
+  /// Stops the job, and deletes an incomplete backup. If that fails, pruning deletes it later.
+  ///
+  /// @param release whether the source may forget the reader
+  public void stop(boolean release, Runnable then) {
+    job.stop();
+    Runnable discard = () -> sink.discard(Completion.of(_ -> then.run(), _ -> then.run()));
+    if (release) {
+      source.release(Completion.of(_ -> discard.run(), _ -> discard.run()));
+    } else {
+      discard.run();
+    }
+  }
+}

@@ -1,0 +1,214 @@
+package io.concordkv.backup.schedule;
+
+import io.concordkv.backup.job.BackupUpload;
+import io.concordkv.base.env.Clock;
+import io.concordkv.backup.copy.CopyJob;
+import java.time.Duration;
+import io.concordkv.base.ErrorCode;
+import java.util.function.Function;
+import io.concordkv.backup.journal.JournalSource;
+import java.util.List;
+import io.concordkv.base.budget.MemoryReservation;
+import io.concordkv.base.budget.MemoryUse;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import io.concordkv.backup.job.RepositorySink;
+import io.concordkv.backup.job.RepositoryWorker;
+import java.util.stream.Stream;
+
+/// Runs one schedule on the leader. On the loop.
+///
+/// The current backup gets the changes until the next one is complete, and for a moment longer. So
+/// no time lies between two backups. The two use different readers of the journals.
+public final class ScheduleRunner {
+  /// A longer chain of indexes causes an early full backup. This bounds the memory for its names.
+  private static final int MAX_INDEXES = 10_000;
+
+  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final long RENEW_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final long REPEAT_DAMAGED_MILLIS = Duration.ofMinutes(10).toMillis();
+  private static final int PARALLEL_SHARDS = 2;
+
+  private final RepositoryWorker worker;
+  private final Function<String, JournalSource> readers;
+  private final long cluster;
+  private final int objectBytes;
+  private final TargetUpkeep upkeep;
+  private final MemoryReservation memory;
+  private BackupSchedule schedule;
+
+  private @Nullable BackupUpload previous;
+  private @Nullable BackupUpload current;
+  private @Nullable Running next;
+  private boolean releasing;
+  private long completedNanos;
+  private long completedMillis;
+  private long renewedNanos;
+
+  // See TargetState.
+  private String currentId;
+  private long count;
+  private long startedMillis;
+  private long requestedMillis;
+  private long savedMillis;
+
+  private record Running(BackupUpload upload, long startedMillis, long requestedMillis) {}
+
+  /// @param readers the source for the name of a reader
+  /// @param state the last replicated one
+  public ScheduleRunner(RepositoryWorker worker, Function<String, JournalSource> readers, long cluster, BackupSchedule schedule, TargetState state) {
+    this.worker = worker;
+    this.readers = readers;
+    this.cluster = cluster;
+    this.schedule = schedule;
+    var budget = worker.env().memory();
+    objectBytes = worker.env().fault("backup.small-objects") ? 500 : Math.clamp(budget.totalBytes() / 256, 256 << 10, 4 << 20);
+    // Two open objects, the compressed and encrypted forms of one, and the items on their way.
+    memory = budget.account(MemoryUse.ANSWERS, "backup schedules").open();
+    memory.charge(8L * objectBytes + (PARALLEL_SHARDS << 20));
+    upkeep = new TargetUpkeep(worker, state.backups());
+    currentId = state.location().equals(worker.repository().location()) ? state.current() : "";
+    count = state.count();
+    startedMillis = state.startedMillis();
+    requestedMillis = state.requestedMillis();
+    savedMillis = state.savedMillis();
+    renewedNanos = clock().nanos();
+    resume();
+  }
+
+  private void resume() {
+    if (schedule.continuous() && !currentId.isEmpty()) {
+      current = upload(count, RepositorySink.resume(worker, objectBytes, currentId));
+    }
+  }
+
+  private BackupUpload upload(long number, RepositorySink sink) {
+    var poll = Duration.ofMillis(schedule.continuous() ? Math.clamp(schedule.uploadMillis() / 2, 50, 1000) : 500);
+    var options = new CopyJob.Options(poll, Duration.ofMillis(schedule.uploadMillis()), PARALLEL_SHARDS, List.of());
+    var source = readers.apply("schedule/" + schedule.name() + "/" + number % 2);
+    return new BackupUpload(worker.env(), source, sink, options, schedule.continuous());
+  }
+
+  /// Does the due work, and returns the present state. Call it several times a second.
+  ///
+  /// @param wanted the present rules
+  public TargetState sweep(BackupSchedule wanted) {
+    boolean otherUploads = wanted.uploadMillis() != schedule.uploadMillis();
+    schedule = wanted;
+    if (otherUploads) {
+      stopUploads(!wanted.continuous());
+      resume();
+    }
+    followCurrent();
+    completeNext();
+    endPrevious();
+    if (next == null && previous == null && !releasing && isDue()) {
+      next = new Running(upload(count + 1, RepositorySink.create(worker, objectBytes, cluster, List.of())), nowMillis(), schedule.requestedMillis());
+    }
+    if (count > 0) {
+      upkeep.sweep(Duration.ofMillis(schedule.keepMillis()));
+    }
+    return state();
+  }
+
+  private void followCurrent() {
+    var upload = current;
+    if (upload == null) {
+      return;
+    }
+    var saved = upload.saved();
+    var problem = upload.problem(PATIENCE);
+    savedMillis = upload.savedMillis() == 0 ? savedMillis : upload.savedMillis();
+    if (saved != null) {
+      upkeep.note(saved);
+    }
+    if (problem != null && problem.code() == ErrorCode.BACKUP_DAMAGED) {
+      release(upload);
+      current = null;
+      currentId = "";
+    } else if (clock().nanos() - renewedNanos > RENEW_NANOS) {
+      renewedNanos = clock().nanos();
+      upload.keepJournals();
+    }
+  }
+
+  private void completeNext() {
+    var running = next;
+    var saved = running == null ? null : running.upload.saved();
+    if (running == null || saved == null) {
+      return;
+    }
+    next = null;
+    count++;
+    currentId = saved.id();
+    startedMillis = running.startedMillis;
+    requestedMillis = running.requestedMillis;
+    savedMillis = Math.max(startedMillis, running.upload.savedMillis());
+    completedNanos = clock().nanos();
+    completedMillis = nowMillis();
+    upkeep.note(saved);
+    upkeep.verify(saved.id());
+    if (schedule.continuous()) {
+      previous = current;
+      current = running.upload;
+    } else {
+      release(running.upload);
+    }
+  }
+
+  private void endPrevious() {
+    long limitNanos = PATIENCE.plusMillis(2 * schedule.uploadMillis()).toNanos();
+    if (previous != null && (previous.savedMillis() >= completedMillis || clock().nanos() - completedNanos > limitNanos)) {
+      release(previous);
+      previous = null;
+    }
+  }
+
+  /// The next backup takes the name of this reader, so it waits for the release.
+  private void release(BackupUpload upload) {
+    releasing = true;
+    upload.stop(true, () -> releasing = false);
+  }
+
+  private boolean isDue() {
+    var saved = current == null ? null : current.saved();
+    // A start far in the future comes from a wrong clock.
+    long age = Math.abs(nowMillis() - startedMillis);
+    return currentId.isEmpty()
+        || requestedMillis != schedule.requestedMillis()
+        || age >= schedule.everyMillis()
+        || (upkeep.foundDamage() && age >= REPEAT_DAMAGED_MILLIS)
+        || (saved != null && saved.indexes() > MAX_INDEXES);
+  }
+
+  private TargetState state() {
+    var problem = next == null ? null : next.upload.problem(PATIENCE);
+    if (problem == null && current != null) {
+      problem = current.problem(PATIENCE);
+    }
+    return new TargetState(worker.repository().location(), worker.repository().isEncrypted(), currentId, count, startedMillis, requestedMillis, savedMillis,
+        next == null ? -1 : next.upload.copiedBytes(), problem == null ? upkeep.error() : String.valueOf(problem.getMessage()), upkeep.backups());
+  }
+
+  /// @param ended false: another leader continues with the same readers
+  public void stop(boolean ended) {
+    stopUploads(ended);
+    upkeep.stop();
+    memory.close();
+  }
+
+  private void stopUploads(boolean release) {
+    Stream.of(previous, current, next == null ? null : next.upload).filter(Objects::nonNull).forEach(upload -> upload.stop(release, () -> {}));
+    previous = null;
+    current = null;
+    next = null;
+  }
+
+  private Clock clock() {
+    return worker.env().clock();
+  }
+
+  private long nowMillis() {
+    return clock().wall().toEpochMilli();
+  }
+}

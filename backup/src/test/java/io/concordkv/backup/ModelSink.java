@@ -1,0 +1,87 @@
+package io.concordkv.backup;
+
+import java.util.function.BooleanSupplier;
+import io.concordkv.base.Bytes;
+import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.backup.journal.JournalItem;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.ShardPositions;
+import java.util.TreeMap;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/// A sink that checks the order of the items, and keeps only their positions.
+final class ModelSink implements RestoreSink {
+  private final BooleanSupplier fails;
+  private final TreeMap<Long, Long> positions = new TreeMap<>();
+  private final TreeMap<Long, Long> pieces = new TreeMap<>();
+  ShardPositions cut = ShardPositions.NONE;
+  @Nullable List<Bytes> promoted;
+
+  ModelSink(BooleanSupplier fails) {
+    this.fails = fails;
+  }
+
+  @Override
+  public void open(Completion<ShardPositions> reply) {
+    pieces.clear();
+    positions.clear();
+    positions.putAll(cut.byShard());
+    reply.done(cut);
+  }
+
+  @Override
+  public void catalog(ClusterCatalog catalog, Completion<Boolean> reply) {
+    answer(reply);
+  }
+
+  @Override
+  public void append(long shard, List<JournalItem> items, Completion<Boolean> reply) {
+    for (var item : items) {
+      long open = Objects.requireNonNullElse(pieces.remove(shard), 0L);
+      switch (item) {
+        case JournalItem.BasePiece piece -> {
+          assertThat(piece.number()).isIn(0L, open);
+          pieces.put(shard, piece.number() + 1);
+          continue;
+        }
+        case JournalItem.BaseEnd end -> assertThat(open).isEqualTo(end.pieces());
+        case JournalItem.Change change -> assertThat(change.position() - 1).isEqualTo(positions.get(shard));
+        case JournalItem.Drop _ -> {}
+      }
+      positions.put(shard, item.position());
+    }
+    answer(reply);
+  }
+
+  @Override
+  public void commit(ShardPositions next, Completion<Boolean> reply) {
+    assertThat(next.contains(cut) && new ShardPositions(positions).contains(next)).isTrue();
+    cut = next;
+    answer(reply);
+  }
+
+  @Override
+  public void promote(List<Bytes> committed, Completion<Boolean> reply) {
+    promoted = committed;
+    reply.done(true);
+  }
+
+  @Override
+  public void cancel(Completion<Boolean> reply) {
+    reply.done(false);
+  }
+
+  private void answer(Completion<Boolean> reply) {
+    if (fails.getAsBoolean()) {
+      reply.failed(new ConcordException(ErrorCode.TIMEOUT));
+    } else {
+      reply.done(true);
+    }
+  }
+}

@@ -1,0 +1,99 @@
+package io.concordkv.backup;
+
+import java.util.ArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import io.concordkv.backup.schedule.BackupSchedule;
+import io.concordkv.backup.repository.ChainVerifier;
+import io.concordkv.backup.job.ClusterRestore;
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.store.DirectoryStore;
+import java.time.Duration;
+import io.concordkv.base.crypt.EncryptionKeys;
+import org.jspecify.annotations.Nullable;
+import io.concordkv.backup.store.ObjectStore;
+import io.concordkv.backup.repository.Repository;
+import io.concordkv.backup.job.RepositoryWorker;
+import io.concordkv.backup.repository.RestorePoint;
+import io.concordkv.backup.schedule.ScheduleRunner;
+import io.concordkv.testkit.SimDisk;
+import io.concordkv.testkit.Simulation;
+import io.concordkv.backup.schedule.TargetState;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/// A [ModelCluster] with a schedule into a directory on a simulated disk.
+final class ScheduledCluster {
+  final Simulation simulation;
+  final ModelCluster cluster;
+  final SimDisk disk;
+  final ObjectStore store;
+  final Repository repository;
+  private final RepositoryWorker worker;
+  BackupSchedule schedule = new BackupSchedule("test", 3000, 1_000_000, 300, 1);
+  TargetState state = TargetState.NONE;
+  private ScheduleRunner runner;
+
+  ScheduledCluster(long seed, @Nullable EncryptionKeys keys) {
+    simulation = new Simulation(seed);
+    var env = simulation.env("leader");
+    cluster = new ModelCluster(env);
+    disk = simulation.disk("leader");
+    store = new DirectoryStore(env.files());
+    repository = new Repository(store, keys, env::entropy);
+    worker = new RepositoryWorker(env, env.workers(), repository);
+    runner = runner();
+  }
+
+  private ScheduleRunner runner() {
+    return new ScheduleRunner(worker, _ -> cluster, ModelCluster.ID, schedule, state);
+  }
+
+  /// The old leader goes on uploading for a while.
+  void changeLeader(int overlapMillis) {
+    var old = runner;
+    runner = runner();
+    run(overlapMillis);
+    old.stop(false);
+  }
+
+  void run(int millis) {
+    run(millis, cluster::step);
+  }
+
+  void run(int millis, Runnable load) {
+    for (int i = 0; i < millis; i += 20) {
+      load.run();
+      state = runner.sweep(schedule);
+      simulation.runFor(Duration.ofMillis(20));
+    }
+  }
+
+  void verify() {
+    for (var id : repository.backups()) {
+      var verifier = new ChainVerifier(repository, id);
+      int objects = 0;
+      while (verifier.step()) {
+        objects++;
+      }
+      assertThat(objects).isPositive();
+    }
+  }
+
+  RestorePoint at(long millis) {
+    return RestorePoint.at(repository, "", millis);
+  }
+
+  /// Restores into a sink that fails once.
+  ModelSink restore(RestorePoint point) {
+    var calls = new AtomicInteger();
+    var sink = new ModelSink(() -> calls.incrementAndGet() == 12);
+    var ends = new ArrayList<Object>();
+    for (int attempt = 0; attempt < 2 && sink.promoted == null; attempt++) {
+      ends.clear();
+      ClusterRestore.run(worker, point, sink, _ -> {}, Completion.of(ends::add, ends::add));
+      assertThat(simulation.runUntil(() -> !ends.isEmpty(), Duration.ofMinutes(1))).isTrue();
+    }
+    assertThat(ends).containsExactly(true);
+    assertThat(sink.cut.byShard().keySet()).containsExactlyInAnyOrderElementsOf(point.catalog().shardIds());
+    return sink;
+  }
+}
