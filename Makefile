@@ -214,6 +214,13 @@ bank: build ## move money between keyspaces of a real cluster under faults: SECO
 	@export CONCORD_JAVA_OPTS='-Xmx512m' && $(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.chaos.BankRun \
 	  '$(SECONDS)' '$(SEED)' target/bank "$$PWD/bin/concord" server
 
+bank-restores: SECONDS = 60
+bank-restores: RESTORES = 100
+bank-restores: ## `make bank` with a schedule on S3, then RESTORES=100 restores to random times; it needs rclone 1.65
+	@$(maven) -pl cli -am verify -DexcludedGroups= -Dit.test=RestoredBankIT -Dtest=NoUnitTest \
+	  -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false \
+	  -Dbank.seconds='$(SECONDS)' -Dbank.restores='$(RESTORES)'
+
 crash: MINUTES = 10
 crash: build ## kill processes with an embedded store for MINUTES=10, from SEED on
 	@$(java) -XX:+UseSerialGC -Xmx512m $(sim) io.concordkv.sim.crash.CrashSeries '$(MINUTES)' '$(SEED)' target/crash
@@ -269,6 +276,11 @@ bench-keyspaces: cache ## measure COUNT=1000 small keyspaces on three nodes; wit
 
 bench-shards: cache ## measure COUNT=64 shards beside one, and the balancing after a fourth node joins
 	@export COUNT='$(COUNT)' && $(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.ShardsBench
+
+bench-backups: MIB = 1024
+bench-backups: cache ## measure save and restore of MIB=1024, and puts with a continuous schedule; ONLY=size or cost
+	@export MIB='$(MIB)' ONLY='$(ONLY)' CONCORD_BACKUP_TARGET="bench=$$PWD/bench/target/scheduled" && \
+	  $(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.BackupsBench
 
 sim-scale: NODES = 3,12,48,96
 sim-scale: SEED = 1

@@ -158,3 +158,23 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors."
+
+      - alert: ConcordBackupOld
+        expr: >-
+          max by (job) (concordkv_backup_overdue_schedules) > 0
+          or max by (job) (concordkv_backup_age_seconds > 172800 and concordkv_backup_schedules == 0)
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The newest backup of {{ $labels.job }} is too old."
+          description: "`concord backup status` prints its time, and the error of the schedule."
+
+      - alert: ConcordBackupFailing
+        expr: max by (job) (concordkv_backup_failing_schedules) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A backup schedule of {{ $labels.job }} fails."
+          description: "`concord backup status` prints the error."

@@ -21,5 +21,7 @@ export function pathOf(method: Method): string {
 
 /** Whether only the keyspace `default` serves the method. */
 export function isAboutCluster(method: Method): boolean {
-  return /^(Keyspaces|Placement|Members|Cluster)\/|^Inspection\/(Describe|Diagnose|Metrics|Events)$/.test(method);
+  return /^(Backups|Keyspaces|Placement|Members|Cluster)\/|^Inspection\/(Describe|Diagnose|Metrics|Events)$/.test(
+    method,
+  );
 }

@@ -7,6 +7,7 @@ import "./keys";
 import "./query/QueryPage";
 import "./watch";
 import "./access/AccessPage";
+import "./backups/BackupsPage";
 import "./audit/AuditPage";
 import "./leases/LeasesPage";
 import "./watchers/WatchersPage";

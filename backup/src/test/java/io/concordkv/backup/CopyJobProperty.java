@@ -1,19 +1,20 @@
 package io.concordkv.backup;
 
-import java.util.ArrayList;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.concordkv.backup.copy.CopyJob;
 import io.concordkv.backup.copy.CutFinder;
-import java.time.Duration;
 import io.concordkv.backup.journal.JournalItem;
-import java.util.List;
-import java.util.stream.LongStream;
-import java.util.Map;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.testkit.Simulation;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import java.util.TreeMap;
-import static org.assertj.core.api.Assertions.assertThat;
 
 final class CopyJobProperty {
   @Test
@@ -34,18 +35,28 @@ final class CopyJobProperty {
     var cluster = new ModelCluster(env);
     var sink = new ModelSink(() -> cluster.faults && chance.nextInt(100) == 0);
     var cuts = new ArrayList<ShardPositions>();
-    var options = new CopyJob.Options(Duration.ofMillis(20), Duration.ofMillis(seed % 4 == 0 ? 200 : 0), 3, List.of());
-    var _ = new CopyJob(env, cluster, sink, options, new CopyJob.Listener() {
-      @Override
-      public void committed(ShardPositions cut) {
-        cuts.add(cut);
-      }
-    });
+    var options =
+        new CopyJob.Options(
+            Duration.ofMillis(20), Duration.ofMillis(seed % 4 == 0 ? 200 : 0), 3, List.of());
+    var _ =
+        new CopyJob(
+            env,
+            cluster,
+            sink,
+            options,
+            new CopyJob.Listener() {
+              @Override
+              public void committed(ShardPositions cut) {
+                cuts.add(cut);
+              }
+            });
     cluster.faults = true;
     for (int i = 0; i < 400; i++) {
       cluster.step();
       simulation.runFor(Duration.ofMillis(5 + seed % 30));
-      assertThat(sink.cut.contains(cluster.retained)).as("only durable records are trimmed").isTrue();
+      assertThat(sink.cut.contains(cluster.retained))
+          .as("only durable records are trimmed")
+          .isTrue();
     }
     cluster.faults = false;
     simulation.runFor(Duration.ofSeconds(3));
@@ -57,7 +68,10 @@ final class CopyJobProperty {
   void merged_steps_keep_their_needs() {
     var finder = new CutFinder(new ShardPositions(new TreeMap<>(Map.of(1L, 0L, 2L, 0L))), 20);
     for (long position = 1; position <= 100; position++) {
-      finder.add(1, new JournalItem.BaseEnd(position, 0, 0, 1, new ShardPositions(new TreeMap<>(Map.of(2L, position)))));
+      finder.add(
+          1,
+          new JournalItem.BaseEnd(
+              position, 0, 0, 1, new ShardPositions(new TreeMap<>(Map.of(2L, position)))));
     }
     finder.add(2, new JournalItem.BaseEnd(50, 0, 0, 1, ShardPositions.NONE));
     assertThat(finder.advance().of(1)).isLessThanOrEqualTo(50);

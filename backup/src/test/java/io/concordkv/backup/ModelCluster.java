@@ -1,27 +1,28 @@
 package io.concordkv.backup;
 
-import java.util.ArrayList;
-import io.concordkv.base.Bytes;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.concordkv.backup.journal.ClusterCatalog;
-import java.util.stream.Collectors;
 import io.concordkv.backup.journal.Completion;
-import io.concordkv.base.ConcordException;
-import java.time.Duration;
-import io.concordkv.base.env.Env;
-import io.concordkv.base.ErrorCode;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSource;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Env;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.random.RandomGenerator;
 import java.util.Set;
-import io.concordkv.backup.journal.ShardPositions;
-import java.util.stream.Stream;
-import java.util.function.Supplier;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import static org.assertj.core.api.Assertions.assertThat;
-import static java.util.Objects.requireNonNull;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /// Shards with two-phase commits, drops, splits and lost records, as a source with slow and failing
 /// calls. It remembers the state at each position, so it can judge any cut.
@@ -43,7 +44,7 @@ final class ModelCluster implements JournalSource {
   private record Step(String kind, int commit, JournalItem.Change record) {}
 
   private final class Shard {
-    final long id = shards.size() + 1;
+    final long id = shards.size() + 1L;
     final int keyspace;
     final int share;
     final List<Step> steps = new ArrayList<>();
@@ -64,7 +65,11 @@ final class ModelCluster implements JournalSource {
     }
 
     Set<Integer> had(String kind, long position) {
-      return steps.stream().limit(position).filter(step -> step.kind.equals(kind)).map(Step::commit).collect(Collectors.toCollection(TreeSet::new));
+      return steps.stream()
+          .limit(position)
+          .filter(step -> step.kind.equals(kind))
+          .map(Step::commit)
+          .collect(Collectors.toCollection(TreeSet::new));
     }
 
     Set<Integer> records(long position) {
@@ -76,7 +81,8 @@ final class ModelCluster implements JournalSource {
     Set<Integer> visible(long position, Set<Integer> committed) {
       var visible = had("prepare", position);
       visible.retainAll(committed);
-      Stream.of(inherited, had("decide", position), had("resolve", position)).forEach(visible::addAll);
+      Stream.of(inherited, had("decide", position), had("resolve", position))
+          .forEach(visible::addAll);
       return visible;
     }
   }
@@ -126,7 +132,10 @@ final class ModelCluster implements JournalSource {
     var open = commits.stream().filter(each -> each.done < Commit.STEPS.size()).toList();
     int dice = chance.nextInt(faults ? 100 : 92);
     if (dice < 25 || (dice < 92 && open.isEmpty())) {
-      if (open.size() < 3 && one.id != other.id && (one.keyspace == other.keyspace || (isTransactional(one.keyspace) && isTransactional(other.keyspace)))) {
+      if (open.size() < 3
+          && one.id != other.id
+          && (one.keyspace == other.keyspace
+              || (isTransactional(one.keyspace) && isTransactional(other.keyspace)))) {
         commits.add(new Commit(List.of(one, other)));
       }
     } else if (dice < 92) {
@@ -137,7 +146,8 @@ final class ModelCluster implements JournalSource {
       if (one.share > WHOLE / 4 && open.stream().noneMatch(each -> each.parts.contains(one))) {
         split(one);
       }
-    } else if (one.share == WHOLE && open.stream().noneMatch(each -> each.parts.getLast().id == one.id)) {
+    } else if (one.share == WHOLE
+        && open.stream().noneMatch(each -> each.parts.getLast().id == one.id)) {
       one.dropped = true;
       create();
     }
@@ -168,8 +178,19 @@ final class ModelCluster implements JournalSource {
     boolean unknown = faults && chance.nextInt(30) == 0;
     long position = shard.position() + 1;
     var id = List.of(Bytes.of("" + commit));
-    shard.steps.add(new Step(kind, commit, new JournalItem.Change(position, now(), position, unknown ? ShardPositions.NONE : needs, unknown,
-        kind.equals("decide") ? id : List.of(), kind.equals("forget") ? id : List.of(), Bytes.of(SECRET))));
+    shard.steps.add(
+        new Step(
+            kind,
+            commit,
+            new JournalItem.Change(
+                position,
+                now(),
+                position,
+                unknown ? ShardPositions.NONE : needs,
+                unknown,
+                kind.equals("decide") ? id : List.of(),
+                kind.equals("forget") ? id : List.of(),
+                Bytes.of(SECRET))));
   }
 
   long now() {
@@ -183,18 +204,25 @@ final class ModelCluster implements JournalSource {
   /// The position of each present shard at a time.
   ShardPositions at(long millis) {
     var positions = new TreeMap<Long, Long>();
-    live().forEach(each -> positions.put(each.id, each.steps.stream().filter(step -> step.record.millis() <= millis).count()));
+    live()
+        .forEach(each ->
+            positions.put(
+                each.id,
+                each.steps.stream().filter(step -> step.record.millis() <= millis).count()));
     return new ShardPositions(positions);
   }
 
   /// The commits with a record in some shards of a cut.
   Set<Integer> records(ShardPositions cut, List<Long> ids) {
-    return ids.stream().flatMap(id -> shard(id).records(cut.of(id)).stream()).collect(Collectors.toSet());
+    return ids.stream()
+        .flatMap(id -> shard(id).records(cut.of(id)).stream())
+        .collect(Collectors.toSet());
   }
 
   /// Checks that a cut divides no commit and no keyspace.
   void judge(ShardPositions cut) {
-    var present = cut.byShard().keySet().stream().filter(id -> cut.of(id) != ShardPositions.DROPPED).toList();
+    var present =
+        cut.byShard().keySet().stream().filter(id -> cut.of(id) != ShardPositions.DROPPED).toList();
     var records = records(cut, present);
     var visible = new TreeMap<Long, Set<Integer>>();
     var shares = new TreeMap<Integer, Integer>();
@@ -202,15 +230,22 @@ final class ModelCluster implements JournalSource {
       visible.put(id, shard(id).visible(cut.of(id), records));
       shares.merge(shard(id).keyspace, shard(id).share, Integer::sum);
     }
-    live().stream().filter(each -> cut.byShard().keySet().stream().anyMatch(id -> shard(id).keyspace == each.keyspace)).forEach(each -> shares.putIfAbsent(each.keyspace, 0));
+    live().stream()
+        .filter(each ->
+            cut.byShard().keySet().stream().anyMatch(id -> shard(id).keyspace == each.keyspace))
+        .forEach(each -> shares.putIfAbsent(each.keyspace, 0));
     assertThat(shares.values()).as("whole keyspaces").allMatch(share -> share == WHOLE);
-    assertThat(visible.values().stream().flatMap(Set::stream).distinct()).as("whole commits")
-        .allMatch(commit -> commits.get(commit).parts.stream().allMatch(part -> has(part, commit, visible)));
+    assertThat(visible.values().stream().flatMap(Set::stream).distinct())
+        .as("whole commits")
+        .allMatch(commit ->
+            commits.get(commit).parts.stream().allMatch(part -> has(part, commit, visible)));
   }
 
   private static boolean has(Shard shard, int commit, Map<Long, Set<Integer>> visible) {
     var own = visible.get(shard.id);
-    return own != null ? own.contains(commit) : shard.dropped && shard.halves.stream().allMatch(half -> has(half, commit, visible));
+    return own != null
+        ? own.contains(commit)
+        : shard.dropped && shard.halves.stream().allMatch(half -> has(half, commit, visible));
   }
 
   private <T> void answer(long shard, Supplier<T> result, Completion<T> reply) {
@@ -227,7 +262,8 @@ final class ModelCluster implements JournalSource {
   }
 
   private void later(Runnable task) {
-    env.loop().after(Duration.ofMillis(chance.nextInt(faults && chance.nextInt(8) == 0 ? 200 : 5)), task);
+    env.loop()
+        .after(Duration.ofMillis(chance.nextInt(faults && chance.nextInt(8) == 0 ? 200 : 5)), task);
   }
 
   @Override
@@ -243,21 +279,43 @@ final class ModelCluster implements JournalSource {
 
   @Override
   public void catalog(Completion<ClusterCatalog> reply) {
-    answer(0, () -> new ClusterCatalog(ID, version, 1, live().stream().map(each -> each.keyspace).distinct().sorted().map(this::keyspace).toList()), reply);
+    answer(
+        0,
+        () ->
+            new ClusterCatalog(
+                ID,
+                version,
+                1,
+                live().stream()
+                    .map(each -> each.keyspace)
+                    .distinct()
+                    .sorted()
+                    .map(this::keyspace)
+                    .toList()),
+        reply);
   }
 
   private ClusterCatalog.Keyspace keyspace(int id) {
-    var own = live().stream().filter(each -> each.keyspace == id).map(each -> new ClusterCatalog.Shard(each.id, Bytes.EMPTY, Bytes.EMPTY));
-    return new ClusterCatalog.Keyspace(id, "k" + id, isTransactional(id), Bytes.EMPTY, own.toList());
+    var own =
+        live().stream()
+            .filter(each -> each.keyspace == id)
+            .map(each -> new ClusterCatalog.Shard(each.id, Bytes.EMPTY, Bytes.EMPTY));
+    return new ClusterCatalog.Keyspace(
+        id, "k" + id, isTransactional(id), Bytes.EMPTY, own.toList());
   }
 
   @Override
   public void positions(List<Long> ids, Completion<ShardPositions> reply) {
-    answer(0, () -> {
-      var positions = new TreeMap<Long, Long>();
-      ids.stream().filter(id -> id != leaderless).forEach(id -> positions.put(id, shard(id).position()));
-      return new ShardPositions(positions);
-    }, reply);
+    answer(
+        0,
+        () -> {
+          var positions = new TreeMap<Long, Long>();
+          ids.stream()
+              .filter(id -> id != leaderless)
+              .forEach(id -> positions.put(id, shard(id).position()));
+          return new ShardPositions(positions);
+        },
+        reply);
   }
 
   @Override
@@ -268,20 +326,34 @@ final class ModelCluster implements JournalSource {
   @Override
   public void records(long id, long after, Completion<JournalSource.Records> reply) {
     var shard = shard(id);
-    answer(id, () -> {
-      boolean lost = after < shard.trimmed;
-      return new JournalSource.Records(shard.steps.stream().skip(after).limit(lost ? 0 : 5).map(Step::record).toList(), lost, shard.position());
-    }, reply);
+    answer(
+        id,
+        () -> {
+          boolean lost = after < shard.trimmed;
+          return new JournalSource.Records(
+              shard.steps.stream().skip(after).limit(lost ? 0 : 5).map(Step::record).toList(),
+              lost,
+              shard.position());
+        },
+        reply);
   }
 
   @Override
   public void base(long id, Bytes cursor, Completion<JournalSource.BasePart> reply) {
-    answer(id, () -> {
-      boolean first = cursor.isEmpty();
-      long position = first ? shard(id).position() : Long.parseLong(cursor.toUtf8());
-      var decided = shard(id).records(position).stream().map(each -> Bytes.of("" + each)).toList();
-      return new JournalSource.BasePart(new JournalItem.BasePiece(position, first ? 0 : 1, decided, Bytes.of(SECRET)), Bytes.of("" + position),
-          first ? null : new JournalItem.BaseEnd(position, now(), position, 2, ShardPositions.NONE));
-    }, reply);
+    answer(
+        id,
+        () -> {
+          boolean first = cursor.isEmpty();
+          long position = first ? shard(id).position() : Long.parseLong(cursor.toUtf8());
+          var decided =
+              shard(id).records(position).stream().map(each -> Bytes.of("" + each)).toList();
+          return new JournalSource.BasePart(
+              new JournalItem.BasePiece(position, first ? 0 : 1, decided, Bytes.of(SECRET)),
+              Bytes.of("" + position),
+              first
+                  ? null
+                  : new JournalItem.BaseEnd(position, now(), position, 2, ShardPositions.NONE));
+        },
+        reply);
   }
 }

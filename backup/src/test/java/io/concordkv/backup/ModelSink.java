@@ -1,19 +1,20 @@
 package io.concordkv.backup;
 
-import java.util.function.BooleanSupplier;
-import io.concordkv.base.Bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.Completion;
-import io.concordkv.base.ConcordException;
-import io.concordkv.base.ErrorCode;
 import io.concordkv.backup.journal.JournalItem;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// A sink that checks the order of the items, and keeps only their positions.
 final class ModelSink implements RestoreSink {
@@ -51,7 +52,8 @@ final class ModelSink implements RestoreSink {
           continue;
         }
         case JournalItem.BaseEnd end -> assertThat(open).isEqualTo(end.pieces());
-        case JournalItem.Change change -> assertThat(change.position() - 1).isEqualTo(positions.get(shard));
+        case JournalItem.Change change ->
+            assertThat(change.position() - 1).isEqualTo(positions.get(shard));
         case JournalItem.Drop _ -> {}
       }
       positions.put(shard, item.position());

@@ -1,23 +1,23 @@
 package io.concordkv.backup;
 
-import java.util.HexFormat;
-
-import io.concordkv.backup.repository.BackupPruner;
-import io.concordkv.backup.schedule.BackupSchedule;
-import io.concordkv.base.Bytes;
-import java.util.stream.Collectors;
-import java.time.Duration;
-import io.concordkv.base.crypt.EncryptionKeys;
-import java.time.Instant;
-import java.util.List;
-import java.util.stream.LongStream;
-import io.concordkv.backup.repository.Repository;
-import io.concordkv.backup.repository.RestorePoint;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static java.util.Objects.requireNonNull;
+
+import io.concordkv.backup.repository.BackupPruner;
+import io.concordkv.backup.repository.Repository;
+import io.concordkv.backup.repository.RestorePoint;
+import io.concordkv.backup.schedule.BackupSchedule;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.crypt.EncryptionKeys;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 final class RepositoryTest {
   private final ScheduledCluster world = new ScheduledCluster(1, null);
@@ -36,9 +36,12 @@ final class RepositoryTest {
     for (long millis = from; millis < to; millis += 97) {
       assertThat(world.at(millis).cut()).isEqualTo(world.cluster.at(millis));
     }
-    assertThat(world.restore(RestorePoint.atRevision(world.repository, "", "k2", 9)).cut.of(2)).isEqualTo(9);
-    assertThatThrownBy(() -> world.at(from - 1000)).hasMessageContaining("the earliest restorable time is");
-    assertThatThrownBy(() -> world.at(to).only("k9", "k9")).hasMessageContaining("has no keyspace k9");
+    assertThat(world.restore(RestorePoint.atRevision(world.repository, "", "k2", 9)).cut.of(2))
+        .isEqualTo(9);
+    assertThatThrownBy(() -> world.at(from - 1000))
+        .hasMessageContaining("the earliest restorable time is");
+    assertThatThrownBy(() -> world.at(to).only("k9", "k9"))
+        .hasMessageContaining("has no keyspace k9");
   }
 
   @Test
@@ -75,8 +78,13 @@ final class RepositoryTest {
       var _ = world.restore(point);
       var first = point.catalog().keyspaces().getFirst();
       var single = point.only(first.name(), "copy");
-      var others = point.catalog().shardIds().stream().filter(id -> first.transactional() && !single.catalog().shardIds().contains(id)).toList();
-      assertThat(requireNonNull(world.restore(single).promoted)).map(id -> Integer.valueOf(id.toUtf8())).containsAll(world.cluster.records(point.cut(), others));
+      var others =
+          point.catalog().shardIds().stream()
+              .filter(id -> first.transactional() && !single.catalog().shardIds().contains(id))
+              .toList();
+      assertThat(requireNonNull(world.restore(single).promoted))
+          .map(id -> Integer.valueOf(id.toUtf8()))
+          .containsAll(world.cluster.records(point.cut(), others));
     }
   }
 
@@ -90,7 +98,9 @@ final class RepositoryTest {
       assertThat(world.at(oldest).cut()).isEqualTo(world.cluster.at(oldest));
       assertThat(world.repository.backups()).hasSizeLessThan(6);
     }
-    var pruner = new BackupPruner(world.repository, Duration.ZERO, world.cluster.now() + Duration.ofDays(2).toMillis());
+    var pruner =
+        new BackupPruner(
+            world.repository, Duration.ZERO, world.cluster.now() + Duration.ofDays(2).toMillis());
     while (pruner.step()) {
       world.verify();
     }
@@ -109,11 +119,15 @@ final class RepositoryTest {
       var other = requireNonNull(world.store.get("REPOSITORY", 0, 1 << 20));
       for (var wrong : List.of(Bytes.wrap(flipped), intact.slice(0, 9), Bytes.EMPTY, other)) {
         world.store.put(name, wrong);
-        assertThatThrownBy(world::verify).hasMessageContaining(name + " is damaged").satisfies(this::followAdvice);
+        assertThatThrownBy(world::verify)
+            .hasMessageContaining(name + " is damaged")
+            .satisfies(this::followAdvice);
       }
       world.store.delete(name);
       if (!name.equals(names.getLast())) {
-        assertThatThrownBy(world::verify).hasMessageContaining("is missing").satisfies(this::followAdvice);
+        assertThatThrownBy(world::verify)
+            .hasMessageContaining("is missing")
+            .satisfies(this::followAdvice);
         assertThatThrownBy(() -> read(RestorePoint.LATEST)).hasMessageContaining("is missing");
       }
       world.store.put(name, intact);
@@ -172,10 +186,13 @@ final class RepositoryTest {
 
   @Test
   void another_cluster_and_a_place_without_backups_are_refused() {
-    assertThatThrownBy(world.repository::backups).hasMessageContaining("there is no backup repository");
+    assertThatThrownBy(world.repository::backups)
+        .hasMessageContaining("there is no backup repository");
     world.repository.claim(ModelCluster.ID);
-    assertThatThrownBy(() -> world.at(RestorePoint.LATEST)).hasMessageContaining("has no complete backup");
-    assertThatThrownBy(() -> world.repository.claim(8)).hasMessageContaining("has the backups of the cluster 7");
+    assertThatThrownBy(() -> world.at(RestorePoint.LATEST))
+        .hasMessageContaining("has no complete backup");
+    assertThatThrownBy(() -> world.repository.claim(8))
+        .hasMessageContaining("has the backups of the cluster 7");
   }
 
   @Test
@@ -186,20 +203,28 @@ final class RepositoryTest {
     secure.run(1000);
     world.run(1000);
     var compressed = Bytes.wrap(HexFormat.of().parseHex("28b52ffd")).toUtf8();
-assertThat(content(world)).as("the magic number of Zstandard").contains(compressed);
+    assertThat(content(world)).as("the magic number of Zstandard").contains(compressed);
     assertThat(content(secure)).doesNotContain(compressed, ModelCluster.SECRET);
     assertThat(open(secure, old + next).catalog().keyspaces()).hasSize(4);
     assertThatThrownBy(() -> open(secure, "")).hasMessageContaining("no key is given");
-    assertThatThrownBy(() -> open(secure, next)).hasMessageContaining("the key old, which is not in keys");
-    assertThatThrownBy(() -> open(secure, old.replace('1', '3'))).hasMessageContaining("is not the one");
+    assertThatThrownBy(() -> open(secure, next))
+        .hasMessageContaining("the key old, which is not in keys");
+    assertThatThrownBy(() -> open(secure, old.replace('1', '3')))
+        .hasMessageContaining("is not the one");
     assertThatThrownBy(() -> open(world, old)).hasMessageContaining("is not encrypted");
   }
 
   private static String content(ScheduledCluster of) {
-    return of.store.list(of.state.current()).stream().map(name -> requireNonNull(of.store.get(name, 0, 1 << 20)).toUtf8()).collect(Collectors.joining());
+    return of.store.list(of.state.current()).stream()
+        .map(name -> requireNonNull(of.store.get(name, 0, 1 << 20)).toUtf8())
+        .collect(Collectors.joining());
   }
 
   private static RestorePoint open(ScheduledCluster of, String keys) {
-    return RestorePoint.at(new Repository(of.store, keys.isEmpty() ? null : EncryptionKeys.parse(keys, "keys"), byte[]::new), "", RestorePoint.LATEST);
+    return RestorePoint.at(
+        new Repository(
+            of.store, keys.isEmpty() ? null : EncryptionKeys.parse(keys, "keys"), byte[]::new),
+        "",
+        RestorePoint.LATEST);
   }
 }

@@ -1,24 +1,25 @@
 package io.concordkv.backup;
 
-import java.util.ArrayList;
-import java.util.concurrent.atomic.AtomicInteger;
-import io.concordkv.backup.schedule.BackupSchedule;
-import io.concordkv.backup.repository.ChainVerifier;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.concordkv.backup.job.ClusterRestore;
-import io.concordkv.backup.journal.Completion;
-import io.concordkv.backup.store.DirectoryStore;
-import java.time.Duration;
-import io.concordkv.base.crypt.EncryptionKeys;
-import org.jspecify.annotations.Nullable;
-import io.concordkv.backup.store.ObjectStore;
-import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.job.RepositoryWorker;
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.repository.ChainVerifier;
+import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
+import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.backup.schedule.ScheduleRunner;
+import io.concordkv.backup.schedule.TargetState;
+import io.concordkv.backup.store.DirectoryStore;
+import io.concordkv.backup.store.ObjectStore;
+import io.concordkv.base.crypt.EncryptionKeys;
 import io.concordkv.testkit.SimDisk;
 import io.concordkv.testkit.Simulation;
-import io.concordkv.backup.schedule.TargetState;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /// A [ModelCluster] with a schedule into a directory on a simulated disk.
 final class ScheduledCluster {
@@ -93,7 +94,8 @@ final class ScheduledCluster {
       assertThat(simulation.runUntil(() -> !ends.isEmpty(), Duration.ofMinutes(1))).isTrue();
     }
     assertThat(ends).containsExactly(true);
-    assertThat(sink.cut.byShard().keySet()).containsExactlyInAnyOrderElementsOf(point.catalog().shardIds());
+    assertThat(sink.cut.byShard().keySet())
+        .containsExactlyInAnyOrderElementsOf(point.catalog().shardIds());
     return sink;
   }
 }

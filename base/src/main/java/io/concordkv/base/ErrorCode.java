@@ -85,6 +85,12 @@ public enum ErrorCode {
       Kind.FAILED_PRECONDITION,
       "concordkv: the snapshot cannot be written: correct the cause, then save it again"),
   BACKUP_FAILED(Kind.FAILED_PRECONDITION, "concordkv: the backup is not possible"),
+  SCHEDULE_NOT_FOUND(
+      Kind.NOT_FOUND,
+      "concordkv: there is no schedule of this name; `concord backup status` lists them"),
+  TOO_MANY_SCHEDULES(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: a cluster has at most 4 schedules: end one with `concord backup unschedule`"),
   BACKUP_DAMAGED(Kind.DATA_LOSS, "concordkv: an object of the backup is damaged or missing"),
   WITNESS_IS_NO_LEARNER(
       Kind.INVALID_ARGUMENT,

@@ -176,6 +176,11 @@ public final class BenchCluster implements AutoCloseable {
     }
   }
 
+  /// The value of `--endpoints` for commands.
+  String endpoints() {
+    return asked.stream().map(this::url).collect(Collectors.joining(","));
+  }
+
   List<Long> processIds() {
     return processes.stream().map(Process::pid).toList();
   }
@@ -379,7 +384,7 @@ public final class BenchCluster implements AutoCloseable {
     return LoopbackPorts.free(count);
   }
 
-  private static void deleteTree(Path directory) throws IOException {
+  static void deleteTree(Path directory) throws IOException {
     if (Files.exists(directory)) {
       try (var paths = Files.walk(directory)) {
         for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {

@@ -1,6 +1,7 @@
 package io.concordkv.client;
 
 import io.concordkv.client.index.IndexClient;
+import io.concordkv.client.inspection.BackupClient;
 import io.concordkv.client.inspection.InspectionClient;
 import io.concordkv.client.inspection.JournalClient;
 import io.concordkv.client.kv.IsolationLevel;
@@ -149,6 +150,11 @@ public final class ConcordClient implements AutoCloseable {
   /// Shows the state of the running cluster, also without a quorum.
   public InspectionClient inspection() {
     return inspection;
+  }
+
+  /// The schedules of backups.
+  public BackupClient backups() {
+    return new BackupClient(calls::blocking);
   }
 
   /// Runs `block` in a transaction and commits its writes in one request. If another client has

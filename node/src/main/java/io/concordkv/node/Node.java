@@ -11,11 +11,13 @@ import io.concordkv.node.api.HistoryRetention;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.control.BackupSchedules;
 import io.concordkv.node.control.ClusterControl;
 import io.concordkv.node.control.ClusterPlacement;
 import io.concordkv.node.control.KeyspaceChanges;
 import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.copy.ClusterLink;
+import io.concordkv.node.copy.ClusterSource;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.limits.NodeSizes;
 import io.concordkv.node.maintenance.LogLossHorizon;
@@ -71,6 +73,7 @@ public final class Node {
   private final ShardSplits splits;
   private final LostMapVersions lostVersions;
   private final ClusterJournals journals;
+  private final BackupSchedules backups;
   private final ClusterPair pair;
   private final TransactionDriver transactions;
   private final LogLossHorizon lossHorizon;
@@ -142,6 +145,12 @@ public final class Node {
     pair = new ClusterPair(journals);
     shards.obey(pair::refusal);
     lostVersions = new LostMapVersions(hosted.stateMachine()::shardMap, keyspaces()::change);
+    backups =
+        new BackupSchedules(
+            env,
+            cluster(),
+            access,
+            reader -> new ClusterSource(journals, reader, BackupSchedules.READER_EXPIRY));
     lossHorizon = new LogLossHorizon(host, hosted.replica(), hosted.stateMachine());
     introductions = new MemberIntroductions(env, id(), hosted.stateMachine()::members, transport);
     env.loop().post(this::sweep);
@@ -247,6 +256,11 @@ public final class Node {
     return splits;
   }
 
+  /// The schedules of backups. On the loop.
+  public BackupSchedules backups() {
+    return backups;
+  }
+
   /// The exchange of cards between the servers of the members.
   public MemberIntroductions introductions() {
     return introductions;
@@ -334,6 +348,7 @@ public final class Node {
     transactions.close();
     splits.close();
     pair.close();
+    backups.close();
     journals.close();
     shards.stop();
     host.close();
@@ -358,6 +373,7 @@ public final class Node {
       introductions.sweep();
       var due = shards.sweep();
       control.sweep();
+      backups.sweep();
       due.stream()
           .filter(shard -> shard.parts.sharded)
           .forEach(shard -> splits.sweep(shard.parts.context));

@@ -1,6 +1,8 @@
 package io.concordkv.sim;
 
 import io.concordkv.mvcc.store.MvccStore.KeyspaceHash;
+import io.concordkv.node.Node;
+import io.concordkv.sim.backup.BackupOperator;
 import io.concordkv.sim.cluster.RunSetup;
 import io.concordkv.sim.cluster.SimCluster;
 import io.concordkv.sim.cluster.SwarmConfig;
@@ -69,6 +71,7 @@ public final class SimRun {
   private final BankClients bank;
   private final SplitWorkload splits;
   private final SnapshotOperator operator;
+  private final @Nullable BackupOperator backups;
   private final Nemesis nemesis;
   private final HealingPhases phases;
   private boolean decided = true;
@@ -108,6 +111,11 @@ public final class SimRun {
     bank = new BankClients(simulation, cluster, swarm);
     splits = new SplitWorkload(simulation, cluster, swarm);
     operator = new SnapshotOperator(simulation, cluster, swarm, replay);
+    backups =
+        swarm.has(SwarmToggle.BACKUPS)
+            ? new BackupOperator(
+                simulation, cluster, swarm, id -> id == Node.GROUP ? replay : shards.log(id))
+            : null;
     nemesis = new Nemesis(simulation, cluster, network, clients, swarm, operator);
     phases =
         new HealingPhases(simulation, cluster, clients, network, nemesis, swarm, replay, states);
@@ -179,6 +187,9 @@ public final class SimRun {
       if (swarm.has(SwarmToggle.KEYSPACES)) {
         shards.look(node.name(), up, env);
       }
+      if (backups != null) {
+        backups.look(up);
+      }
       sightings.look(node, status);
     }
     clients.look();
@@ -197,9 +208,15 @@ public final class SimRun {
       if (swarm.has(SwarmToggle.SPLITS)) {
         splits.start();
       }
+      if (backups != null) {
+        backups.start();
+      }
       nemesis.start();
       simulation.runFor(setup.chaos().plusMillis(swarm.dropMillis()));
       nemesis.rest();
+      if (backups != null) {
+        backups.heal();
+      }
       splits.rest();
       phases.healCore();
       nemesis.healAll();
@@ -218,6 +235,9 @@ public final class SimRun {
       }
       if (swarm.has(SwarmToggle.KEYSPACES)) {
         settleKeyspaces();
+      }
+      if (backups != null) {
+        backups.judge(phases::await);
       }
       var before = phases.calm();
       phases.readable();

@@ -1,20 +1,20 @@
 package io.concordkv.backup.job;
 
-import io.concordkv.base.env.Clock;
+import io.concordkv.backup.copy.CopyJob;
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.Completion;
-import io.concordkv.base.ConcordException;
-import io.concordkv.backup.copy.CopyJob;
-import java.time.Duration;
-import io.concordkv.base.env.Env;
-import io.concordkv.base.ErrorCode;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSource;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Clock;
+import io.concordkv.base.env.Env;
+import java.time.Duration;
+import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /// A copy job into one backup, with its progress and its present problem. On the loop.
 public final class BackupUpload {
@@ -37,7 +37,12 @@ public final class BackupUpload {
   /// Starts the job.
   ///
   /// @param continuous false: it stops when the backup is complete
-  public BackupUpload(Env env, JournalSource source, RepositorySink sink, CopyJob.Options options, boolean continuous) {
+  public BackupUpload(
+      Env env,
+      JournalSource source,
+      RepositorySink sink,
+      CopyJob.Options options,
+      boolean continuous) {
     clock = env.clock();
     this.source = source;
     this.sink = sink;
@@ -86,7 +91,10 @@ public final class BackupUpload {
     public void sourceFailed(long shard, ConcordException error) {
       forgetOldFailures();
       long now = clock.nanos();
-      failures.merge(shard, new Failures(now, now, error), (old, _) -> new Failures(old.firstNanos, now, error));
+      failures.merge(
+          shard,
+          new Failures(now, now, error),
+          (old, _) -> new Failures(old.firstNanos, now, error));
     }
 
     @Override
@@ -104,9 +112,15 @@ public final class BackupUpload {
   /// A failure of the target, or one of the source that has lasted for `patience`; null: none.
   public @Nullable ConcordException problem(Duration patience) {
     forgetOldFailures();
-    return sinkError != null ? sinkError : failures.values().stream()
-        .filter(each -> each.lastNanos - each.firstNanos >= patience.toNanos() || each.last.code() == ErrorCode.MEMBERS_TOO_OLD)
-        .map(Failures::last).findFirst().orElse(null);
+    return sinkError != null
+        ? sinkError
+        : failures.values().stream()
+            .filter(each ->
+                each.lastNanos - each.firstNanos >= patience.toNanos()
+                    || each.last.code() == ErrorCode.MEMBERS_TOO_OLD)
+            .map(Failures::last)
+            .findFirst()
+            .orElse(null);
   }
 
   /// Null until this job has written an index.

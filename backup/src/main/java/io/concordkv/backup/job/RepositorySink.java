@@ -82,7 +82,11 @@ public final class RepositorySink implements JournalSink {
   public void append(long shard, List<JournalItem> items, Completion<Boolean> reply) {
     long now = worker.nowMillis();
     write(
-        open -> open.append(new ShardItems(shard, items), now), reply.after(_ -> reply.done(true)));
+        open -> open.append(new ShardItems(shard, items), now),
+        reply.after(_ -> {
+          worker.env().reached("backup/data-written");
+          reply.done(true);
+        }));
   }
 
   @Override

@@ -78,7 +78,14 @@ public final class BackupHistory {
             keyspace.id(),
             keyspace,
             (older, newer) ->
-                early || newer.transactional() != older.transactional() ? newer : older);
+                early
+                    ? newer
+                    : new ClusterCatalog.Keyspace(
+                        older.id(),
+                        older.name(),
+                        newer.transactional(),
+                        older.settings(),
+                        older.shards()));
         var known = shards.computeIfAbsent(keyspace.id(), _ -> new TreeMap<>());
         keyspace.shards().forEach(shard -> known.put(shard.id(), shard));
       }
@@ -121,7 +128,7 @@ public final class BackupHistory {
   /// The shards of all keyspaces that ever had this name.
   List<List<ClusterCatalog.Shard>> shardsNamed(String name) {
     return keyspaces.values().stream()
-        .filter(each -> each.name().equals(name))
+        .filter(each -> ownName(each).equals(name))
         .map(each -> List.copyOf(requireNonNull(shards.get(each.id())).values()))
         .toList();
   }
@@ -138,15 +145,20 @@ public final class BackupHistory {
               .toList();
       if (!present.isEmpty()) {
         byName.putLast(
-            keyspace.name(),
+            ownName(keyspace),
             new ClusterCatalog.Keyspace(
                 keyspace.id(),
-                keyspace.name(),
+                ownName(keyspace),
                 keyspace.transactional(),
                 keyspace.settings(),
                 present));
       }
     }
     return catalog.withKeyspaces(List.copyOf(byName.values()));
+  }
+
+  /// A keyspace that a restore replaces has a suffix until its deletion.
+  private static String ownName(ClusterCatalog.Keyspace keyspace) {
+    return keyspace.name().replaceFirst("~.*", "");
   }
 }

@@ -3,6 +3,7 @@ package io.concordkv.backup.repository;
 import io.concordkv.backup.copy.CutFinder;
 import io.concordkv.backup.journal.ClusterCatalog;
 import io.concordkv.backup.journal.JournalItem;
+import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.backup.store.BlockSeal;
@@ -229,8 +230,13 @@ public record RestorePoint(
         .findAny();
   }
 
+  /// The plan for a cluster. A repeated command has an equal one, and so continues.
+  public RestoreSink.Plan plan(RestoreSink.Scope scope, boolean bump) {
+    return new RestoreSink.Plan(fingerprint(), scope, bump, sizeBytes());
+  }
+
   /// An estimate of the size of the restored items.
-  public long sizeBytes() {
+  private long sizeBytes() {
     var own = new TreeSet<>(catalog.shardIds());
     long bytes = 0;
     for (var part : parts) {
@@ -244,7 +250,7 @@ public record RestorePoint(
   }
 
   /// A text that is equal only for the same items under the same names.
-  public String fingerprint() {
+  private String fingerprint() {
     var out = new ByteWriter();
     catalog.keyspaces().forEach(each -> out.u32(each.id()).text(each.name()));
     catalog.shardIds().forEach(shard -> out.varint(shard).varint(cut.of(shard)));

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /// @param name that of the target
 /// @param uploadMillis the period of uploads of changes; 0: none
 /// @param requestedMillis the time of its creation, or of the last request for a backup
-public record BackupSchedule(String name, long everyMillis, long keepMillis, long uploadMillis, long requestedMillis) {
+public record BackupSchedule(
+    String name, long everyMillis, long keepMillis, long uploadMillis, long requestedMillis) {
   /// Limit of the targets of a member, and of the schedules of a cluster.
   public static final int MAX_COUNT = 4;
 
@@ -20,7 +21,8 @@ public record BackupSchedule(String name, long everyMillis, long keepMillis, lon
 
   /// A backup each day, kept for a week, with an upload every 10 seconds.
   public static BackupSchedule usual(String name, long nowMillis) {
-    return new BackupSchedule(name, Duration.ofDays(1).toMillis(), Duration.ofDays(7).toMillis(), 10_000, nowMillis);
+    return new BackupSchedule(
+        name, Duration.ofDays(1).toMillis(), Duration.ofDays(7).toMillis(), 10_000, nowMillis);
   }
 
   /// The reason why the periods are invalid; null: they are valid.
@@ -41,7 +43,9 @@ public record BackupSchedule(String name, long everyMillis, long keepMillis, lon
 
   /// The start of the next full backup.
   public long nextMillis(TargetState state) {
-    return state.requestedMillis() == requestedMillis ? state.startedMillis() + everyMillis : requestedMillis;
+    return state.requestedMillis() == requestedMillis
+        ? state.startedMillis() + everyMillis
+        : requestedMillis;
   }
 
   /// Whether a full backup is late by half its period, or an upload by a whole one, plus 5 minutes.
@@ -54,7 +58,11 @@ public record BackupSchedule(String name, long everyMillis, long keepMillis, lon
   }
 
   public ByteWriter write(ByteWriter out) {
-    return out.text(name).varint(everyMillis).varint(keepMillis).varint(uploadMillis).varint(requestedMillis);
+    return out.text(name)
+        .varint(everyMillis)
+        .varint(keepMillis)
+        .varint(uploadMillis)
+        .varint(requestedMillis);
   }
 
   public static BackupSchedule read(ByteReader in) {

@@ -1,20 +1,20 @@
 package io.concordkv.backup.schedule;
 
-import io.concordkv.backup.job.BackupUpload;
-import io.concordkv.base.env.Clock;
 import io.concordkv.backup.copy.CopyJob;
-import java.time.Duration;
-import io.concordkv.base.ErrorCode;
-import java.util.function.Function;
-import io.concordkv.backup.journal.JournalSource;
-import java.util.List;
-import io.concordkv.base.budget.MemoryReservation;
-import io.concordkv.base.budget.MemoryUse;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
+import io.concordkv.backup.job.BackupUpload;
 import io.concordkv.backup.job.RepositorySink;
 import io.concordkv.backup.job.RepositoryWorker;
+import io.concordkv.backup.journal.JournalSource;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.budget.MemoryReservation;
+import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.base.env.Clock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Runs one schedule on the leader. On the loop.
 ///
@@ -56,13 +56,21 @@ public final class ScheduleRunner {
 
   /// @param readers the source for the name of a reader
   /// @param state the last replicated one
-  public ScheduleRunner(RepositoryWorker worker, Function<String, JournalSource> readers, long cluster, BackupSchedule schedule, TargetState state) {
+  public ScheduleRunner(
+      RepositoryWorker worker,
+      Function<String, JournalSource> readers,
+      long cluster,
+      BackupSchedule schedule,
+      TargetState state) {
     this.worker = worker;
     this.readers = readers;
     this.cluster = cluster;
     this.schedule = schedule;
     var budget = worker.env().memory();
-    objectBytes = worker.env().fault("backup.small-objects") ? 500 : Math.clamp(budget.totalBytes() / 256, 256 << 10, 4 << 20);
+    objectBytes =
+        worker.env().fault("backup.small-objects")
+            ? 500
+            : Math.clamp(budget.totalBytes() / 256, 256 << 10, 4 << 20);
     // Two open objects, the compressed and encrypted forms of one, and the items on their way.
     memory = budget.account(MemoryUse.ANSWERS, "backup schedules").open();
     memory.charge(8L * objectBytes + (PARALLEL_SHARDS << 20));
@@ -83,8 +91,12 @@ public final class ScheduleRunner {
   }
 
   private BackupUpload upload(long number, RepositorySink sink) {
-    var poll = Duration.ofMillis(schedule.continuous() ? Math.clamp(schedule.uploadMillis() / 2, 50, 1000) : 500);
-    var options = new CopyJob.Options(poll, Duration.ofMillis(schedule.uploadMillis()), PARALLEL_SHARDS, List.of());
+    var poll =
+        Duration.ofMillis(
+            schedule.continuous() ? Math.clamp(schedule.uploadMillis() / 2, 50, 1000) : 500);
+    var options =
+        new CopyJob.Options(
+            poll, Duration.ofMillis(schedule.uploadMillis()), PARALLEL_SHARDS, List.of());
     var source = readers.apply("schedule/" + schedule.name() + "/" + number % 2);
     return new BackupUpload(worker.env(), source, sink, options, schedule.continuous());
   }
@@ -103,7 +115,11 @@ public final class ScheduleRunner {
     completeNext();
     endPrevious();
     if (next == null && previous == null && !releasing && isDue()) {
-      next = new Running(upload(count + 1, RepositorySink.create(worker, objectBytes, cluster, List.of())), nowMillis(), schedule.requestedMillis());
+      next =
+          new Running(
+              upload(count + 1, RepositorySink.create(worker, objectBytes, cluster, List.of())),
+              nowMillis(),
+              schedule.requestedMillis());
     }
     if (count > 0) {
       upkeep.sweep(Duration.ofMillis(schedule.keepMillis()));
@@ -158,7 +174,9 @@ public final class ScheduleRunner {
 
   private void endPrevious() {
     long limitNanos = PATIENCE.plusMillis(2 * schedule.uploadMillis()).toNanos();
-    if (previous != null && (previous.savedMillis() >= completedMillis || clock().nanos() - completedNanos > limitNanos)) {
+    if (previous != null
+        && (previous.savedMillis() >= completedMillis
+            || clock().nanos() - completedNanos > limitNanos)) {
       release(previous);
       previous = null;
     }
@@ -186,8 +204,17 @@ public final class ScheduleRunner {
     if (problem == null && current != null) {
       problem = current.problem(PATIENCE);
     }
-    return new TargetState(worker.repository().location(), worker.repository().isEncrypted(), currentId, count, startedMillis, requestedMillis, savedMillis,
-        next == null ? -1 : next.upload.copiedBytes(), problem == null ? upkeep.error() : String.valueOf(problem.getMessage()), upkeep.backups());
+    return new TargetState(
+        worker.repository().location(),
+        worker.repository().isEncrypted(),
+        currentId,
+        count,
+        startedMillis,
+        requestedMillis,
+        savedMillis,
+        next == null ? -1 : next.upload.copiedBytes(),
+        problem == null ? upkeep.error() : String.valueOf(problem.getMessage()),
+        upkeep.backups());
   }
 
   /// @param ended false: another leader continues with the same readers
@@ -198,7 +225,9 @@ public final class ScheduleRunner {
   }
 
   private void stopUploads(boolean release) {
-    Stream.of(previous, current, next == null ? null : next.upload).filter(Objects::nonNull).forEach(upload -> upload.stop(release, () -> {}));
+    Stream.of(previous, current, next == null ? null : next.upload)
+        .filter(Objects::nonNull)
+        .forEach(upload -> upload.stop(release, () -> {}));
     previous = null;
     current = null;
     next = null;

@@ -15,8 +15,19 @@ import java.util.List;
 /// @param copiedBytes the progress of a running full backup; -1: none runs
 /// @param error empty: none
 /// @param backups the newest ones of the target, oldest first
-public record TargetState(String location, boolean encrypted, String current, long count, long startedMillis, long requestedMillis, long savedMillis, long copiedBytes, String error, List<Listed> backups) {
-  public static final TargetState NONE = new TargetState("", false, "", 0, 0, 0, 0, -1, "", List.of());
+public record TargetState(
+    String location,
+    boolean encrypted,
+    String current,
+    long count,
+    long startedMillis,
+    long requestedMillis,
+    long savedMillis,
+    long copiedBytes,
+    String error,
+    List<Listed> backups) {
+  public static final TargetState NONE =
+      new TargetState("", false, "", 0, 0, 0, 0, -1, "", List.of());
 
   private static final int MAX_TEXT = 1000;
 
@@ -39,23 +50,46 @@ public record TargetState(String location, boolean encrypted, String current, lo
   }
 
   /// The state after a backup without a schedule.
-  public static TargetState ofSingle(String location, boolean encrypted, Listed backup, long nowMillis) {
-    return new TargetState(location, encrypted, backup.id, 1, nowMillis, 0, nowMillis, -1, "", List.of(backup));
+  public static TargetState ofSingle(
+      String location, boolean encrypted, Listed backup, long nowMillis) {
+    return new TargetState(
+        location, encrypted, backup.id, 1, nowMillis, 0, nowMillis, -1, "", List.of(backup));
   }
 
   /// This state while no backup can run.
   public TargetState failing(String why) {
-    return new TargetState(location, encrypted, current, count, startedMillis, requestedMillis, savedMillis, -1, why, backups);
+    return new TargetState(
+        location,
+        encrypted,
+        current,
+        count,
+        startedMillis,
+        requestedMillis,
+        savedMillis,
+        -1,
+        why,
+        backups);
   }
 
   public ByteWriter write(ByteWriter out) {
     out.text(location).flag(encrypted).text(current).varint(count).varint(startedMillis);
     out.varint(requestedMillis).varint(savedMillis).u64(copiedBytes).text(error);
-    return out.list(backups, (w, each) -> w.text(each.id).u64(each.fromMillis).u64(each.toMillis).u64(each.sizeBytes));
+    return out.list(
+        backups,
+        (w, each) -> w.text(each.id).u64(each.fromMillis).u64(each.toMillis).u64(each.sizeBytes));
   }
 
   public static TargetState read(ByteReader in) {
-    return new TargetState(in.text(), in.flag(), in.text(), in.varint(), in.varint(), in.varint(), in.varint(), in.u64(), in.text(),
+    return new TargetState(
+        in.text(),
+        in.flag(),
+        in.text(),
+        in.varint(),
+        in.varint(),
+        in.varint(),
+        in.varint(),
+        in.u64(),
+        in.text(),
         in.list(r -> new Listed(r.text(), r.u64(), r.u64(), r.u64())));
   }
 }

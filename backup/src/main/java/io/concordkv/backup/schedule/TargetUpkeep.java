@@ -1,14 +1,14 @@
 package io.concordkv.backup.schedule;
 
-import io.concordkv.backup.repository.BackupPruner;
-import io.concordkv.backup.repository.ChainVerifier;
-import io.concordkv.backup.journal.Completion;
-import io.concordkv.base.ConcordException;
-import java.time.Duration;
-import io.concordkv.base.ErrorCode;
-import java.util.List;
 import io.concordkv.backup.job.RepositorySink;
 import io.concordkv.backup.job.RepositoryWorker;
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.repository.BackupPruner;
+import io.concordkv.backup.repository.ChainVerifier;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import java.time.Duration;
+import java.util.List;
 import java.util.TreeMap;
 
 /// Reads each new backup of a schedule back, then prunes the target and lists its backups. Pruning
@@ -44,7 +44,13 @@ final class TargetUpkeep {
 
   void note(RepositorySink.Saved saved) {
     var old = listed.get(saved.id());
-    listed.put(saved.id(), new TargetState.Listed(saved.id(), old == null ? saved.millis() : old.fromMillis(), saved.millis(), saved.sizeBytes()));
+    listed.put(
+        saved.id(),
+        new TargetState.Listed(
+            saved.id(),
+            old == null ? saved.millis() : old.fromMillis(),
+            saved.millis(),
+            saved.sizeBytes()));
     if (listed.size() > MAX_LISTED) {
       listed.pollFirstEntry();
     }
@@ -61,29 +67,39 @@ final class TargetUpkeep {
       prune(keep);
       return;
     }
-    Completion<Boolean> verified = Completion.of(
-        _ -> {
-          unverified = unverified.equals(id) ? "" : unverified;
-          busy = false;
-          dueIn(Duration.ZERO);
-        },
-        failure -> {
-          damaged = failure.code() == ErrorCode.BACKUP_DAMAGED && unverified.equals(id);
-          fail(failure);
-        });
-    worker.run(() -> new ChainVerifier(worker.repository(), id), verified.after(verifier -> worker.repeat(verifier::step, () -> !stopped, verified)));
+    Completion<Boolean> verified =
+        Completion.of(
+            _ -> {
+              unverified = unverified.equals(id) ? "" : unverified;
+              busy = false;
+              dueIn(Duration.ZERO);
+            },
+            failure -> {
+              damaged = failure.code() == ErrorCode.BACKUP_DAMAGED && unverified.equals(id);
+              fail(failure);
+            });
+    worker.run(
+        () -> new ChainVerifier(worker.repository(), id),
+        verified.after(verifier -> worker.repeat(verifier::step, () -> !stopped, verified)));
   }
 
   private void prune(Duration keep) {
     long now = worker.env().clock().wall().toEpochMilli();
-    Completion<Boolean> pruned = Completion.of(_ -> worker.run(this::list, Completion.of(this::listed, this::fail)), this::fail);
-    worker.run(() -> new BackupPruner(worker.repository(), keep, now), pruned.after(pruner -> worker.repeat(pruner::step, () -> !stopped, pruned)));
+    Completion<Boolean> pruned =
+        Completion.of(
+            _ -> worker.run(this::list, Completion.of(this::listed, this::fail)), this::fail);
+    worker.run(
+        () -> new BackupPruner(worker.repository(), keep, now),
+        pruned.after(pruner -> worker.repeat(pruner::step, () -> !stopped, pruned)));
   }
 
   private List<TargetState.Listed> list() {
-    return worker.repository().backups().reversed().stream().limit(MAX_LISTED)
+    return worker.repository().backups().reversed().stream()
+        .limit(MAX_LISTED)
         .flatMap(id -> worker.repository().summaryIfIntact(id).stream())
-        .map(each -> new TargetState.Listed(each.id(), each.first().millis(), each.last().millis(), each.last().totalBytes()))
+        .map(each ->
+            new TargetState.Listed(
+                each.id(), each.first().millis(), each.last().millis(), each.last().totalBytes()))
         .toList();
   }
 

@@ -5,6 +5,7 @@ import io.concordkv.base.crypt.Encryption;
 import io.concordkv.base.crypt.EncryptionKeys;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// The keys for all files of this process, from the settings of a server or the environment of
@@ -28,13 +29,26 @@ public final class EncryptionSettings {
         environment.getOrDefault(PREFIX + ServerSetting.ENCRYPTION_KEY_COMMAND.name(), ""));
   }
 
-  private static void use(String file, String command) {
-    EncryptionKeys keys;
+  /// The keys for backups: their own, or else those for files; null: none.
+  public static @Nullable EncryptionKeys backupKeys(Function<ServerSetting, String> settings) {
+    var own = settings.apply(ServerSetting.BACKUP_KEY_FILE);
+    return own.isEmpty()
+        ? readKeys(
+            settings.apply(ServerSetting.ENCRYPTION_KEY_FILE),
+            settings.apply(ServerSetting.ENCRYPTION_KEY_COMMAND))
+        : readKeys(own, "");
+  }
+
+  private static @Nullable EncryptionKeys readKeys(String file, String command) {
     try {
-      keys = keys(file, command);
+      return keys(file, command);
     } catch (ConcordException unreadable) {
       throw new ConfigException(String.valueOf(unreadable.getMessage()));
     }
+  }
+
+  private static void use(String file, String command) {
+    var keys = readKeys(file, command);
     if (keys != null) {
       Encryption.use(Path.of("").toAbsolutePath().getRoot(), keys);
     }

@@ -140,6 +140,11 @@ public enum ServerSetting {
   DISCOVERY_KEY("", "key of --discovery-cert"),
   ENCRYPTION_KEY_FILE("", "file with the keys that encrypt the data directory"),
   ENCRYPTION_KEY_COMMAND("", "shell command that prints these keys, instead of a file"),
+  BACKUP_TARGET(
+      "",
+      "places for scheduled backups, as NAME=DIRECTORY or NAME=s3://BUCKET/PREFIX, separated by commas"),
+  BACKUP_KEY_FILE(
+      "", "file with the keys that encrypt scheduled backups; empty: those of the data directory"),
   AUDIT_LOG_DIR("", "directory of the audit log; empty: no audit log"),
   AUDIT_LOG("writes", "requests in the audit log: writes, all or denied"),
   AUDIT_LOG_KEY_FILE("", "file with a secret that keys the hashes of the audit log"),

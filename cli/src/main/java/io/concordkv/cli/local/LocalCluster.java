@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 /// Nodes in separate processes on this machine, with data, logs and the list of processes in one
 /// directory. The ports stay the same once there is data, because the id of a member depends on its
 /// peer URL.
-final class LocalCluster {
+public final class LocalCluster {
   private static final Duration START = Duration.ofSeconds(60);
   private static final Duration STOP = Duration.ofSeconds(15);
 
@@ -299,7 +299,7 @@ final class LocalCluster {
     }
   }
 
-  static void deleteTree(Path root) throws IOException {
+  public static void deleteTree(Path root) throws IOException {
     if (!Files.exists(root, LinkOption.NOFOLLOW_LINKS)) {
       return;
     }

@@ -9,12 +9,23 @@ import io.concordkv.cli.config.ServerSettings;
 /// @param forceNewCluster whether the member becomes the only one of its cluster
 /// @param lenient whether the data directory decides over the settings, as in etcd
 /// @param encrypted whether the settings name keys for the data directory
+/// @param backups the targets that the start connects to the node
 public record StartOptions(
     String walDir,
     boolean forceNewCluster,
     DiscoveryOptions discovery,
     boolean lenient,
-    boolean encrypted) {
+    boolean encrypted,
+    TargetOptions backups) {
+  public StartOptions(
+      String walDir,
+      boolean forceNewCluster,
+      DiscoveryOptions discovery,
+      boolean lenient,
+      boolean encrypted) {
+    this(walDir, forceNewCluster, discovery, lenient, encrypted, TargetOptions.NONE);
+  }
+
   static StartOptions of(ServerSettings settings) {
     return new StartOptions(
         settings.text(ServerSetting.WAL_DIR),
@@ -22,6 +33,7 @@ public record StartOptions(
         DiscoveryOptions.of(settings),
         settings.likeEtcd(),
         settings.given(ServerSetting.ENCRYPTION_KEY_FILE)
-            || settings.given(ServerSetting.ENCRYPTION_KEY_COMMAND));
+            || settings.given(ServerSetting.ENCRYPTION_KEY_COMMAND),
+        TargetOptions.of(settings));
   }
 }

@@ -11,6 +11,7 @@ import io.concordkv.cli.options.DiscoveryOptions;
 import io.concordkv.cli.options.RequestOptions;
 import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.cli.outcome.ProgramVersion;
+import io.concordkv.cli.repository.MemberTargets;
 import io.concordkv.cli.restoration.RestoredDirectory;
 import io.concordkv.node.MemberDialer;
 import io.concordkv.node.Node;
@@ -61,6 +62,7 @@ public final class RunningServer implements AutoCloseable {
   private @Nullable AuditLog audit;
   private @Nullable RealEnv env;
   private @Nullable Node node;
+  private @Nullable MemberTargets targets;
   private @Nullable ConcordServer server;
 
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -140,6 +142,10 @@ public final class RunningServer implements AutoCloseable {
     node.transactions().observeBlocked(problem -> LOG.warn("{}", problem));
     node.observeDamage(problem -> LOG.error("data {}", problem));
     node.placement().observeShortages(ShortageLog::write);
+    var backups = options.start().backups();
+    var targets = new MemberTargets(env, backups.targets(), backups.keys(), fatal);
+    this.targets = targets;
+    env.loop().post(() -> node.backups().connect(targets.workers()));
     node.observeLimits(LOG::warn);
     node.splits().observe(LOG::info);
     node.defaultShard().whenReady(() -> node.placement().publish(options.labels()));
@@ -258,6 +264,9 @@ public final class RunningServer implements AutoCloseable {
     }
     if (server != null) {
       server.close();
+    }
+    if (targets != null) {
+      targets.close();
     }
     if (audit != null) {
       audit.close();

@@ -3,6 +3,7 @@ package io.concordkv.cli.shell;
 import io.concordkv.cli.access.AuthCommand;
 import io.concordkv.cli.access.RoleCommand;
 import io.concordkv.cli.access.UserCommand;
+import io.concordkv.cli.backup.ClusterBackupCommand;
 import io.concordkv.cli.check.CheckCommand;
 import io.concordkv.cli.clients.ConnectionsCommand;
 import io.concordkv.cli.clients.WatchersCommand;
@@ -54,6 +55,7 @@ public final class SharedCommands {
                 new DoctorCommand(),
                 new DowngradeCommand(),
                 new SnapshotCommand(),
+                new ClusterBackupCommand(),
                 new KeyspaceCommand(),
                 new IndexCommand(),
                 new NodeCommand(),

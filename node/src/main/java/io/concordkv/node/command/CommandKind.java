@@ -38,6 +38,7 @@ public enum CommandKind {
   CLOSED_SHARD_MAP(21, ClusterFeature.CLOSED_KEYSPACES),
   JOURNAL(22, ClusterFeature.JOURNALS),
   UPDATE_COPIES(23, ClusterFeature.JOURNALS),
+  BACKUP_SCHEDULE(32, ClusterFeature.JOURNALS),
   ENABLE_SHARD_GROWTH(36, ClusterFeature.GROWING_SHARDS),
   ADVANCE_SPLIT(37, ClusterFeature.GROWING_SHARDS),
   FILL_HALF(38, ClusterFeature.GROWING_SHARDS),
@@ -110,6 +111,7 @@ public enum CommandKind {
       case AUTH -> new Command.Auth(AuthChangeCodec.read(in));
       case SET_FLUSH_POINT -> new Command.SetFlushPoint();
       case PURGE -> new Command.Purge(purgeStep(in));
+      case BACKUP_SCHEDULE -> ScheduleChange.read(in);
       case NOTICE -> notice(in);
       case UPDATE_SHARD_MAP, CLOSED_SHARD_MAP, DECLARING_SHARD_MAP ->
           new Command.UpdateShardMap(

@@ -26,6 +26,7 @@ public final class ShardTables {
   private final ShardMapTable shardMap = add(new ShardMapTable());
   private final SplitTable split = add(new SplitTable(notices));
   private final CopyTable copies = add(new CopyTable(new ClusterCopies()));
+  private final ScheduleTable schedules = add(new ScheduleTable());
   private final LeaseTimes leaseTimes;
   private final AuthTable auth;
 
@@ -62,6 +63,10 @@ public final class ShardTables {
 
   public ClusterCopies copies() {
     return copies.copies();
+  }
+
+  public ScheduleTable schedules() {
+    return schedules;
   }
 
   public LeaseTimes leaseTimes() {

@@ -9,6 +9,7 @@ import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.table.Member;
 import io.concordkv.server.wire.ApiLevel;
+import io.concordkv.server.wire.BackupMessages;
 import io.concordkv.server.wire.SlowCallRules;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -84,6 +85,7 @@ public final class MetricsPage {
         "concordkv_node_quiesced_replicas",
         "Replicas whose shard is idle and sends no heartbeats.",
         node.hosted().stream().filter(HostedShard::isIdle).count());
+    new BackupMetrics(BackupMessages.status(node)).collect(out);
     var replicas = new KeyspaceMetrics(node);
     var members = node.defaultShard().stateMachine().members().stream().map(Member::id).toList();
     long quotaBytes = node.defaultShard().quotaBytes();

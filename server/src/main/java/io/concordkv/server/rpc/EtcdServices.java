@@ -13,6 +13,7 @@ import io.concordkv.proto.etcdserverpb.SnapshotRequest;
 import io.concordkv.proto.etcdserverpb.SnapshotResponse;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
+import io.concordkv.proto.v1.BackupsGrpc;
 import io.concordkv.proto.v1.IndexesGrpc;
 import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.KeyspacesGrpc;
@@ -26,6 +27,7 @@ import io.concordkv.proto.v3electionpb.ElectionGrpc;
 import io.concordkv.proto.v3lockpb.LockGrpc;
 import io.concordkv.server.audit.AuditLog;
 import io.concordkv.server.auth.AuthOptions;
+import io.concordkv.server.backup.BackupService;
 import io.concordkv.server.call.AuditedCalls;
 import io.concordkv.server.call.CallObserver;
 import io.concordkv.server.call.LeaderRule;
@@ -245,6 +247,7 @@ public final class EtcdServices implements KeyspaceStreams {
                 node.defaultShard().access())
             .bind(service(KeyspacesGrpc.SERVICE_NAME)),
         new JournalService(node).bind(this::service),
+        new BackupService(node).bind(service(BackupsGrpc.SERVICE_NAME)),
         new PlacementService(node.placement(), node.splits())
             .bind(service(PlacementGrpc.SERVICE_NAME)),
         new SnapshotService(node.defaultShard().snapshots())

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /// `make bank`: transfers money between accounts in five keyspaces of four nodes, while nodes are
 /// killed or isolated, replicas move, and keyspaces of dead nodes are dropped. One of the keyspaces
@@ -85,10 +86,22 @@ public final class BankRun {
 
   /// Runs the test. Throws [ChaosFailure] if a check fails; then the files stay.
   public Report run() {
+    return run(_ -> {});
+  }
+
+  /// Checks the sum and the receipts in a cluster that was restored from a run.
+  public static void checkRestored(ConcordClient client) {
+    new KeyspaceTransfers().check(client);
+  }
+
+  /// As [#run()].
+  ///
+  /// @param opened runs when the accounts exist, before the first transfer
+  public Report run(Consumer<ConcordClient> opened) {
     try {
       ChaosSeries.delete(directory);
       Files.createDirectories(directory);
-      var report = runCluster();
+      var report = runCluster(opened);
       ChaosSeries.delete(directory);
       return report;
     } catch (IOException e) {
@@ -96,11 +109,12 @@ public final class BankRun {
     }
   }
 
-  private Report runCluster() {
+  private Report runCluster(Consumer<ConcordClient> opened) {
     try (var cluster = new RealCluster(directory, NODES, command, null);
         var client = cluster.client(Duration.ofSeconds(10))) {
       cluster.start();
       transfers.open(client);
+      opened.accept(client);
       var load = new ArrayList<Thread>();
       for (int i = 0; i < CLIENTS; i++) {
         load.add(client(cluster, i, chance.split()));

@@ -80,6 +80,9 @@ public record SwarmConfig(
     if (drawn.contains(SwarmToggle.RETENTION) && !setup.off().contains(SwarmToggle.RETENTION)) {
       background = background.toBuilder().retention(knobs.retention()).build();
     }
+    if (drawn.contains(SwarmToggle.BACKUPS) && own.apply("journalBytes").nextInt(3) == 0) {
+      background = background.toBuilder().journalBytes(8 << 10).build();
+    }
     var config = drawnConfig.toBuilder().background(background).build();
     return new SwarmConfig(
         setup,

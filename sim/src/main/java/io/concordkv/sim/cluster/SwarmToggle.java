@@ -80,7 +80,9 @@ public enum SwarmToggle {
   SPLITS(0),
   /// Seeds with keyspaces keep [#ROT] and [#MEMBERS]. No seed draws this toggle, so recorded seeds
   /// keep their runs.
-  ALL_FAULTS(0);
+  ALL_FAULTS(0),
+  /// A schedule saves the cluster to a failing target, and random times are restored.
+  BACKUPS(0);
 
   /// Number of seeds in four, on average, that have this toggle on.
   private final int quarters;

@@ -76,6 +76,11 @@ public final class ShardChecks implements FrameObserver {
         });
   }
 
+  /// The committed log of a shard.
+  public ModelReplay log(long shard) {
+    return checks(shard).replay;
+  }
+
   /// The content of a shard by its committed log; null if it was never started.
   public @Nullable ApiModel model(long shard) {
     var checks = byShard.get(shard);

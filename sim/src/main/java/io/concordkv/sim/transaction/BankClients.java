@@ -363,7 +363,8 @@ public final class BankClients {
     Violation.unless(sum == 0, TransactionCheck.ATOMIC, "the sum of all accounts is " + sum);
   }
 
-  private static boolean isOfTransaction(String key) {
+  /// Whether the value of a key is an [AccountBalance].
+  public static boolean isOfTransaction(String key) {
     return key.startsWith(TransferGenerator.ACCOUNT) || key.equals(NOTE);
   }
 

@@ -38,11 +38,13 @@ final class ClusterDiagnosis {
           MemberChecks::lag,
           MemberChecks::lowDisk,
           DataChecks::quota,
+          BackupChecks::failingSchedule,
           MemberChecks::certificateExpiry,
           MemberChecks::openToWebPages,
           DataChecks::noCompaction,
           MemberChecks::mixedVersions,
           MemberChecks::laggingWatches,
+          BackupChecks::noRecentBackup,
           QuorumChecks::evenVoters);
 
   private ClusterDiagnosis() {}

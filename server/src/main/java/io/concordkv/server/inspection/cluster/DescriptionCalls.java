@@ -17,6 +17,7 @@ import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.inspection.MemberAnswers;
 import io.concordkv.server.inspection.MemberSurvey;
 import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.wire.BackupMessages;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -74,6 +75,7 @@ public final class DescriptionCalls implements InspectionCalls {
       InspectedKeyspace keyspace,
       DiagnoseRequest request,
       UnaryCall<DiagnoseResponse> call) {
+    var backups = BackupMessages.status(node);
     survey.askAll(
         keyspace,
         request,
@@ -83,7 +85,11 @@ public final class DescriptionCalls implements InspectionCalls {
                 false,
                 call,
                 part -> reply.done(DiagnoseResponse.newBuilder().setCluster(part).build())),
-        all -> ClusterDiagnosis.of(merge(known, all, DiagnoseResponse::getCluster)));
+        all ->
+            ClusterDiagnosis.of(
+                merge(known, all, DiagnoseResponse::getCluster).toBuilder()
+                    .setBackups(backups)
+                    .build()));
   }
 
   private static <A> DescribeResponse merge(

@@ -1,0 +1,98 @@
+package io.concordkv.cli.backup;
+
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.repository.Repository;
+import io.concordkv.backup.store.BackupException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Env;
+import io.concordkv.base.env.RealEnv;
+import io.concordkv.cli.config.ConfigException;
+import io.concordkv.cli.config.EncryptionSettings;
+import io.concordkv.cli.config.ServerSetting;
+import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.print.ShownText;
+import io.concordkv.cli.repository.TargetUrl;
+import io.concordkv.cli.restoration.OnLoop;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// A command that reads or writes a repository from this machine.
+abstract class OfRepository extends OfBackups {
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "REPOSITORY",
+      description = "a directory or s3://BUCKET/PREFIX")
+  private String url = "";
+
+  @Option(
+      names = "--key-file",
+      paramLabel = "FILE",
+      description =
+          "the keys of an encrypted repository (default: CONCORD_BACKUP_KEY_FILE, then the keys in CONCORD_ENCRYPTION_KEY_FILE or _COMMAND)")
+  private String keyFile = "";
+
+  @Option(names = "--plain", description = "use no encryption, although keys exist")
+  boolean plain;
+
+  abstract void runOn(Repository repository) throws IOException;
+
+  @Override
+  public void run() throws IOException {
+    var _ = json();
+    if (url.isBlank()) {
+      throw badArguments("a repository is needed: a directory or s3://BUCKET/PREFIX");
+    } else if (plain && !keyFile.isEmpty()) {
+      throw badArguments("--plain and --key-file exclude each other");
+    }
+    try (var store = TargetUrl.parse(url).open(session().environment())) {
+      runOn(
+          new Repository(
+              store,
+              plain ? null : EncryptionSettings.backupKeys(this::keySetting),
+              RealEnv::randomBytes));
+    } catch (BackupException failed) {
+      throw new CommandFailure(
+          failed.kind() == BackupException.Kind.DAMAGED ? ExitCode.INVALID_INPUT : ExitCode.ERROR,
+          ShownText.of(failed.reason()));
+    } catch (ConfigException unreadable) {
+      throw failure(String.valueOf(unreadable.getMessage()));
+    }
+  }
+
+  private String keySetting(ServerSetting setting) {
+    return setting == ServerSetting.BACKUP_KEY_FILE && !keyFile.isEmpty()
+        ? keyFile
+        : session().environment().getOrDefault("CONCORD_" + setting.name(), "");
+  }
+
+  /// Runs `work` on an event loop, and waits for its result.
+  static <T> T await(BiConsumer<Env, Completion<T>> work) {
+    return await(Path.of(""), work);
+  }
+
+  /// @param directory has the files of the environment
+  static <T> T await(Path directory, BiConsumer<Env, Completion<T>> work) {
+    return OnLoop.<Supplier<T>>await(
+            directory,
+            "backup",
+            (env, then) ->
+                work.accept(
+                    env,
+                    Completion.of(
+                        result -> then.accept(() -> result),
+                        error ->
+                            then.accept(() -> {
+                              throw new CommandFailure(
+                                  error.code() == ErrorCode.BACKUP_DAMAGED
+                                      ? ExitCode.INVALID_INPUT
+                                      : ExitCode.ERROR,
+                                  ShownText.of(String.valueOf(error.getMessage())));
+                            }))))
+        .get();
+  }
+}

@@ -1,0 +1,195 @@
+package io.concordkv.cli.backup;
+
+import io.concordkv.backup.repository.BackupPruner;
+import io.concordkv.backup.repository.ChainVerifier;
+import io.concordkv.backup.repository.Repository;
+import io.concordkv.backup.repository.RestorePoint;
+import io.concordkv.backup.store.BackupException;
+import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.print.GoText;
+import io.concordkv.cli.print.ShownText;
+import io.concordkv.cli.print.TextTable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// The commands that need a repository, but no cluster.
+final class RepositoryCommands {
+  private RepositoryCommands() {}
+
+  /// A command that goes on after a damaged backup, and reports all damage at its end.
+  abstract static class OfEach extends OfRepository {
+    void forEach(List<String> ids, Consumer<String> action, Runnable end) {
+      var damages = new ArrayList<String>();
+      for (var id : ids) {
+        try {
+          action.accept(id);
+        } catch (BackupException failed) {
+          if (failed.kind() != BackupException.Kind.DAMAGED) {
+            throw failed;
+          }
+          damages.add(ShownText.of(failed.reason()));
+        }
+        out().flush();
+      }
+      end.run();
+      out().flush();
+      if (!damages.isEmpty()) {
+        throw new CommandFailure(ExitCode.INVALID_INPUT, String.join("\n", damages));
+      }
+    }
+  }
+
+  @Command(
+      name = "list",
+      description = "List the backups of a repository, with their restorable times")
+  static final class ListAll extends OfEach {
+    @Override
+    void runOn(Repository repository) {
+      var table =
+          new TextTable("id", "restorable from", "last upload", "keyspaces", "size", "missing");
+      var objects = new ArrayList<String>();
+      forEach(
+          repository.backups(),
+          id -> {
+            var each = repository.summary(id);
+            var from = BackupTimes.shown(each.first().millis());
+            var to = BackupTimes.shown(each.last().millis());
+            var gaps =
+                each.last().gaps().stream()
+                    .map(gap ->
+                        BackupTimes.shown(gap.fromMillis())
+                            + "/"
+                            + BackupTimes.shown(gap.toMillis()))
+                    .toList();
+            var missing =
+                Stream.concat(each.first().skipped().stream(), gaps.stream())
+                    .collect(Collectors.joining(" "));
+            table.row(
+                id,
+                from,
+                to,
+                each.keyspaces().size(),
+                GoText.humanBytes(each.last().totalBytes()),
+                ShownText.of(missing));
+            if (json()) {
+              objects.add(
+                  object(
+                      "id",
+                      id,
+                      "from",
+                      from,
+                      "to",
+                      to,
+                      "size_bytes",
+                      each.last().totalBytes(),
+                      "keyspaces",
+                      each.keyspaces(),
+                      "skipped",
+                      each.first().skipped(),
+                      "gaps",
+                      gaps));
+            }
+          },
+          () -> {
+            if (json()) {
+              out().line("[" + String.join(",", objects) + "]");
+            } else {
+              table.print(out());
+            }
+          });
+    }
+  }
+
+  @Command(
+      name = "verify",
+      description = "Read all backups of a repository, and check that they are complete and intact")
+  static final class Verify extends OfEach {
+    @Option(names = "--backup", paramLabel = "ID", description = "only this backup")
+    private String backup = "";
+
+    @Option(
+        names = "--replay",
+        description = "also restore the newest state into a temporary node below TMPDIR")
+    private boolean replay;
+
+    @Override
+    void runOn(Repository repository) throws IOException {
+      forEach(
+          repository.select(backup.strip()),
+          id -> {
+            var verifier = new ChainVerifier(repository, id);
+            try (var progress = new ProgressLine(session().err())) {
+              for (int done = 1; verifier.step(); done++) {
+                progress.show("verifying " + id, done, verifier.objects());
+              }
+            }
+            result(
+                "Backup %s is intact: %s".formatted(id, counted(verifier.objects(), "object")),
+                "id",
+                id,
+                "objects",
+                verifier.objects());
+          },
+          () -> {});
+      if (replay) {
+        var point = RestorePoint.at(repository, backup.strip(), RestorePoint.LATEST);
+        long keys;
+        try (var progress = new ProgressLine(session().err())) {
+          keys = TrialRestore.run(repository, point, session().environment(), progress);
+        }
+        result(
+            "Backup %s was restored into a temporary node: %s, %d keys"
+                .formatted(
+                    point.backup(), counted(point.catalog().keyspaces().size(), "keyspace"), keys),
+            "id",
+            point.backup(),
+            "keys",
+            keys);
+      }
+    }
+  }
+
+  @Command(
+      name = "prune",
+      description = {
+        "Delete the backups that no time of the retained period needs",
+        "The newest backup always stays."
+      })
+  static final class Prune extends OfRepository {
+    @Option(
+        names = "--keep",
+        required = true,
+        paramLabel = "PERIOD",
+        description = "the retained period, such as 7d")
+    private String keep = "";
+
+    @Option(names = "--dry-run", description = "only print the backups that would be deleted")
+    private boolean dryRun;
+
+    @Override
+    void runOn(Repository repository) {
+      var pruner =
+          new BackupPruner(
+              repository, BackupTimes.period("--keep", keep), System.currentTimeMillis());
+      try (var progress = new ProgressLine(session().err())) {
+        for (int done = 1; !dryRun && pruner.step(); done++) {
+          progress.show("pruning: " + counted(done, "object"));
+        }
+      }
+      var ids = pruner.expired();
+      result(
+          (dryRun ? "Would delete " : "Deleted ")
+              + counted(ids.size(), "backup")
+              + (ids.isEmpty() ? "" : ": " + String.join(", ", ids)),
+          "ids",
+          ids);
+    }
+  }
+}

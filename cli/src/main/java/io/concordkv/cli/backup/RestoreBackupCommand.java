@@ -1,0 +1,220 @@
+package io.concordkv.cli.backup;
+
+import io.concordkv.backup.job.ClusterRestore;
+import io.concordkv.backup.job.RepositoryWorker;
+import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.repository.Repository;
+import io.concordkv.backup.repository.RestorePoint;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Env;
+import io.concordkv.cli.copy.RemoteLink;
+import io.concordkv.node.copy.ClusterSink;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Locale;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// Restores a whole backup or one keyspace into a running cluster.
+@Command(
+    name = "restore",
+    description = {
+      "Restore a backup into a running, empty cluster; or one keyspace into any cluster",
+      "--keyspace=NAME selects the keyspace. Clients see nothing until all data has arrived."
+    })
+final class RestoreBackupCommand extends OfRepository {
+  @Option(
+      names = "--backup",
+      paramLabel = "ID",
+      description = "the backup to use (default: the one that fits the time)")
+  private String backup = "";
+
+  @Option(
+      names = "--time",
+      paramLabel = "TIME",
+      description =
+          "the state at this time, such as 2026-05-04T12:00:00Z or -15m (default: the newest)")
+  private @Nullable String time;
+
+  @Option(
+      names = "--revision",
+      paramLabel = "N",
+      description = "the state of the keyspace at this revision")
+  private @Nullable Long revision;
+
+  @Option(
+      names = "--as",
+      paramLabel = "NAME",
+      description = "restore the keyspace under this new name, with its history")
+  private @Nullable String as;
+
+  @Option(names = "--replace", description = "replace the present keyspace of the same name")
+  private boolean replace;
+
+  @Option(
+      names = "--keep-revision",
+      description =
+          "keep the revision and the history. Only if no client has seen a later revision")
+  private boolean keepRevision;
+
+  @Option(names = "--dry-run", description = "only print the state that would be restored")
+  private boolean dryRun;
+
+  @Option(names = "--cancel", description = "delete the data of an interrupted restore")
+  private boolean cancel;
+
+  @Override
+  public void run() throws IOException {
+    if (!cancel) {
+      super.run();
+      return;
+    } else if (dryRun) {
+      throw badArguments("--cancel and --dry-run exclude each other");
+    }
+    var _ = status();
+    var client = cluster();
+    boolean found =
+        OfRepository.<Boolean>await((env, reply) ->
+            new ClusterSink(env, new RemoteLink(client, env.loop()), null).cancel(reply));
+    result(
+        found ? "Canceled the restore, and deleted its data" : "No restore is in progress",
+        "canceled",
+        found);
+  }
+
+  @Override
+  void runOn(Repository repository) {
+    var keyspace = options().client(session()).keyspace();
+    if (keyspace.isEmpty() && (as != null || replace || revision != null)) {
+      throw badArguments(
+          "--as, --replace and --revision are for one keyspace: name it with --keyspace");
+    } else if (time != null && revision != null) {
+      throw badArguments("--time and --revision exclude each other");
+    }
+    var name = as == null ? keyspace : as.strip().toLowerCase(Locale.ROOT);
+    var point = point(repository, keyspace, name);
+    var scope =
+        keyspace.isEmpty()
+            ? RestoreSink.Scope.EMPTY_CLUSTER
+            : replace ? RestoreSink.Scope.REPLACE : RestoreSink.Scope.NEW_KEYSPACES;
+    boolean bump = !keepRevision && (replace || name.equals(keyspace));
+    var progress = new ProgressLine(session().err());
+    try (progress) {
+      if (!dryRun) {
+        var _ = status();
+        var client = cluster();
+        var _ =
+            OfRepository.<Boolean>await((env, reply) ->
+                restore(
+                    env,
+                    new ClusterSink(
+                        env, new RemoteLink(client, env.loop()), point.plan(scope, bump)),
+                    repository,
+                    point,
+                    progress,
+                    reply));
+      }
+    }
+    var names = point.catalog().keyspaces().stream().map(ClusterCatalog.Keyspace::name).toList();
+    result(
+        "%s %s as of %s from backup %s%s"
+            .formatted(
+                dryRun ? "Would restore" : "Restored",
+                keyspace.isEmpty() ? counted(names.size(), "keyspace") : "the keyspace " + name,
+                BackupTimes.shown(point.millis()),
+                point.backup(),
+                dryRun ? "" : ", in " + progress.elapsed()),
+        "id",
+        point.backup(),
+        "time",
+        BackupTimes.shown(point.millis()),
+        "keyspaces",
+        names);
+  }
+
+  private RestorePoint point(Repository repository, String keyspace, String name) {
+    long millis = time == null ? RestorePoint.LATEST : BackupTimes.time(time, Instant.now());
+    var whole =
+        revision == null
+            ? RestorePoint.at(repository, backup.strip(), millis)
+            : RestorePoint.atRevision(repository, backup.strip(), keyspace, revision);
+    var point = keyspace.isEmpty() ? whole : whole.only(keyspace, name);
+    if (keyspace.isEmpty() && !point.skipped().isEmpty() && backup.isBlank()) {
+      throw failure(
+          "the backup %s is partial: it lacks %s. Choose it or another one with --backup"
+              .formatted(point.backup(), String.join(", ", point.skipped())));
+    }
+    if (time != null && point.millis() < millis) {
+      warn(
+          "the repository has no change between "
+              + BackupTimes.shown(point.millis())
+              + " and the requested time");
+    }
+    point
+        .gap()
+        .ifPresent(gap ->
+            warn(
+                "changes from %s to %s are missing, so some keyspaces get an earlier state"
+                    .formatted(
+                        BackupTimes.shown(gap.fromMillis()), BackupTimes.shown(gap.toMillis()))));
+    if (!keyspace.isEmpty()
+        && (replace || name.equals(keyspace))
+        && point.catalog().keyspaces().getFirst().transactional()) {
+      warn(
+          keyspace
+              + " may have transactions with other keyspaces. Those keep their parts of later transactions");
+    }
+    return point;
+  }
+
+  static void restore(
+      Env env,
+      RestoreSink sink,
+      Repository repository,
+      RestorePoint point,
+      ProgressLine progress,
+      Completion<Boolean> reply) {
+    var sent = new AtomicInteger();
+    show(env, progress, sent, point.parts().size());
+    ClusterRestore.run(
+        new RepositoryWorker(env, env.workers(), repository),
+        point,
+        sink,
+        sent::set,
+        Completion.of(
+            reply::done,
+            error -> {
+              if (error.code() == ErrorCode.BACKUP_DAMAGED) {
+                // This restore can never end, and would keep another one from starting.
+                var explained =
+                    new ConcordException(
+                        error.code(), error.getMessage() + ". Nothing was restored");
+                sink.cancel(
+                    Completion.of(_ -> reply.failed(explained), _ -> reply.failed(explained)));
+              } else {
+                reply.failed(
+                    sent.get() == 0 || error.code() == ErrorCode.RESTORE_REFUSED
+                        ? error
+                        : new ConcordException(
+                            error.code(),
+                            error.getMessage()
+                                + ". Repeat the command to continue, or run `concord backup restore --cancel`"));
+              }
+            }));
+  }
+
+  private static void show(Env env, ProgressLine progress, AtomicInteger sent, int all) {
+    if (sent.get() < all) {
+      progress.show("restoring", sent.get(), all);
+    } else {
+      progress.show("restoring: the cluster loads the data");
+    }
+    env.loop().after(Duration.ofMillis(250), () -> show(env, progress, sent, all));
+  }
+}

@@ -1,0 +1,184 @@
+package io.concordkv.cli.backup;
+
+import io.concordkv.backup.copy.CopyJob;
+import io.concordkv.backup.job.BackupUpload;
+import io.concordkv.backup.job.RepositorySink;
+import io.concordkv.backup.job.RepositoryWorker;
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.repository.Repository;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Env;
+import io.concordkv.cli.copy.RemoteLink;
+import io.concordkv.cli.print.GoText;
+import io.concordkv.client.ClientException;
+import io.concordkv.node.copy.ClusterSource;
+import io.concordkv.proto.v1.ListedBackup;
+import io.concordkv.proto.v1.RecordBackupRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// Copies the cluster into a new backup.
+@Command(
+    name = "save",
+    description = {
+      "Save all keyspaces with their users, leases and settings",
+      "The cluster keeps serving. The backup has each transaction completely or not at all."
+    })
+final class SaveBackupCommand extends OfRepository {
+  private static final int OBJECT_BYTES = 4 << 20;
+  private static final int PARALLEL_SHARDS = 4;
+  private static final Duration POLL = Duration.ofMillis(100);
+
+  /// The journals are kept this long for a command that was killed.
+  private static final Duration READER_EXPIRY = Duration.ofMinutes(5);
+
+  @Option(
+      names = "--yes",
+      description =
+          "agree that older releases cannot open the cluster's data after its first backup")
+  private boolean yes;
+
+  @Option(
+      names = "--skip-keyspace",
+      split = ",",
+      paramLabel = "NAME",
+      description = "leave out a keyspace, such as one without a quorum")
+  private List<String> skipped = new ArrayList<>();
+
+  @Option(
+      names = "--wait",
+      paramLabel = "PERIOD",
+      description = "time to wait for a shard without a leader (default: 30s)")
+  private String wait = "30s";
+
+  @Override
+  void runOn(Repository repository) {
+    var patience = BackupTimes.period("--wait", wait);
+    var status = status();
+    if (status.getEncryptedAtRest() && !repository.isEncrypted() && !plain) {
+      throw failure(
+          "the cluster encrypts its data, but the backup would not be encrypted. Give a key with --key-file, or accept that with --plain");
+    }
+    requireFormat(status, yes);
+    var client = cluster();
+    var left = skipped.stream().map(name -> name.strip().toLowerCase(Locale.ROOT)).toList();
+    if (left.contains("default")) {
+      throw badArguments(
+          "the default keyspace has the users of the cluster, and cannot be skipped");
+    }
+    var progress = new ProgressLine(session().err());
+    RepositorySink.Saved saved;
+    try (progress) {
+      saved =
+          await((env, reply) -> {
+            var source =
+                new ClusterSource(
+                    new RemoteLink(client, env.loop()),
+                    "save/" + HexFormat.of().formatHex(env.entropy(8)),
+                    READER_EXPIRY);
+            var sink =
+                RepositorySink.create(
+                    new RepositoryWorker(env, env.workers(), repository),
+                    OBJECT_BYTES,
+                    status.getClusterId(),
+                    left);
+            follow(
+                env,
+                new BackupUpload(
+                    env,
+                    source,
+                    sink,
+                    new CopyJob.Options(POLL, Duration.ZERO, PARALLEL_SHARDS, left),
+                    false),
+                patience,
+                progress,
+                reply);
+          });
+    }
+    var keyspaces = repository.summary(saved.id()).keyspaces();
+    result(
+        "Saved backup %s in %s: %s, %s%s, in %s"
+            .formatted(
+                saved.id(),
+                repository.location(),
+                counted(keyspaces.size(), "keyspace"),
+                GoText.humanBytes(saved.sizeBytes()),
+                repository.isEncrypted() ? ", encrypted" : "",
+                progress.elapsed()),
+        "id",
+        saved.id(),
+        "time",
+        BackupTimes.shown(saved.millis()),
+        "size_bytes",
+        saved.sizeBytes(),
+        "keyspaces",
+        keyspaces);
+    if (left.isEmpty()) {
+      record(repository, saved);
+    } else {
+      warn(
+          "the backup is partial. Transactions that were open in "
+              + String.join(", ", left)
+              + " may be incomplete in the other keyspaces");
+    }
+  }
+
+  private static void follow(
+      Env env,
+      BackupUpload upload,
+      Duration patience,
+      ProgressLine progress,
+      Completion<RepositorySink.Saved> reply) {
+    var saved = upload.saved();
+    var problem = upload.problem(patience);
+    if (saved != null) {
+      upload.stop(true, () -> reply.done(saved));
+    } else if (problem != null) {
+      var advice =
+          problem.code().kind() == ErrorCode.Kind.UNAVAILABLE
+              ? ". `concord doctor` names the cause; --skip-keyspace saves the other keyspaces"
+              : "";
+      upload.stop(
+          true,
+          () ->
+              reply.failed(
+                  new ConcordException(
+                      problem.code(), "no backup was saved: " + problem.getMessage() + advice)));
+    } else {
+      progress.show(
+          "saving: %d of %d shards, %s read"
+              .formatted(
+                  upload.copiedShards(), upload.shards(), GoText.humanBytes(upload.copiedBytes())));
+      env.loop().after(POLL.dividedBy(2), () -> follow(env, upload, patience, progress, reply));
+    }
+  }
+
+  private void record(Repository repository, RepositorySink.Saved saved) {
+    var backup =
+        ListedBackup.newBuilder()
+            .setId(saved.id())
+            .setFromMillis(saved.millis())
+            .setToMillis(saved.millis())
+            .setSizeBytes(saved.sizeBytes());
+    try {
+      cluster()
+          .backups()
+          .record(
+              RecordBackupRequest.newBuilder()
+                  .setLocation(repository.location())
+                  .setEncrypted(repository.isEncrypted())
+                  .setBackup(backup)
+                  .build());
+    } catch (ClientException failed) {
+      warn(
+          "the backup is complete, but the metrics of the cluster do not show it: "
+              + failed.getMessage());
+    }
+  }
+}

@@ -1,0 +1,219 @@
+package io.concordkv.cli.backup;
+
+import io.concordkv.backup.schedule.BackupSchedule;
+import io.concordkv.cli.print.GoText;
+import io.concordkv.cli.print.JsonText;
+import io.concordkv.cli.print.ShownText;
+import io.concordkv.proto.v1.BackupStatusResponse;
+import io.concordkv.proto.v1.BackupTargetStatus;
+import io.concordkv.proto.v1.ScheduleBackupRequest;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// The commands for the backups that the cluster makes by itself.
+final class ScheduleCommands {
+  private ScheduleCommands() {}
+
+  abstract static class OfTarget extends OfBackups {
+    @Parameters(
+        arity = "0..1",
+        paramLabel = "TARGET",
+        description = "a name in the setting --backup-target of the members")
+    private String target = "";
+
+    String name() {
+      var _ = json();
+      if (target.isBlank() || target.contains("/")) {
+        throw badArguments(
+            "the name of a target is needed. Members get their targets with --backup-target=NAME=URL");
+      }
+      return target.strip().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  @Command(
+      name = "schedule",
+      description = {
+        "Let the cluster make backups to a target, or change its schedule",
+        "The first backup starts at once. A change keeps the values of absent options."
+      })
+  static final class Schedule extends OfTarget {
+    @Option(
+        names = "--every",
+        paramLabel = "PERIOD",
+        description = "time between two full backups (default: 24h)")
+    private @Nullable String every;
+
+    @Option(
+        names = "--keep",
+        paramLabel = "PERIOD",
+        description = "the period that stays restorable (default: 7d)")
+    private @Nullable String keep;
+
+    @Option(
+        names = "--continuous",
+        description = "upload all changes between full backups (default: true)")
+    private @Nullable Boolean continuous;
+
+    @Option(
+        names = "--upload-every",
+        paramLabel = "PERIOD",
+        description = "time between two uploads of changes (default: 10s)")
+    private @Nullable String upload;
+
+    @Option(names = "--now", description = "start a full backup at once")
+    private boolean now;
+
+    @Option(
+        names = "--yes",
+        description =
+            "agree that older releases cannot open the cluster's data after its first backup")
+    private boolean yes;
+
+    @Override
+    public void run() {
+      var request = ScheduleBackupRequest.newBuilder().setName(name()).setNow(now);
+      if (every != null) {
+        request.setEveryMillis(BackupTimes.period("--every", every).toMillis());
+      }
+      if (keep != null) {
+        request.setKeepMillis(BackupTimes.period("--keep", keep).toMillis());
+      }
+      if (upload != null && Boolean.FALSE.equals(continuous)) {
+        throw badArguments("--upload-every and --continuous=false exclude each other");
+      } else if (upload != null) {
+        request.setUploadMillis(BackupTimes.period("--upload-every", upload).toMillis());
+      } else if (continuous != null) {
+        request.setUploadMillis(continuous ? BackupSchedule.usual("", 0).uploadMillis() : 0);
+      }
+      requireFormat(status(), yes);
+      cluster().backups().schedule(request.build());
+      for (var each : status().getSchedulesList()) {
+        if (each.getName().equals(name())) {
+          out()
+              .line(
+                  json()
+                      ? JsonText.of(each)
+                      : rules(each) + ". `concord backup status` shows the results");
+        }
+      }
+    }
+  }
+
+  @Command(name = "unschedule", description = "End a schedule. Its backups stay")
+  static final class Unschedule extends OfTarget {
+    @Override
+    public void run() {
+      cluster().backups().unschedule(name());
+      result("Schedule " + name() + " ended; its backups stay", "name", name());
+    }
+  }
+
+  @Command(
+      name = "status",
+      description = {
+        "Print the schedules with their newest saved state",
+        "The exit code is 1 if a schedule fails or is overdue."
+      })
+  static final class Status extends OfBackups {
+    @Option(
+        names = "--wait",
+        paramLabel = "PERIOD",
+        description =
+            "first wait at most this long until all schedules have saved the present state")
+    private @Nullable String wait;
+
+    @Override
+    public void run() throws InterruptedException {
+      long deadline =
+          System.nanoTime() + (wait == null ? 0 : BackupTimes.period("--wait", wait).toNanos());
+      var status = status();
+      long since = status.getTimeMillis();
+      while (!hasSaved(status, since)
+          && status.getSchedulesCount() > 0
+          && System.nanoTime() - deadline < 0) {
+        Thread.sleep(100);
+        status = status();
+      }
+      if (json()) {
+        out().line(JsonText.of(status));
+      } else {
+        print(status);
+      }
+      out().flush();
+      if (status.getSchedulesList().stream()
+          .anyMatch(each -> each.getOverdue() || !each.getError().isEmpty())) {
+        throw failure("a schedule fails or is overdue");
+      } else if (wait != null && !hasSaved(status, since)) {
+        throw failure("the present state is not saved after " + wait);
+      }
+    }
+
+    /// A schedule without uploads has saved all that it will if no full backup is due.
+    private static boolean hasSaved(BackupStatusResponse status, long sinceMillis) {
+      return status.getSchedulesCount() > 0
+          && status.getSchedulesList().stream()
+              .allMatch(each ->
+                  each.getNextMillis() > sinceMillis
+                      && (each.getUploadMillis() == 0 || each.getSavedMillis() > sinceMillis));
+    }
+
+    private void print(BackupStatusResponse status) {
+      for (var each : status.getSchedulesList()) {
+        out().line(rules(each));
+        print(each);
+        fact(
+            "next backup",
+            each.hasCopiedBytes()
+                ? "running, " + GoText.humanBytes(each.getCopiedBytes()) + " read"
+                : BackupTimes.shown(each.getNextMillis()));
+        fact(
+            "state",
+            status.getPaused()
+                ? "paused while the cluster is no primary"
+                : !each.getError().isEmpty()
+                    ? "failing: " + each.getError()
+                    : each.getOverdue() ? "overdue" : "ok");
+      }
+      if (status.getSchedulesCount() == 0) {
+        out()
+            .line(
+                status.getTargetsCount() == 0
+                    ? "No schedule. Start the members with --backup-target=NAME=URL, and run `concord backup schedule NAME`"
+                    : "No schedule. The targets for `concord backup schedule` are: "
+                        + String.join(", ", status.getTargetsList()));
+      }
+      if (status.hasManual()) {
+        out().line("Last `concord backup save`");
+        print(status.getManual());
+      }
+    }
+
+    private void print(BackupTargetStatus each) {
+      fact("repository", each.getLocation() + (each.getEncrypted() ? " (encrypted)" : ""));
+      fact("saved up to", BackupTimes.shown(each.getSavedMillis()));
+      if (each.getBackupsCount() > 0) {
+        var newest = each.getBackupsList().getLast();
+        fact("newest backup", newest.getId() + ", " + GoText.humanBytes(newest.getSizeBytes()));
+      }
+    }
+
+    private void fact(String name, String value) {
+      out().line("  %-14s %s".formatted(name, ShownText.of(value)));
+    }
+  }
+
+  private static String rules(BackupTargetStatus each) {
+    return "Schedule %s: a full backup every %s%s, kept for %s"
+        .formatted(
+            each.getName(),
+            BackupTimes.shownPeriod(each.getEveryMillis()),
+            each.getUploadMillis() == 0
+                ? ""
+                : ", changes every " + BackupTimes.shownPeriod(each.getUploadMillis()),
+            BackupTimes.shownPeriod(each.getKeepMillis()));
+  }
+}

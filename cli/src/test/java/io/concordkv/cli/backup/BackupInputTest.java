@@ -1,0 +1,65 @@
+package io.concordkv.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.concordkv.backup.store.BackupException;
+import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.repository.TargetUrl;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+final class BackupInputTest {
+  private static final Instant NOON = Instant.parse("2026-05-04T12:00:00Z");
+
+  @Test
+  void times_need_a_zone_and_may_be_typed_in_many_ways() {
+    for (var text :
+        List.of(
+            "2026-05-04T12:00:00Z",
+            " 2026-05-04t12:00z",
+            "2026-05-04 14:00:00 +02:00",
+            "2026-05-04 07:00-0500",
+            "2026-05-04T12:00:00,000+00:00",
+            "2026-05-04 12:00 UTC",
+            "-1d1h",
+            "25 h ago")) {
+      assertThat(BackupTimes.time(text, NOON.plus(Duration.ofHours(25))))
+          .as(text)
+          .isEqualTo(NOON.toEpochMilli());
+    }
+    for (var text :
+        List.of("", "2026-05-04 12:00", "2026-02-30T12:00Z", "-5", "+999999999-01-01T00:00Z")) {
+      assertThatThrownBy(() -> BackupTimes.time(text, NOON))
+          .as(text)
+          .isInstanceOf(CommandFailure.class);
+    }
+  }
+
+  @Test
+  void urls_are_normalized_and_errors_repeat_no_secret() {
+    assertThat(TargetUrl.parse(" S3://bucket//a/b/?Region=eu&endpoint=http%3A//host"))
+        .isEqualTo(
+            new TargetUrl.Bucket(
+                "bucket", "a/b/", Map.of("region", "eu", "endpoint", "http://host")));
+    assertThat(TargetUrl.parse("s3://bucket/").location()).isEqualTo("s3://bucket/");
+    assertThat(TargetUrl.parse("file:///a%20b/").location()).isEqualTo("/a b");
+    for (var text :
+        List.of(
+            "",
+            "s3:/bucket",
+            "s3://",
+            "gs://bucket",
+            "s3://id:hidden@bucket",
+            "s3://b?key=hidden",
+            "s3://b?credentials=hidden")) {
+      assertThatThrownBy(() -> TargetUrl.parse(text))
+          .as(text)
+          .isInstanceOf(BackupException.class)
+          .hasMessageNotContaining("hidden");
+    }
+  }
+}

@@ -1,0 +1,67 @@
+package io.concordkv.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.backup.store.ObjectStore;
+import io.concordkv.base.Bytes;
+import io.concordkv.cli.repository.TargetUrl;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class ObjectStoresIT {
+  @TempDir Path directory;
+
+  private static void checkContract(ObjectStore store) {
+    assertThat(store.get("a/missing", 0, 1)).isNull();
+    assertThat(store.list("a")).isEmpty();
+    List.of("a/2", "a/1", "ab/3", "top").forEach(name -> store.put(name, Bytes.of("of " + name)));
+    assertThat(store.list("a")).containsExactly("a/1", "a/2");
+    assertThat(store.get("a/1", 0, 1 << 28)).isEqualTo(Bytes.of("of a/1"));
+    assertThat(store.get("top", 3, 2)).isEqualTo(Bytes.of("to"));
+    List.of("a/1", "a/1", "a/2", "a").forEach(store::delete);
+    assertThat(store.list("a")).isEmpty();
+    assertThat(store.list("ab")).hasSize(1);
+  }
+
+  @Test
+  void a_directory_keeps_the_contract() {
+    checkContract(TargetUrl.parse(directory.resolve("new").toString()).open(Map.of()));
+  }
+
+  @Test
+  void s3_keeps_the_contract_carries_a_backup_and_explains_its_refusals() throws IOException {
+    try (var s3 = new S3Server(directory);
+        var store = TargetUrl.parse(s3.url("backups/contract")).open(S3Server.CREDENTIALS);
+        var member = new SingleMember(directory.resolve("data"))) {
+      var many = Files.createDirectories(directory.resolve("s3/backups/contract/many"));
+      for (int i = 0; i < 1001; i++) {
+        Files.writeString(many.resolve("n" + i), "x");
+      }
+      checkContract(store);
+      assertThat(store.list("many")).as("more than a page").hasSize(1001);
+      var url = s3.url("backups/my cluster");
+      member.environment.putAll(S3Server.CREDENTIALS);
+      for (var value : List.of("1", "2")) {
+        member.ok("put k", value);
+        member.ok("backup save --yes", url);
+      }
+      assertThat(member.ok("backup prune --keep=0", url)).startsWith("Deleted 1 backup");
+      member.ok("backup restore --keyspace=default --as=copy", url);
+      assertThat(member.value("copy", "k")).isEqualTo("2");
+      assertThat(member.refused("backup save", s3.url("absent"))).contains("Create the bucket");
+      member.environment.put("AWS_SECRET_ACCESS_KEY", "wrong");
+      assertThat(member.refused("backup list", url)).contains("Check the credentials");
+      var profiles =
+          Files.writeString(
+              directory.resolve("profiles"),
+              "[own]\naws_access_key_id=test\naws_secret_access_key=test-secret\n");
+      member.environment.put("AWS_SHARED_CREDENTIALS_FILE", profiles.toString());
+      assertThat(member.ok("backup verify", url + "&profile=own")).contains("is intact");
+    }
+  }
+}

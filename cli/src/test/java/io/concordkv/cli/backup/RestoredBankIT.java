@@ -1,0 +1,93 @@
+package io.concordkv.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.cli.Eventually;
+import io.concordkv.cli.ProcessCluster;
+import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.proto.v1.DescribeRequest;
+import io.concordkv.proto.v1.ScheduleBackupRequest;
+import io.concordkv.proto.v1.ShardDescription;
+import io.concordkv.sim.chaos.BankRun;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// `make bank-restores`: a bank run with a schedule on S3, and restores to random times of it.
+@Tag("long")
+final class RestoredBankIT {
+  @TempDir Path directory;
+
+  @Test
+  void each_restore_has_the_right_sum_and_both_receipts_of_each_transfer() throws IOException {
+    try (var s3 = new S3Server(directory)) {
+      var url = s3.url("backups/bank");
+      var command = new ArrayList<>(List.of("env"));
+      S3Server.CREDENTIALS.forEach((name, value) -> command.add(name + "=" + value));
+      command.addAll(ServerUnderTest.command(List.of("server", "--backup-target=bank=" + url)));
+      var from = new AtomicLong();
+      var run =
+          new BankRun(
+              Path.of("target", "restored-bank"),
+              command,
+              Long.getLong("bank.seed", 1),
+              Duration.ofSeconds(Long.getLong("bank.seconds", 10)));
+      System.out.println(
+          run.run(client -> {
+            client
+                .backups()
+                .schedule(
+                    ScheduleBackupRequest.newBuilder()
+                        .setName("bank")
+                        .setEveryMillis(20_000)
+                        .setUploadMillis(1000)
+                        .build());
+            Eventually.holds(
+                "the first backup",
+                Duration.ofMinutes(3),
+                () -> client.backups().status().getSchedules(0).getBackupsCount() > 0);
+            from.set(System.currentTimeMillis());
+          }));
+      var states = new HashSet<Long>();
+      int restores = Integer.getInteger("bank.restores", 10);
+      new SplittableRandom(1)
+          .longs(restores, from.get(), System.currentTimeMillis())
+          .forEach(millis -> states.add(restore(url, millis)));
+      System.out.println(
+          restores + " restores have the right sum, in " + states.size() + " different states");
+      assertThat(states).hasSizeGreaterThan(1);
+    }
+  }
+
+  /// Returns the number of restored keys.
+  private long restore(String url, long millis) {
+    var data = directory.resolve("restored");
+    try (var _ = (Closeable) () -> ProcessCluster.delete(data);
+        var member = new SingleMember(data)) {
+      member.environment.putAll(S3Server.CREDENTIALS);
+      member.ok("backup restore --time", Instant.ofEpochMilli(millis), url);
+      BankRun.checkRestored(member.client);
+      return member
+          .client
+          .inspection()
+          .describe(DescribeRequest.getDefaultInstance())
+          .getShardsList()
+          .stream()
+          .mapToLong(ShardDescription::getKeys)
+          .sum();
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
+  }
+}

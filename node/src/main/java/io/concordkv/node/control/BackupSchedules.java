@@ -1,0 +1,199 @@
+package io.concordkv.node.control;
+
+import static java.util.Objects.requireNonNull;
+
+import io.concordkv.backup.job.RepositoryWorker;
+import io.concordkv.backup.journal.JournalSource;
+import io.concordkv.backup.schedule.BackupSchedule;
+import io.concordkv.backup.schedule.ScheduleRunner;
+import io.concordkv.backup.schedule.TargetState;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.Env;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.command.ScheduleChange;
+import io.concordkv.node.table.ScheduleTable;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+
+/// Changes the schedules of backups, and runs them while this node leads shard 1. On the loop.
+///
+/// Targets are settings of each member. A client only selects a name, so it cannot make a member
+/// write anywhere else.
+public final class BackupSchedules {
+  /// The journals are kept this long for a schedule that no leader runs.
+  public static final Duration READER_EXPIRY = Duration.ofMinutes(30);
+
+  /// Progress alone is replicated once in this time, or once for each upload if that is more often.
+  private static final long REPORT_MILLIS = 5000;
+
+  private final Env env;
+  private final long cluster;
+  private final ControlledShards shards;
+  private final Function<String, JournalSource> readers;
+  private final TreeMap<String, RepositoryWorker> targets = new TreeMap<>();
+  private final TreeMap<String, ScheduleRunner> runners = new TreeMap<>();
+  private final TreeMap<String, Long> reportedNanos = new TreeMap<>();
+  private final TreeSet<String> reporting = new TreeSet<>();
+  private boolean connected;
+
+  /// @param readers the journals of this cluster for the name of a reader
+  public BackupSchedules(
+      Env env, long cluster, ControlledShards shards, Function<String, JournalSource> readers) {
+    this.env = env;
+    this.cluster = cluster;
+    this.shards = shards;
+    this.readers = readers;
+  }
+
+  /// Sets the targets of this member, by name. No schedule runs before this call.
+  public void connect(Map<String, RepositoryWorker> named) {
+    targets.putAll(named);
+    connected = true;
+  }
+
+  public List<String> targets() {
+    return List.copyOf(targets.keySet());
+  }
+
+  /// The schedules that this member has applied.
+  public ScheduleTable table() {
+    return shards.cluster().tables().schedules();
+  }
+
+  /// Whether the schedules run. Those of a standby wait for its promotion.
+  public boolean isPrimary() {
+    return shards.cluster().copies().pair().role().serves();
+  }
+
+  public boolean encryptsAtRest() {
+    return env.files().encrypts();
+  }
+
+  public long nowMillis() {
+    return env.clock().wall().toEpochMilli();
+  }
+
+  /// Replies when [#table] has all acknowledged changes.
+  public void refresh(Reply<Boolean> reply) {
+    shards.await(reply, () -> reply.done(true));
+  }
+
+  /// Creates or changes the schedule of a target.
+  ///
+  /// @param change gets the present schedule, or the usual one
+  public void schedule(String name, UnaryOperator<BackupSchedule> change, Reply<Boolean> reply) {
+    shards.await(
+        reply,
+        () -> {
+          var wanted =
+              change.apply(
+                  table().schedules().getOrDefault(name, BackupSchedule.usual(name, nowMillis())));
+          var problem =
+              targets.containsKey(name)
+                  ? wanted.problem()
+                  : "the member has no target of this name, only "
+                      + targets()
+                      + ". Start all members with --backup-target=NAME=URL";
+          if (problem == null) {
+            submit(new ScheduleChange.Put(wanted), reply);
+          } else {
+            reply.failed(
+                new ConcordException(
+                    ErrorCode.BAD_SETTING, ErrorCode.BAD_SETTING.message() + ": " + problem));
+          }
+        });
+  }
+
+  public void unschedule(String name, Reply<Boolean> reply) {
+    shards.await(
+        reply,
+        () -> {
+          if (table().schedules().containsKey(name)) {
+            submit(new ScheduleChange.Remove(name), reply);
+          } else {
+            reply.failed(new ConcordException(ErrorCode.SCHEDULE_NOT_FOUND));
+          }
+        });
+  }
+
+  /// Notes a backup that a client has just completed.
+  public void record(
+      String location, boolean encrypted, TargetState.Listed backup, Reply<Boolean> reply) {
+    submit(
+        new ScheduleChange.Report(
+            "", TargetState.ofSingle(location, encrypted, backup, nowMillis())),
+        reply);
+  }
+
+  private void submit(ScheduleChange change, Reply<Boolean> reply) {
+    shards.submit(change, () -> reply.done(true), reply::failed);
+  }
+
+  /// Starts and stops the schedules, and replicates their results.
+  public void sweep() {
+    var schedules = table().schedules();
+    if (schedules.isEmpty() && runners.isEmpty()) {
+      return;
+    }
+    boolean runs = connected && shards.leadsCluster() && isPrimary();
+    for (var name : List.copyOf(runners.keySet())) {
+      if (!runs || !schedules.containsKey(name)) {
+        requireNonNull(runners.remove(name)).stop(!schedules.containsKey(name));
+      }
+    }
+    if (runs) {
+      List.copyOf(schedules.values()).forEach(schedule -> report(schedule, run(schedule)));
+    }
+  }
+
+  private TargetState run(BackupSchedule schedule) {
+    var state = table().state(schedule.name());
+    var target = targets.get(schedule.name());
+    if (target == null) {
+      return state.failing(
+          "the leader has no target of this name. Start all members with --backup-target="
+              + schedule.name()
+              + "=URL");
+    }
+    return runners
+        .computeIfAbsent(
+            schedule.name(), _ -> new ScheduleRunner(target, readers, cluster, schedule, state))
+        .sweep(schedule);
+  }
+
+  private void report(BackupSchedule schedule, TargetState state) {
+    var name = schedule.name();
+    var known = table().state(name);
+    var last = reportedNanos.get(name);
+    long now = env.clock().nanos();
+    long pause =
+        Duration.ofMillis(
+                schedule.continuous()
+                    ? Math.min(REPORT_MILLIS, schedule.uploadMillis())
+                    : REPORT_MILLIS)
+            .toNanos();
+    boolean urgent =
+        !state.current().equals(known.current())
+            || state.error().isEmpty() != known.error().isEmpty();
+    if (!state.equals(known)
+        && (urgent || last == null || now - last >= pause)
+        && reporting.add(name)) {
+      reportedNanos.put(name, now);
+      shards.submit(
+          new ScheduleChange.Report(name, state),
+          () -> reporting.remove(name),
+          _ -> reporting.remove(name));
+    }
+  }
+
+  public void close() {
+    runners.values().forEach(runner -> runner.stop(false));
+    runners.clear();
+  }
+}

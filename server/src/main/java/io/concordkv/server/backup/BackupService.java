@@ -1,0 +1,100 @@
+package io.concordkv.server.backup;
+
+import static io.concordkv.server.auth.CallPermission.ROOT;
+import static io.concordkv.server.spec.MethodScope.CLUSTER;
+
+import io.concordkv.backup.schedule.BackupSchedule;
+import io.concordkv.backup.schedule.TargetState;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.Node;
+import io.concordkv.node.api.Reply;
+import io.concordkv.proto.v1.BackupChangeResponse;
+import io.concordkv.proto.v1.BackupStatusRequest;
+import io.concordkv.proto.v1.BackupStatusResponse;
+import io.concordkv.proto.v1.BackupsGrpc;
+import io.concordkv.proto.v1.RecordBackupRequest;
+import io.concordkv.proto.v1.ScheduleBackupRequest;
+import io.concordkv.proto.v1.UnscheduleBackupRequest;
+import io.concordkv.server.call.ServiceBuilder;
+import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.wire.BackupMessages;
+import io.grpc.ServerServiceDefinition;
+import java.util.function.Consumer;
+
+/// Serves `concordkv.v1.Backups`.
+public record BackupService(Node node) {
+  private static final MethodSpec<BackupStatusRequest, BackupStatusResponse> STATUS =
+      MethodSpec.reads(BackupsGrpc.getStatusMethod(), ROOT).in(CLUSTER);
+  private static final MethodSpec<ScheduleBackupRequest, BackupChangeResponse> SCHEDULE =
+      MethodSpec.writes(BackupsGrpc.getScheduleMethod(), ROOT)
+          .in(CLUSTER)
+          .audits("name", "every_millis", "keep_millis", "upload_millis", "now");
+  private static final MethodSpec<UnscheduleBackupRequest, BackupChangeResponse> UNSCHEDULE =
+      MethodSpec.writes(BackupsGrpc.getUnscheduleMethod(), ROOT).in(CLUSTER).audits("name");
+  private static final MethodSpec<RecordBackupRequest, BackupChangeResponse> RECORD =
+      MethodSpec.writes(BackupsGrpc.getRecordMethod(), ROOT).in(CLUSTER).audits("location");
+
+  public ServerServiceDefinition bind(ServiceBuilder service) {
+    return service
+        .unary(STATUS, this::status)
+        .unary(SCHEDULE, this::schedule)
+        .unary(UNSCHEDULE, this::unschedule)
+        .unary(RECORD, this::record)
+        .build();
+  }
+
+  private void status(BackupStatusRequest request, UnaryCall<BackupStatusResponse> call) {
+    call.attemptOnLoop(
+        node,
+        () ->
+            node.backups()
+                .refresh(
+                    call.handle(_ ->
+                        call.attemptOnLoop(node, () -> call.answer(BackupMessages.status(node))))));
+  }
+
+  private void schedule(ScheduleBackupRequest request, UnaryCall<BackupChangeResponse> call) {
+    change(
+        call,
+        reply -> node.backups().schedule(request.getName(), old -> changed(old, request), reply));
+  }
+
+  private BackupSchedule changed(BackupSchedule old, ScheduleBackupRequest request) {
+    return new BackupSchedule(
+        old.name(),
+        request.hasEveryMillis() ? request.getEveryMillis() : old.everyMillis(),
+        request.hasKeepMillis() ? request.getKeepMillis() : old.keepMillis(),
+        request.hasUploadMillis() ? request.getUploadMillis() : old.uploadMillis(),
+        request.getNow() ? node.backups().nowMillis() : old.requestedMillis());
+  }
+
+  private void unschedule(UnscheduleBackupRequest request, UnaryCall<BackupChangeResponse> call) {
+    change(call, reply -> node.backups().unschedule(request.getName(), reply));
+  }
+
+  private void record(RecordBackupRequest request, UnaryCall<BackupChangeResponse> call) {
+    var backup = request.getBackup();
+    if (backup.getId().isEmpty() || request.getLocation().isEmpty()) {
+      throw new ConcordException(
+          ErrorCode.BAD_SETTING,
+          ErrorCode.BAD_SETTING.message() + ": the location and the id of the backup are needed");
+    }
+    var listed =
+        new TargetState.Listed(
+            backup.getId(), backup.getFromMillis(), backup.getToMillis(), backup.getSizeBytes());
+    change(
+        call,
+        reply ->
+            node.backups().record(request.getLocation(), request.getEncrypted(), listed, reply));
+  }
+
+  private void change(UnaryCall<BackupChangeResponse> call, Consumer<Reply<Boolean>> change) {
+    call.attemptOnLoop(
+        node,
+        () ->
+            change.accept(
+                call.handle(_ -> call.answer(BackupChangeResponse.getDefaultInstance()))));
+  }
+}

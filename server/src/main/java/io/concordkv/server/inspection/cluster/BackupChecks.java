@@ -1,0 +1,68 @@
+package io.concordkv.server.inspection.cluster;
+
+import static io.concordkv.proto.v1.Finding.Severity.NOTICE;
+import static io.concordkv.proto.v1.Finding.Severity.WARNING;
+import static io.concordkv.server.inspection.cluster.ClusterFacts.finding;
+
+import io.concordkv.proto.v1.Finding;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.stream.Stream;
+
+/// The findings about backups.
+final class BackupChecks {
+  /// An older backup is a finding for a cluster without a schedule.
+  private static final Duration RECENT = Duration.ofDays(2);
+
+  private BackupChecks() {}
+
+  static Stream<Finding.Builder> failingSchedule(ClusterFacts facts) {
+    return facts.description().getBackups().getSchedulesList().stream()
+        .filter(each -> each.getOverdue() || !each.getError().isEmpty())
+        .map(each ->
+            finding(
+                    "backup-failing",
+                    WARNING,
+                    "The backup schedule %s %s"
+                        .formatted(
+                            each.getName(), each.getError().isEmpty() ? "is overdue" : "fails"))
+                .setCause(
+                    newest(each.getSavedMillis())
+                        + (each.getError().isEmpty()
+                            ? ""
+                            : " The error is: " + each.getError() + "."))
+                .setRemedy("Correct the cause. The schedule then continues by itself.")
+                .setCommand("concord backup status"));
+  }
+
+  /// Only a notice, because the operator may save snapshots or disks instead.
+  static Stream<Finding.Builder> noRecentBackup(ClusterFacts facts) {
+    var status = facts.description().getBackups();
+    long saved = status.getManual().getSavedMillis();
+    if (status.getPaused()
+        || status.getSchedulesCount() > 0
+        || status.getTimeMillis() - saved <= RECENT.toMillis()
+        || facts.shards().stream().allMatch(shard -> shard.getKeys() == 0)) {
+      return Stream.empty();
+    }
+    return Stream.of(
+        finding(
+                "no-backup",
+                NOTICE,
+                saved == 0 ? "The cluster has no backup" : "The cluster has no recent backup")
+            .setCause(
+                (saved == 0 ? "" : newest(saved) + " ")
+                    + "Replicas do not protect against a wrong deletion, or the loss of all members.")
+            .setRemedy("Save a backup, or let the cluster do so with `concord backup schedule`.")
+            .setCommand(
+                status.getTargetsCount() == 0
+                    ? "concord backup save ./backups"
+                    : "concord backup schedule " + status.getTargets(0)));
+  }
+
+  private static String newest(long savedMillis) {
+    return savedMillis == 0
+        ? "It has saved nothing yet."
+        : "The newest saved state is from " + Instant.ofEpochSecond(savedMillis / 1000) + ".";
+  }
+}

@@ -1,0 +1,45 @@
+package io.concordkv.server.metrics;
+
+import io.concordkv.proto.v1.BackupStatusResponse;
+import io.concordkv.proto.v1.BackupTargetStatus;
+import io.concordkv.server.wire.BackupMessages;
+
+/// The age of the backups, and the problems of their schedules. All members with data report the
+/// same values.
+record BackupMetrics(BackupStatusResponse status) implements MetricSource {
+  @Override
+  public void collect(MetricSamples out) {
+    var schedules = status.getSchedulesList();
+    out.gauge(
+        "concordkv_backup_age_seconds",
+        "Age of the newest saved state; -1 without a backup.",
+        ageSeconds(BackupMessages.savedMillis(status)));
+    out.gauge("concordkv_backup_schedules", "Schedules of backups.", schedules.size());
+    out.gauge(
+        "concordkv_backup_overdue_schedules",
+        "Schedules whose backup or upload is much too late.",
+        schedules.stream().filter(BackupTargetStatus::getOverdue).count());
+    out.gauge(
+        "concordkv_backup_failing_schedules",
+        "Schedules with an error.",
+        schedules.stream().filter(each -> !each.getError().isEmpty()).count());
+    for (var each : schedules) {
+      out.gauge(
+          "concordkv_backup_schedule_age_seconds",
+          "Age of the newest saved state of a schedule; -1 without a backup.",
+          ageSeconds(each.getSavedMillis()),
+          "schedule",
+          each.getName());
+      out.gauge(
+          "concordkv_backup_size_bytes",
+          "Stored size of the newest backup of a schedule.",
+          each.getBackupsCount() == 0 ? 0 : each.getBackupsList().getLast().getSizeBytes(),
+          "schedule",
+          each.getName());
+    }
+  }
+
+  private double ageSeconds(long savedMillis) {
+    return savedMillis == 0 ? -1 : Math.max(0, status.getTimeMillis() - savedMillis) / 1000.0;
+  }
+}

@@ -1,0 +1,70 @@
+package io.concordkv.server.wire;
+
+import io.concordkv.backup.schedule.TargetState;
+import io.concordkv.node.Node;
+import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.proto.v1.BackupStatusResponse;
+import io.concordkv.proto.v1.BackupTargetStatus;
+import io.concordkv.proto.v1.ListedBackup;
+
+/// The state of the backups as a message, for the service, the findings and the metrics.
+public final class BackupMessages {
+  private BackupMessages() {}
+
+  /// The state that this member has applied. On the loop.
+  public static BackupStatusResponse status(Node node) {
+    var backups = node.backups();
+    var table = backups.table();
+    long now = backups.nowMillis();
+    var status =
+        BackupStatusResponse.newBuilder()
+            .setClusterId(node.cluster())
+            .setTimeMillis(now)
+            .addAllTargets(backups.targets())
+            .setPaused(!backups.isPrimary())
+            .setEncryptedAtRest(backups.encryptsAtRest())
+            .setFormatInUse(
+                node.defaultShard().stateMachine().tables().feature().level()
+                    >= ClusterFeature.JOURNALS.level());
+    for (var schedule : table.schedules().values()) {
+      var state = table.state(schedule.name());
+      status.addSchedules(
+          message(state)
+              .setName(schedule.name())
+              .setEveryMillis(schedule.everyMillis())
+              .setKeepMillis(schedule.keepMillis())
+              .setUploadMillis(schedule.uploadMillis())
+              .setNextMillis(schedule.nextMillis(state))
+              .setOverdue(backups.isPrimary() && schedule.isOverdue(state, now)));
+    }
+    if (table.state("").savedMillis() != 0) {
+      status.setManual(message(table.state("")));
+    }
+    return status.build();
+  }
+
+  /// The time of the newest saved state in any target; 0: there is none.
+  public static long savedMillis(BackupStatusResponse status) {
+    return status.getSchedulesList().stream()
+        .mapToLong(BackupTargetStatus::getSavedMillis)
+        .reduce(status.getManual().getSavedMillis(), Math::max);
+  }
+
+  private static BackupTargetStatus.Builder message(TargetState state) {
+    var message =
+        BackupTargetStatus.newBuilder()
+            .setLocation(state.location())
+            .setEncrypted(state.encrypted())
+            .setSavedMillis(state.savedMillis())
+            .setError(state.error());
+    for (var each : state.backups()) {
+      message.addBackups(
+          ListedBackup.newBuilder()
+              .setId(each.id())
+              .setFromMillis(each.fromMillis())
+              .setToMillis(each.toMillis())
+              .setSizeBytes(each.sizeBytes()));
+    }
+    return state.copiedBytes() < 0 ? message : message.setCopiedBytes(state.copiedBytes());
+  }
+}
