@@ -19,7 +19,7 @@ import java.util.concurrent.TimeoutException;
 public final class ServerUnderTest {
   static final int HEAP_MEGABYTES = 512;
   private static final String READY = "ready to serve client requests";
-  static final Path LAUNCHER =
+  public static final Path LAUNCHER =
       Path.of(System.getProperty("concord.root", "..")).toAbsolutePath().resolve("bin/concord");
 
   private final Process process;

@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.site.NearestSite;
 import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
@@ -58,6 +59,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   private final List<List<MemberConnection>> orders;
 
   private final AtomicInteger preferred;
+  private final NearestSite<MemberConnection> site;
   private final Set<CallAttempt<?, ?>> waitingReads;
   private final AtomicBoolean hurrying;
   private final AtomicBoolean closed;
@@ -79,6 +81,12 @@ final class CallRouter implements MemberOrder, AutoCloseable {
             (keyspace, request) -> authenticate(KeyspaceClient.header(keyspace), request));
     this.orders = IntStream.range(0, members.size()).mapToObj(this::from).toList();
     this.preferred = new AtomicInteger();
+    this.site =
+        new NearestSite<>(
+            options.datacenter(),
+            member -> member.check().thenApply(MemberConnection.Health.Serving.class::isInstance),
+            MemberConnection::distance,
+            this::prefer);
     this.waitingReads = ConcurrentHashMap.newKeySet();
     this.hurrying = new AtomicBoolean();
     this.closed = new AtomicBoolean();
@@ -93,6 +101,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     this.shards = other.shards;
     this.orders = other.orders;
     this.preferred = other.preferred;
+    this.site = other.site;
     this.waitingReads = other.waitingReads;
     this.hurrying = other.hurrying;
     this.closed = other.closed;
@@ -174,7 +183,12 @@ final class CallRouter implements MemberOrder, AutoCloseable {
 
   @Override
   public List<MemberConnection> members() {
-    return orders.get(preferred.get());
+    return site.order(orders.get(preferred.get()));
+  }
+
+  /// Whether `member` is known to be in the datacenter of this client.
+  boolean isNear(MemberConnection member) {
+    return site.isNear(member);
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.concordkv.tls.TlsSettings;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 ///   default one
 /// @param keyspaceCredentials users of other keyspaces, by the name of the keyspace. Transactions
 ///   over several keyspaces need them
+/// @param datacenter the datacenter whose members get the calls while they can serve; empty: that
+///   with the shortest round trip
 public record ClientOptions(
     List<Endpoint> endpoints,
     Duration dialTimeout,
@@ -26,11 +29,13 @@ public record ClientOptions(
     Credentials credentials,
     @Nullable TlsSettings tls,
     String keyspace,
-    Map<String, Credentials> keyspaceCredentials) {
+    Map<String, Credentials> keyspaceCredentials,
+    String datacenter) {
   private static final Pattern KEYSPACE = Pattern.compile("[a-z0-9-]{1,63}");
 
   public ClientOptions {
     endpoints = List.copyOf(endpoints);
+    datacenter = datacenter.strip().toLowerCase(Locale.ROOT);
     if (endpoints.isEmpty()) {
       throw new IllegalArgumentException("a client needs at least one endpoint");
     }
@@ -49,6 +54,18 @@ public record ClientOptions(
               + name
               + "\"");
     }
+  }
+
+  /// Options without a datacenter.
+  public ClientOptions(
+      List<Endpoint> endpoints,
+      Duration dialTimeout,
+      Duration callTimeout,
+      Credentials credentials,
+      @Nullable TlsSettings tls,
+      String keyspace,
+      Map<String, Credentials> keyspaceCredentials) {
+    this(endpoints, dialTimeout, callTimeout, credentials, tls, keyspace, keyspaceCredentials, "");
   }
 
   /// Options without users of other keyspaces.
@@ -97,12 +114,26 @@ public record ClientOptions(
 
   public ClientOptions withCallTimeout(Duration timeout) {
     return new ClientOptions(
-        endpoints, dialTimeout, timeout, credentials, tls, keyspace, keyspaceCredentials);
+        endpoints,
+        dialTimeout,
+        timeout,
+        credentials,
+        tls,
+        keyspace,
+        keyspaceCredentials,
+        datacenter);
   }
 
   public ClientOptions withEndpoints(List<Endpoint> others) {
     return new ClientOptions(
-        others, dialTimeout, callTimeout, credentials, tls, keyspace, keyspaceCredentials);
+        others,
+        dialTimeout,
+        callTimeout,
+        credentials,
+        tls,
+        keyspace,
+        keyspaceCredentials,
+        datacenter);
   }
 
   /// Returns `endpoint`, with `https://` if a login would otherwise lose its TLS there.
@@ -130,18 +161,38 @@ public record ClientOptions(
 
   public ClientOptions withCredentials(Credentials other) {
     return new ClientOptions(
-        endpoints, dialTimeout, callTimeout, other, tls, keyspace, keyspaceCredentials);
+        endpoints, dialTimeout, callTimeout, other, tls, keyspace, keyspaceCredentials, datacenter);
   }
 
   public ClientOptions withTls(@Nullable TlsSettings other) {
     return new ClientOptions(
-        endpoints, dialTimeout, callTimeout, credentials, other, keyspace, keyspaceCredentials);
+        endpoints,
+        dialTimeout,
+        callTimeout,
+        credentials,
+        other,
+        keyspace,
+        keyspaceCredentials,
+        datacenter);
+  }
+
+  /// Prefers the members with this label `datacenter`. The first calls may still go elsewhere.
+  public ClientOptions withDatacenter(String name) {
+    return new ClientOptions(
+        endpoints, dialTimeout, callTimeout, credentials, tls, keyspace, keyspaceCredentials, name);
   }
 
   /// Selects the keyspace of all calls by name.
   public ClientOptions withKeyspace(String name) {
     return new ClientOptions(
-        endpoints, dialTimeout, callTimeout, credentials, tls, name, keyspaceCredentials);
+        endpoints,
+        dialTimeout,
+        callTimeout,
+        credentials,
+        tls,
+        name,
+        keyspaceCredentials,
+        datacenter);
   }
 
   /// Adds a user of another keyspace, for transactions over several keyspaces.
@@ -153,6 +204,7 @@ public record ClientOptions(
   public ClientOptions withCredentialsOf(String keyspaceName, Credentials other) {
     var all = new HashMap<>(keyspaceCredentials);
     all.put(keyspaceName, other);
-    return new ClientOptions(endpoints, dialTimeout, callTimeout, credentials, tls, keyspace, all);
+    return new ClientOptions(
+        endpoints, dialTimeout, callTimeout, credentials, tls, keyspace, all, datacenter);
   }
 }

@@ -19,6 +19,7 @@ import io.concordkv.proto.etcdserverpb.TxnResponse;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.ReadRequest;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.protobuf.ProtoUtils;
 import java.time.Duration;
@@ -43,6 +44,9 @@ public final class KvClient {
           .setResponseMarshaller(
               ProtoUtils.marshallerWithRecursionLimit(TxnResponse.getDefaultInstance(), MAX_DEPTH))
           .build();
+
+  private static final Metadata.Key<String> MAX_STALENESS =
+      Metadata.Key.of("concord-max-staleness", Metadata.ASCII_STRING_MARSHALLER);
 
   private final CallRouter calls;
 
@@ -136,6 +140,40 @@ public final class KvClient {
         request.getSerializable() ? CallKind.LOCAL_READ : CallKind.READ,
         calls.shards().route(request.getKey(), request.getRangeEnd()),
         RangeResponse::getHeader);
+  }
+
+  /// Returns a version of `key` that has all writes acknowledged more than `maxStaleness` ago. A
+  /// member usually answers without a message to another one.
+  public Optional<KeyValue> get(String key, Duration maxStaleness) {
+    return range(
+            RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build(), maxStaleness)
+        .getKvsList()
+        .stream()
+        .findFirst();
+  }
+
+  /// As [#get(String, Duration)], for any range. The bound replaces the field `serializable`.
+  public RangeResponse range(RangeRequest request, Duration maxStaleness) {
+    return CallRouter.await(rangeAsync(request, maxStaleness));
+  }
+
+  public CompletableFuture<RangeResponse> rangeAsync(RangeRequest request, Duration maxStaleness) {
+    if (maxStaleness.isNegative()) {
+      throw new IllegalArgumentException("the maximum staleness is negative: " + maxStaleness);
+    }
+    var header = new Metadata();
+    header.put(MAX_STALENESS, maxStaleness.toMillis() + "ms");
+    var bounded = request.toBuilder().setSerializable(false).build();
+    var shard = calls.shards().route(request.getKey(), request.getRangeEnd());
+    return shard == null
+        ? calls.call(KVGrpc.getRangeMethod(), bounded, CallKind.LOCAL_READ, calls, header)
+        : shard.send(
+            calls,
+            KVGrpc.getRangeMethod(),
+            bounded,
+            CallKind.LOCAL_READ,
+            RangeResponse::getHeader,
+            header);
   }
 
   public PutResponse put(PutRequest request) {

@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.site.NearestSite;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.health.HealthCheckResponse;
 import io.concordkv.proto.health.HealthGrpc;
@@ -18,6 +19,7 @@ import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// The connection to one endpoint, and the known state of its member.
@@ -48,6 +50,7 @@ final class MemberConnection {
   private final Duration dialTimeout;
   private volatile long servedNanos = System.nanoTime() - FRESH_NANOS;
   private @Nullable CompletableFuture<Health> check;
+  private volatile NearestSite.Distance distance = NearestSite.Distance.UNKNOWN;
 
   /// The result of a check.
   sealed interface Health {
@@ -77,6 +80,10 @@ final class MemberConnection {
 
   Endpoint endpoint() {
     return endpoint;
+  }
+
+  NearestSite.Distance distance() {
+    return distance;
   }
 
   /// Whether the connection uses TLS.
@@ -154,8 +161,11 @@ final class MemberConnection {
     var options =
         trace.follow(
             CallOptions.DEFAULT.withDeadlineAfter(dialTimeout.toMillis(), TimeUnit.MILLISECONDS));
+    var headers = new AtomicReference<Metadata>();
+    long startNanos = System.nanoTime();
     ClientCalls.asyncUnaryCall(
-        call(HealthGrpc.getCheckMethod(), options, true),
+        MetadataUtils.newCaptureMetadataInterceptor(headers, new AtomicReference<>())
+            .interceptCall(HealthGrpc.getCheckMethod(), options, needingLeader),
         HealthCheckRequest.getDefaultInstance(),
         new StreamObserver<HealthCheckResponse>() {
           @Override
@@ -163,6 +173,7 @@ final class MemberConnection {
 
           @Override
           public void onCompleted() {
+            distance = distance.measured(headers.get(), System.nanoTime() - startNanos);
             served();
             result.complete(new Health.Serving());
           }

@@ -2,7 +2,9 @@ package io.concordkv.client;
 
 import io.concordkv.proto.v1.AlterNodeRequest;
 import io.concordkv.proto.v1.BalanceRequest;
+import io.concordkv.proto.v1.Datacenter;
 import io.concordkv.proto.v1.Label;
+import io.concordkv.proto.v1.ListDatacentersRequest;
 import io.concordkv.proto.v1.ListNodesRequest;
 import io.concordkv.proto.v1.ListShardsRequest;
 import io.concordkv.proto.v1.Move;
@@ -55,6 +57,16 @@ public final class PlacementClient {
 
   private void alter(AlterNodeRequest.Builder request) {
     CallRouter.await(calls.write(PlacementGrpc.getAlterNodeMethod(), request.build()));
+  }
+
+  /// The datacenters, as one member sees them. The call needs no quorum.
+  public List<Datacenter> datacenters() {
+    return calls
+        .leaderless(
+            PlacementGrpc.getListDatacentersMethod(),
+            ListDatacentersRequest.getDefaultInstance(),
+            true)
+        .getDatacentersList();
   }
 
   /// The shards of all keyspaces.

@@ -100,11 +100,25 @@ final class ShardRoute {
       Q request,
       CallKind kind,
       Function<A, ResponseHeader> headers) {
+    return send(sender, method, request, kind, headers, MemberConnection.NO_HEADERS);
+  }
+
+  /// The same with `more` headers of the request.
+  <Q, A> CompletableFuture<A> send(
+      CallRouter sender,
+      MethodDescriptor<Q, A> method,
+      Q request,
+      CallKind kind,
+      Function<A, ResponseHeader> headers,
+      Metadata more) {
+    var sent = new Metadata();
+    sent.merge(header);
+    sent.merge(more);
     var done = new CompletableFuture<A>();
-    var order = kind == CallKind.LOCAL_READ ? replicaFirst : leaderFirst;
+    var order = kind == CallKind.LOCAL_READ ? nearestReplica() : leaderFirst;
     var unused =
         sender
-            .call(method, request, kind, order, header)
+            .call(method, request, kind, order, sent)
             .whenComplete((answer, why) -> {
               if (why == null) {
                 done.complete(answer);
@@ -126,6 +140,11 @@ final class ShardRoute {
               }
             });
     return done;
+  }
+
+  /// A member in the client's datacenter has a replica, or passes the read on to the nearest one.
+  private MemberOrder nearestReplica() {
+    return calls.isNear(calls.members().get(0)) ? calls : replicaFirst;
   }
 
   static boolean saysOtherShard(Throwable why) {

@@ -258,6 +258,11 @@ public final class HostedShard implements EtcdStore {
             });
   }
 
+  /// Follows the datacenters in `map`.
+  void locate(ShardMap map) {
+    parts.members.maintenance().locate(map);
+  }
+
   void place(List<Long> nodes, ShardStateMachine cluster) {
     parts.members.maintenance().place(nodes, cluster::departs);
   }

@@ -213,6 +213,10 @@ final class HostedShards {
     return new LoadReport(map.version(), replicas);
   }
 
+  void followAsWitness(ShardMap map) {
+    follower.followAsWitness(map);
+  }
+
   /// As [ShardMapFollower#observe].
   void observe(Consumer<ShardMap> observer) {
     follower.observe(observer);

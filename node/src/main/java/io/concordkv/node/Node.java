@@ -115,12 +115,7 @@ public final class Node {
     hosted = shards.defaultShard();
     transactions =
         new TransactionDriver(
-            env,
-            id(),
-            hosted.stateMachine()::shardMap,
-            shards::local,
-            transport,
-            config.leaders().deadlocks());
+            env, id(), hosted.stateMachine()::shardMap, shards::local, transport, config.leaders());
     shards.connect(transactions::barriers);
     var access = new ShardControlAccess(shards, transactions::owedCommits);
     control =

@@ -3,6 +3,7 @@ package io.concordkv.node;
 import io.concordkv.base.ConcordException;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthChange;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.control.ControlledShards;
 import io.concordkv.node.placement.LoadReport;
@@ -20,6 +21,11 @@ record ShardControlAccess(HostedShards shards, ToLongFunction<LocalShard> commit
   @Override
   public ShardStateMachine cluster() {
     return shards.defaultShard().stateMachine();
+  }
+
+  @Override
+  public void followAsWitness(ShardMap map) {
+    shards.followAsWitness(map);
   }
 
   @Override

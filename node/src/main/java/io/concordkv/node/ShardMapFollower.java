@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// Starts and removes the replicas on this node as the shard map says. On the loop.
 ///
@@ -74,6 +75,9 @@ final class ShardMapFollower {
 
   private ShardMap map = ShardMap.EMPTY;
 
+  /// The map that a witness has fetched; null on other members.
+  private @Nullable ShardMap fetched;
+
   /// Whether a replica may have to start or stop although the map is the same.
   private boolean unsettled;
 
@@ -100,7 +104,7 @@ final class ShardMapFollower {
 
   /// Reports the map to `observer`, now and after each change of the map or of the replicas here.
   void observe(Consumer<ShardMap> observer) {
-    observers.add(observer, map);
+    observers.add(observer, published());
   }
 
   void sweep() {
@@ -115,15 +119,30 @@ final class ShardMapFollower {
     observers.close();
   }
 
+  void followAsWitness(ShardMap newer) {
+    fetched = newer;
+    follow();
+  }
+
+  /// The map for observers. A witness has no users, so its server must not learn of keyspaces.
+  private ShardMap published() {
+    return fetched == null ? map : ShardMap.EMPTY;
+  }
+
+  private boolean isPlaced(ShardDescriptor shard) {
+    return map.sites().voters(shard.placement()).contains(identity.member());
+  }
+
   /// Starts and stops replicas if the shard map has changed.
   void follow() {
-    var now = defaultShard.stateMachine().shardMap();
+    var now = fetched != null ? fetched : defaultShard.stateMachine().shardMap();
     boolean changed = !now.equals(map);
     if (!changed && !unsettled) {
       return;
     }
     map = now;
     unsettled = false;
+    defaultShard.locate(map);
     for (var shard : List.copyOf(shards.all())) {
       if (!shard.equals(defaultShard)) {
         place(shard);
@@ -141,7 +160,7 @@ final class ShardMapFollower {
     shards.all().forEach(shard -> limits.follow(shard, map));
     openNext();
     if (changed || observers.isDue()) {
-      observers.tell(map);
+      observers.tell(published());
     }
   }
 
@@ -170,7 +189,7 @@ final class ShardMapFollower {
   /// this node: until then the group may need its vote.
   boolean belongsHere(ShardDescriptor shard) {
     boolean founds = host.removedIn(shard.id()) == 0 && founds(shard);
-    return host.has(shard.id()) || founds || shard.placement().contains(identity.member());
+    return host.has(shard.id()) || founds || isPlaced(shard);
   }
 
   private boolean founds(ShardDescriptor shard) {
@@ -189,12 +208,13 @@ final class ShardMapFollower {
     }
     var descriptor = map.shard(shard.id());
     if (descriptor != null) {
+      shard.locate(map);
       shard.place(descriptor.placement(), defaultShard.stateMachine());
       if (!shard.isIdle()) {
         shards.wake(shard.id());
       }
     }
-    boolean placed = descriptor != null && descriptor.placement().contains(identity.member());
+    boolean placed = descriptor != null && isPlaced(descriptor);
     if (map.wasDropped(shard.id()) || (joins(shard) && !placed)) {
       remove(shard.id(), termOf(shard), () -> {});
     }
@@ -245,7 +265,7 @@ final class ShardMapFollower {
     limits.follow(shard, map);
     place(shard);
     openNext();
-    observers.tellSoon(() -> map, opening.isEmpty());
+    observers.tellSoon(this::published, opening.isEmpty());
   }
 
   /// The leader of a shard says that this node is no longer a member. A delayed request could

@@ -1,6 +1,7 @@
 package io.concordkv.replica;
 
 import io.concordkv.raft.consensus.RaftNode;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.function.LongConsumer;
 /// token, and late replies to the old token are ignored.
 final class ReadIndexRequests {
   static final int MAX_WAITING = 1 << 16;
+  private static final Duration RETRY = Duration.ofMillis(500);
 
   private static final class Batch {
     final List<LongConsumer> callers = new ArrayList<>();
@@ -44,6 +46,15 @@ final class ReadIndexRequests {
     this.token = token;
     this.patienceTicks = patienceTicks;
     this.retryTicks = retryTicks;
+  }
+
+  /// Repeats a round after 500 ms, or later on slow links, which have a long election timeout.
+  ReadIndexRequests(RaftNode raft, long token, int electionTicks, Duration tick) {
+    this(
+        raft,
+        token,
+        electionTicks,
+        Math.max(Math.ceilDiv(electionTicks, 4), RETRY.dividedBy(tick)));
   }
 
   /// False if too many reads wait.

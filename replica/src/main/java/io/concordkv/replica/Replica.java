@@ -10,6 +10,7 @@ import io.concordkv.raft.RaftBacklog;
 import io.concordkv.raft.RaftStatus;
 import io.concordkv.raft.Ready;
 import io.concordkv.raft.Role;
+import io.concordkv.raft.SiteLayout;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.raft.consensus.RaftNode;
 import io.concordkv.replica.memory.LogMemory;
@@ -20,7 +21,6 @@ import io.concordkv.replica.wire.QuiesceFrame;
 import io.concordkv.storage.wal.Wal;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
-import java.time.Duration;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.function.Consumer;
@@ -41,7 +41,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Invariant: a member acknowledges entries and votes only after they are durable.
 public final class Replica {
-  private static final Duration READ_RETRY = Duration.ofMillis(500);
 
   private final Env env;
   private final Transport transport;
@@ -109,7 +108,7 @@ public final class Replica {
             raft,
             env.random("replica/reads/" + name).nextLong(),
             config.raft().electionTicks(),
-            Math.max(1, READ_RETRY.toNanos() / host.tick().toNanos()));
+            host.tick());
     quiescence = new Quiescence(env, config, raft, lives, transport);
     contact = new LeaderContact(env, config.raft(), raft, quiescence, transport);
     suspect = recovery.suspect();
@@ -189,6 +188,11 @@ public final class Replica {
   /// As [RaftNode#leaving].
   public void leaving(boolean leaving) {
     raft.leaving(leaving);
+  }
+
+  public void locate(SiteLayout sites) {
+    raft.locate(sites);
+    wake();
   }
 
   /// Ends the current term. A leader without another voter leads again in a later one.

@@ -32,6 +32,7 @@ import io.concordkv.server.plugin.ValidatorService;
 import io.concordkv.server.rpc.EtcdServices;
 import io.concordkv.server.series.SeriesService;
 import io.concordkv.server.series.SeriesUpkeep;
+import io.concordkv.server.site.LocalSite;
 import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.ChannelOption;
@@ -155,8 +156,12 @@ public final class ConcordServer implements AutoCloseable {
     if (gateway != null) {
       gateway.countWith(calls);
     }
+    var site = new LocalSite(node);
     var checks =
-        new HealthChecks(new StoreHealth(node.defaultShard()), page.health(), keyspaces::remark);
+        new HealthChecks(
+            new StoreHealth(node.defaultShard()),
+            page.health(),
+            () -> site.remark(keyspaces.remark()));
     var browsers = rules.browsers(config.keyspaces().domain(), others.members()::hosts);
     var switches = new HttpPaths.Switches(rules.profiling(), rules.console());
     var paths =
@@ -165,7 +170,7 @@ public final class ConcordServer implements AutoCloseable {
         new HttpPaths("HTTP probes", node, checks, page, browsers, switches, null, arrivals);
     var assembly =
         new HandlerAssembly(node, keyspaces, services, config, calls, methods, paths, others, loop);
-    page.register(calls, indexes, keyspaces, assembly.proxy());
+    page.register(calls, site, indexes, keyspaces, assembly.proxy());
     page.register(paths.remoteStorage());
     var routes = assembly.routes();
     methods.searchWith(routes);
@@ -182,6 +187,7 @@ public final class ConcordServer implements AutoCloseable {
               first ->
                   builder(first, paths, routes, config, services, loop)
                       .channelFactory(gate.listeners(loop.channel(first), first.secure(), false))
+                      .intercept(site)
                       .intercept(others.clients())
                       .addStreamTracerFactory(new SelectedKeyspace(calls)));
       long tickNanos = config.electionTimeout().toNanos();
@@ -193,6 +199,7 @@ public final class ConcordServer implements AutoCloseable {
                     services.tick();
                     routes.tick();
                     others.tick();
+                    site.tick();
                     arrivals.tick();
                   },
                   tickNanos,

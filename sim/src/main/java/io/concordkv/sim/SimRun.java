@@ -21,6 +21,7 @@ import io.concordkv.sim.oracle.LeasePromises;
 import io.concordkv.sim.oracle.QueueBoundsCheck;
 import io.concordkv.sim.oracle.ReadLeases;
 import io.concordkv.sim.oracle.StateCheck;
+import io.concordkv.sim.site.SimSites;
 import io.concordkv.sim.snapshot.SnapshotOperator;
 import io.concordkv.sim.split.SplitWorkload;
 import io.concordkv.sim.trace.RunStory;
@@ -73,6 +74,7 @@ public final class SimRun {
   private final SnapshotOperator operator;
   private final @Nullable BackupOperator backups;
   private final Nemesis nemesis;
+  private final SimSites sites;
   private final HealingPhases phases;
   private boolean decided = true;
 
@@ -119,6 +121,7 @@ public final class SimRun {
     nemesis = new Nemesis(simulation, cluster, network, clients, swarm, operator);
     phases =
         new HealingPhases(simulation, cluster, clients, network, nemesis, swarm, replay, states);
+    sites = new SimSites(simulation, cluster, network, swarm, phases::await);
     simulation.observe(this::look);
   }
 
@@ -183,6 +186,8 @@ public final class SimRun {
       if (!node.witness()) {
         states.look(node.name(), shard, env);
         files.look(node.name(), shard, env);
+      } else {
+        shards.noteWitness(node.name());
       }
       if (swarm.has(SwarmToggle.KEYSPACES)) {
         shards.look(node.name(), up, env);
@@ -198,6 +203,7 @@ public final class SimRun {
   private SimReport run() {
     try {
       form();
+      sites.start();
       clients.start();
       if (swarm.has(SwarmToggle.KEYSPACES)) {
         keyspaces.start();
@@ -227,6 +233,7 @@ public final class SimRun {
       keyspaces.stop();
       bank.stop();
       splits.stop();
+      sites.stop();
       simulation.runFor(swarm.has(SwarmToggle.LEASES) ? LEASES_END : REQUESTS_END);
       if (setup.beyond()) {
         phases.compareThoseThatAnswer();
@@ -239,6 +246,7 @@ public final class SimRun {
       if (backups != null) {
         backups.judge(phases::await);
       }
+      sites.drill();
       var before = phases.calm();
       phases.readable();
       Violation.unless(

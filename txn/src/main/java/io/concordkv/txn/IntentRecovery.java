@@ -20,8 +20,11 @@ final class IntentRecovery {
 
   private final LinkedHashMap<TransactionId, Seen> seen = new LinkedHashMap<>();
 
+  /// See [ShardTransactions#allowRoundTrip].
+  long roundTripNanos;
+
   /// An intent, since this leader saw it first.
-  private static final class Seen {
+  private final class Seen {
     final long sinceNanos;
 
     /// When to ask about it.
@@ -29,7 +32,7 @@ final class IntentRecovery {
 
     Seen(long sinceNanos) {
       this.sinceNanos = sinceNanos;
-      nextNanos = sinceNanos + OLD_NANOS;
+      nextNanos = sinceNanos + OLD_NANOS + 3 * roundTripNanos;
     }
   }
 
@@ -61,7 +64,7 @@ final class IntentRecovery {
       var intent = seen.computeIfAbsent(transaction, _ -> new Seen(nowNanos));
       if (due.size() < MAX_QUERIES && nowNanos - intent.nextNanos >= 0) {
         due.add(transaction);
-        intent.nextNanos = nowNanos + PERIOD_NANOS;
+        intent.nextNanos = nowNanos + PERIOD_NANOS + 2 * roundTripNanos;
       }
     }
     return due;

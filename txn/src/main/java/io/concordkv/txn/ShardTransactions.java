@@ -91,6 +91,12 @@ public class ShardTransactions {
     retention = new OutcomeRetention(state);
   }
 
+  /// Extends the waits for other shards, for slow links. Call it before the first input.
+  public final void allowRoundTrip(long nanos) {
+    coordinator.roundTripNanos = nanos;
+    recovery.roundTripNanos = nanos;
+  }
+
   /// Takes the outputs of all inputs since the last call.
   public final List<TransactionOutput> outputs() {
     if (outputs.isEmpty()) {

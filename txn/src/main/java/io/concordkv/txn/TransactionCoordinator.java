@@ -62,6 +62,9 @@ final class TransactionCoordinator {
 
   private long number;
 
+  /// See [ShardTransactions#allowRoundTrip].
+  long roundTripNanos;
+
   private static final class Running {
     final CommitAttempt attempt;
     final long endNanos;
@@ -117,14 +120,21 @@ final class TransactionCoordinator {
 
   /// The time for the votes: at most 80 % of the time for the attempt.
   static long votesNanos(CommitAttempt attempt, long limitNanos) {
+    return votesNanos(attempt, limitNanos, 0);
+  }
+
+  /// A vote takes two round trips: to the participant, and within its group. The participants of a
+  /// later attempt vote in turn.
+  private static long votesNanos(CommitAttempt attempt, long limitNanos, long roundTripNanos) {
+    long roundTrips = attempt.waits() ? 2L * attempt.others().size() : 3;
     long usual = attempt.waits() ? LATER_VOTES_NANOS : FIRST_VOTES_NANOS;
-    return Math.min(usual, limitNanos / 5 * 4);
+    return Math.min(usual + roundTrips * roundTripNanos, limitNanos / 5 * 4);
   }
 
   /// @param limitNanos the time for which the gateway waits
   TransactionId begin(CommitAttempt attempt, long limitNanos, long nowNanos) {
     var id = nextId(attempt);
-    var started = new Running(attempt, nowNanos + votesNanos(attempt, limitNanos));
+    var started = new Running(attempt, nowNanos + votesNanos(attempt, limitNanos, roundTripNanos));
     running.put(id, started);
     int others = attempt.others().size();
     if (others == 0) {
@@ -281,7 +291,7 @@ final class TransactionCoordinator {
   private void send(TransactionId id, long nowNanos) {
     var transaction = resolving.get(id);
     if (transaction != null) {
-      transaction.nextNanos = nowNanos + RESOLVE_PERIOD_NANOS;
+      transaction.nextNanos = nowNanos + RESOLVE_PERIOD_NANOS + 2 * roundTripNanos;
       for (long participant : transaction.participants) {
         out.accept(new Send(participant, new TransactionMessage.Resolve(id, true)));
       }

@@ -7,10 +7,12 @@ import io.concordkv.cli.print.ClusterPrinter;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.print.MemberPrinter;
 import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.client.ClusterClient;
 import io.concordkv.proto.v1.Replacement;
 import io.concordkv.server.wire.PeerUrls;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -109,6 +111,26 @@ final class MemberCommand {
         description = "add a permanent voter that stores no data and never leads")
     private boolean witness;
 
+    /// The new member has no label yet, so this names the datacenters that must not get it.
+    private void warnOfMajorities(ClusterClient cluster) {
+      var votes = new TreeMap<String, Integer>();
+      cluster.members(false).getMembersList().stream()
+          .filter(member -> !member.getIsLearner())
+          .forEach(member -> votes.merge(member.getDatacenter(), 1, Integer::sum));
+      int total = 1 + votes.values().stream().mapToInt(count -> count).sum();
+      votes.remove("");
+      if (votes.size() > 1) {
+        votes.values().removeIf(count -> 2 * (count + 1) < total);
+        if (!votes.isEmpty()) {
+          session()
+              .err()
+              .printf(
+                  "warning: if the new member is in %s, the loss of that datacenter stops the cluster; see concord datacenter list%n",
+                  String.join(" or ", votes.keySet()));
+        }
+      }
+    }
+
     @Override
     public void run() {
       refuseTable();
@@ -124,6 +146,9 @@ final class MemberCommand {
         throw badArguments("a member is added as a learner or as a witness, not as both");
       }
       var cluster = client().cluster();
+      if (!learner) {
+        warnOfMajorities(cluster);
+      }
       var answer = witness ? cluster.addWitness(peerUrls) : cluster.add(peerUrls, learner);
       memberPrinter().added(answer);
       if (witness && !answer.getMember().getIsWitness()) {

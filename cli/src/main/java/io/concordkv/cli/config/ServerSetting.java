@@ -29,6 +29,8 @@ public enum ServerSetting {
   SNAPSHOT_CATCHUP_ENTRIES("5000", "entries kept in memory for slow members"),
   HEARTBEAT_INTERVAL("100", "heartbeat interval in milliseconds"),
   ELECTION_TIMEOUT("1000", "milliseconds without a leader before an election"),
+  MAX_ROUND_TRIP(
+      "0s", "round trip of the slowest link between members, such as 80ms; extends timeouts"),
   MAX_REQUEST_BYTES("1572864", "maximum size of a request in bytes"),
   MAX_TXN_OPS("128", "maximum number of operations in a transaction"),
   QUOTA_BACKEND_BYTES("0", "limit of the stored data in bytes; 0 and below: none"),
@@ -77,7 +79,8 @@ public enum ServerSetting {
           + " false}",
       "megabytes of a log file, days and number of replaced files"),
   STRICT_RECONFIG_CHECK("true", "refuse member changes that would lose the quorum"),
-  NODE_LABELS("", "labels of this member: zone=a,machine=m1; replicas are in different zones"),
+  NODE_LABELS(
+      "", "labels of this member, which keep replicas apart: datacenter=east,zone=a,machine=m1"),
   REPLACE_AFTER(
       "10m", "time of silence after which other members get a member's replicas of keyspaces"),
   BALANCING("load", "what the leader balances between members: load, count, bytes or off"),

@@ -95,6 +95,7 @@ public final class KeyspaceCommand {
     private @Nullable Boolean transactions;
 
     @Mixin final TenantOptions tenant = new TenantOptions();
+    @Mixin final SiteOptions sites = new SiteOptions();
 
     KeyspaceSettings settings() {
       var settings = KeyspaceSettings.newBuilder();
@@ -107,6 +108,7 @@ public final class KeyspaceCommand {
       if (transactions != null) {
         settings.setTransactions(transactions);
       }
+      sites.addTo(settings);
       return tenant.addTo(settings).build();
     }
   }
@@ -168,6 +170,7 @@ public final class KeyspaceCommand {
         keyspacePrinter().details(List.of(created));
       }
       warnOfTooFewCopies(created);
+      SiteOptions.check(settings, created, session().err());
     }
   }
 
@@ -247,6 +250,7 @@ public final class KeyspaceCommand {
         keyspacePrinter().details(List.of(altered));
       }
       warnOfTooFewCopies(altered);
+      SiteOptions.check(settings, altered, session().err());
     }
   }
 

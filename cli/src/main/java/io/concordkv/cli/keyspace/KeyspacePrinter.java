@@ -63,6 +63,11 @@ record KeyspacePrinter(ResultOutput out, OutputFormat format, Supplier<MemberNam
     if (keyspace.hasPartitioning()) {
       fields.quoted("By", HashedKeys.text(keyspace.getPartitioning()));
     }
+    if (settings.hasDatacenters() || settings.hasLeaderIn()) {
+      fields
+          .quoted("Datacenters", String.join(",", settings.getDatacenters().getNamesList()))
+          .quoted("LeaderIn", String.join(",", settings.getLeaderIn().getNamesList()));
+    }
     for (var shard : keyspace.getShardsList()) {
       fields
           .unsigned("Shard", shard.getId())

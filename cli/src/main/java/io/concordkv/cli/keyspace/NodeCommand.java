@@ -39,8 +39,8 @@ public final class NodeCommand {
       name = "label",
       description = {
         "Set labels of a member: MEMBER NAME=VALUE ...",
-        "The replicas of a keyspace are in different zones, or else on different machines:",
-        "label the members with zone=... or machine=... An empty value removes a label."
+        "The replicas of a keyspace are in different datacenters, or else zones, or else machines:",
+        "label the members with datacenter=..., zone=... or machine=... An empty value removes a label."
       })
   static final class SetLabels extends OfPlacement {
     @Override

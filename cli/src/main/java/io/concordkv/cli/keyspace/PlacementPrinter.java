@@ -130,7 +130,7 @@ record PlacementPrinter(ResultOutput out, OutputFormat format) {
     }
   }
 
-  private void message(Message message) {
+  void message(Message message) {
     if (format == OutputFormat.JSON) {
       out.line(JsonText.of(message));
     } else {

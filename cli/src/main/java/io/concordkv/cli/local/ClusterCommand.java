@@ -23,8 +23,10 @@ public final class ClusterCommand {
   private static String usage() {
     return """
     Usage: concord cluster start|stop|delete [FLAGS]
+           concord cluster cut DATACENTER... | heal
 
     Runs some nodes on this machine for trials. delete also deletes their data.
+    cut ends the links of datacenters, until heal.
 
       --config=FILE             file with settings (default: config.env beside the directory of this program)
       --dir=DIR                 the same as --data-base-path
@@ -49,14 +51,19 @@ public final class ClusterCommand {
   }
 
   private static void change(CommandWords words) {
-    if (words.operands().size() != 1) {
+    var operands = words.operands();
+    if (operands.isEmpty() || (operands.size() > 1) != operands.getFirst().equals("cut")) {
       throw bad();
     }
-    var cluster = new LocalCluster(new ClusterPlan(settings(words)), _ -> List.of());
+    var plan = new ClusterPlan(settings(words));
+    var links = new TrialLinks(plan.directory());
+    var cluster = new LocalCluster(plan, _ -> List.of());
     switch (words.operands().getFirst()) {
       case "start" -> cluster.start();
       case "stop" -> cluster.stop();
       case "delete" -> cluster.delete();
+      case "cut", "heal" -> links.cut(operands.subList(1, operands.size()));
+      case "relay" -> links.serve(plan.roundTripMillis());
       default -> throw bad();
     }
   }

@@ -69,7 +69,49 @@ final class ClusterPlan {
   }
 
   private int count() {
-    return (int) settings.number(LocalSetting.SERVER_NODE_COUNT, 1, PORTS.size()).orElse(3);
+    return (int)
+        settings
+            .number(LocalSetting.SERVER_NODE_COUNT, 1, PORTS.size())
+            .orElse(datacenters() == 2 ? 5 : 3);
+  }
+
+  int datacenters() {
+    return (int) settings.number(LocalSetting.SERVER_DATACENTERS, 1, 3).orElse(1);
+  }
+
+  long roundTripMillis() {
+    var text = settings.text(LocalSetting.SERVER_ROUND_TRIP).orElse("80").replaceFirst(" *ms$", "");
+    if (!text.matches("[0-9]{1,3}")) {
+      throw settings.wrong(
+          LocalSetting.SERVER_ROUND_TRIP, "is not a number of milliseconds from 0 to 999");
+    }
+    return Long.parseLong(text);
+  }
+
+  /// Checks that the nodes of a new cluster can be spread over its datacenters.
+  void checkDatacenters() {
+    if (count() < 3 || (datacenters() == 2 && count() % 2 == 0)) {
+      throw settings.wrong(
+          LocalSetting.SERVER_DATACENTERS,
+          "does not fit " + count() + " nodes: use --node-count=3, 5 or 7");
+    }
+    requireLoopback();
+  }
+
+  void requireLoopback() {
+    if (!listenAddress().isAnyLocalAddress()
+        && !listenAddress().equals(InetAddress.getLoopbackAddress())) {
+      throw settings.wrong(
+          LocalSetting.SERVER_HOST, "cannot have delayed links: use 127.0.0.1 or 0.0.0.0");
+    }
+  }
+
+  /// Checks that the settings agree with the datacenters of a cluster that has data.
+  void checkDatacenters(int known) {
+    refuse(
+        LocalSetting.SERVER_DATACENTERS,
+        known == datacenters(),
+        known == 1 ? "one datacenter" : known + " datacenters");
   }
 
   private OptionalLong base(LocalSetting setting) {
@@ -156,7 +198,7 @@ final class ClusterPlan {
     settings
         .name(LocalSetting.SERVER_WAL_SUBDIR)
         .ifPresent(name -> {
-          if (name.matches("n[1-9]([.]log)?|nodes")) {
+          if (name.matches("n[1-9]([.]log)?|nodes|links")) {
             throw settings.wrong(
                 LocalSetting.SERVER_WAL_SUBDIR, "is in use for the nodes: choose another name");
           }

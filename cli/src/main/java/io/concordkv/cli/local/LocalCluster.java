@@ -16,7 +16,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /// Nodes in separate processes on this machine, with data, logs and the list of processes in one
@@ -30,6 +32,7 @@ public final class LocalCluster {
   private final Function<LocalNode, List<String>> moreFlags;
   private final Path directory;
   private final Path list;
+  private final TrialLinks links;
 
   /// @param moreFlags flags of a node beside those of the plan
   LocalCluster(ClusterPlan plan, Function<LocalNode, List<String>> moreFlags) {
@@ -37,6 +40,7 @@ public final class LocalCluster {
     this.plan = plan;
     this.directory = plan.directory();
     this.list = directory.resolve("nodes");
+    links = new TrialLinks(directory);
   }
 
   void start() {
@@ -46,18 +50,53 @@ public final class LocalCluster {
     if (Files.exists(list)) {
       nodes = known();
       plan.check(nodes);
+      plan.checkDatacenters(sites().datacenters());
     } else {
       nodes = plan.nodes();
+      if (plan.datacenters() > 1) {
+        plan.checkDatacenters();
+        links.define(StretchedTrial.plan(nodes, plan.datacenters()).routes());
+      }
     }
+    links.start(plan.roundTripMillis());
     if (nodes.stream().allMatch(node -> node.process().isPresent())) {
       System.out.println("The cluster is already running.");
     } else {
-      nodes = launch(nodes);
-      awaitServing(nodes, begun);
+      nodes = launch(nodes, node -> !sites().isWitness(node) || node.pid() != 0);
+      awaitServing(sites().withData(nodes), begun);
+      nodes = completeSites(nodes);
     }
-    tryOut(nodes);
+    tryOut(sites().withData(nodes));
     System.out.printf("Ready after %.1f s.%n%n", (System.nanoTime() - begun) / 1e9);
-    explain(nodes);
+    sites().explain(nodes);
+    explain(sites().withData(nodes));
+  }
+
+  private StretchedTrial sites() {
+    return new StretchedTrial(links.routes());
+  }
+
+  /// Starts the witness, which can only join a running cluster, and waits for all labels.
+  private List<LocalNode> completeSites(List<LocalNode> nodes) {
+    var sites = sites();
+    try (var client = client(sites.withData(nodes))) {
+      if (sites.isWitness(nodes.getLast())) {
+        await("the cluster accepts no witness", () -> sites.admit(nodes.getLast(), client));
+      }
+      var all = launch(nodes);
+      await("a node has not published its datacenter", () -> sites.isLabelled(client));
+      return all;
+    }
+  }
+
+  void await(String problem, BooleanSupplier reached) {
+    long begun = System.nanoTime();
+    while (!reached.getAsBoolean()) {
+      if (System.nanoTime() - begun > START.toNanos()) {
+        throw new CommandFailure(ExitCode.ERROR, problem + "; see the logs in " + directory);
+      }
+      pause();
+    }
   }
 
   private List<LocalNode> known() {
@@ -70,9 +109,13 @@ public final class LocalCluster {
 
   /// Starts the nodes that do not run, and returns all with their processes.
   List<LocalNode> launch(List<LocalNode> nodes) {
+    return launch(nodes, _ -> true);
+  }
+
+  private List<LocalNode> launch(List<LocalNode> nodes, Predicate<LocalNode> due) {
     var launched = new ArrayList<LocalNode>();
     for (var node : nodes) {
-      if (node.process().isPresent()) {
+      if (node.process().isPresent() || !due.test(node)) {
         launched.add(node);
         continue;
       }
@@ -108,13 +151,9 @@ public final class LocalCluster {
                   "--data-dir=" + directory.resolve(node.name()),
                   "--listen-client-urls=" + node.listenUrl(),
                   "--listen-peer-urls=" + node.peerUrl(),
-                  "--initial-cluster-token=local",
                   "--close-new-keyspaces=true",
-                  "--keyspace-listen-exclusive=true",
-                  "--initial-cluster="
-                      + all.stream()
-                          .map(each -> each.name() + "=" + each.peerUrl())
-                          .collect(Collectors.joining(","))));
+                  "--keyspace-listen-exclusive=true"));
+      command.addAll(sites().flags(node, all, plan.roundTripMillis()));
       if (System.getenv("CONCORD_CORS") == null) {
         command.add("--cors=none");
       }
@@ -242,17 +281,19 @@ public final class LocalCluster {
 
   void stop() {
     if (!Files.exists(list)) {
+      links.stop();
       System.out.println("No cluster was started here.");
       return;
     }
     var running = known().stream().filter(node -> node.process().isPresent()).toList();
     running.forEach(node -> node.process().ifPresent(ProcessHandle::destroy));
     running.forEach(LocalCluster::awaitEnd);
+    links.stop();
     System.out.println(
         running.isEmpty() ? "No node was running." : "Stopped " + running.size() + " nodes.");
   }
 
-  private static void awaitEnd(LocalNode node) {
+  static void awaitEnd(LocalNode node) {
     var begun = System.nanoTime();
     while (node.process().isPresent()) {
       if (System.nanoTime() - begun > STOP.toNanos()) {
@@ -283,6 +324,7 @@ public final class LocalCluster {
         Files.deleteIfExists(log(node));
       }
       Files.delete(list);
+      links.delete();
       System.out.println("Deleted the data of the cluster in " + directory + ".");
     } catch (IOException e) {
       throw new UncheckedIOException("cannot delete all data of the cluster", e);

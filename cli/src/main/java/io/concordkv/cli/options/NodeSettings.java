@@ -42,7 +42,24 @@ final class NodeSettings {
   }
 
   static Duration electionTimeout(ServerSettings settings) {
-    return Duration.ofMillis(settings.number(ServerSetting.ELECTION_TIMEOUT, 1, 600_000));
+    long millis = settings.number(ServerSetting.ELECTION_TIMEOUT, 1, 600_000);
+    long roundTrips = 10 * maxRoundTrip(settings).toMillis();
+    if (settings.given(ServerSetting.ELECTION_TIMEOUT) && millis < roundTrips) {
+      throw new ConfigException(
+          "--election-timeout (%d ms) must be at least ten times --max-round-trip: omit it, or use %d"
+              .formatted(millis, roundTrips));
+    }
+    return Duration.ofMillis(Math.max(millis, roundTrips));
+  }
+
+  private static Duration maxRoundTrip(ServerSettings settings) {
+    var time = settings.duration(ServerSetting.MAX_ROUND_TRIP);
+    if (time.isNegative() || time.toMillis() > 1000) {
+      throw new ConfigException(
+          settings.origin(ServerSetting.MAX_ROUND_TRIP)
+              + " must be a time of at most 1s, such as 80ms");
+    }
+    return time;
   }
 
   private static MemberRules members(ServerSettings settings) {
@@ -61,7 +78,8 @@ final class NodeSettings {
             settings.number(ServerSetting.LEADER_LEASE_DRIFT, 0, LeaderRules.MAX_DRIFT_PERCENT)),
         Math.toIntExact(
             settings.number(ServerSetting.ELECTION_PRIORITY, 0, RaftConfig.HIGHEST_PRIORITY)),
-        deadlocks(settings));
+        deadlocks(settings),
+        maxRoundTrip(settings));
   }
 
   private static BackgroundLimits background(ServerSettings settings) {

@@ -12,6 +12,7 @@ import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.dump.DumpCommand;
 import io.concordkv.cli.engine.EngineCommand;
 import io.concordkv.cli.index.IndexCommand;
+import io.concordkv.cli.keyspace.DatacenterCommand;
 import io.concordkv.cli.keyspace.KeyspaceCommand;
 import io.concordkv.cli.keyspace.NodeCommand;
 import io.concordkv.cli.keyspace.ShardCommand;
@@ -59,6 +60,7 @@ public final class SharedCommands {
                 new KeyspaceCommand(),
                 new IndexCommand(),
                 new NodeCommand(),
+                new DatacenterCommand(),
                 new ShardCommand(),
                 new TransactionCommand(),
                 new WatchersCommand(),

@@ -13,13 +13,19 @@ import java.time.Duration;
 ///   percentage of the elapsed time. 0: each read needs a quorum round
 /// @param priority from 0 to [RaftConfig#HIGHEST_PRIORITY]: see [RaftConfig#priority()]
 /// @param deadlocks what happens to transactions that wait for each other's locks
-public record LeaderRules(int leaseDriftPercent, int priority, DeadlockRule deadlocks) {
+/// @param maxRoundTrip of the slowest link between members; it extends the times of transactions
+public record LeaderRules(
+    int leaseDriftPercent, int priority, DeadlockRule deadlocks, Duration maxRoundTrip) {
   public static final int MAX_DRIFT_PERCENT = 50;
 
   public static final LeaderRules DEFAULT = new LeaderRules(0, RaftConfig.HIGHEST_PRIORITY);
 
   public LeaderRules(int leaseDriftPercent, int priority) {
     this(leaseDriftPercent, priority, DeadlockRule.PREVENT);
+  }
+
+  public LeaderRules(int leaseDriftPercent, int priority, DeadlockRule deadlocks) {
+    this(leaseDriftPercent, priority, deadlocks, Duration.ZERO);
   }
 
   public LeaderRules {

@@ -10,6 +10,9 @@ import java.util.TreeMap;
 /// @param draining whether the replicas of the node are to move to other nodes
 /// @param forced whether they also leave if no other node can take them; only while draining
 public record NodeDescriptor(long id, List<Label> labels, boolean draining, boolean forced) {
+  /// The name of the label with the site of a node.
+  public static final String DATACENTER = "datacenter";
+
   public record Label(String name, String value) {}
 
   public NodeDescriptor {
@@ -19,6 +22,16 @@ public record NodeDescriptor(long id, List<Label> labels, boolean draining, bool
 
   public NodeDescriptor(long id, List<Label> labels, boolean draining) {
     this(id, labels, draining, false);
+  }
+
+  /// The label [#DATACENTER] in lower case; empty: none.
+  public String datacenter() {
+    for (var label : labels) {
+      if (label.name.strip().equalsIgnoreCase(DATACENTER)) {
+        return SitePolicy.name(label.value);
+      }
+    }
+    return "";
   }
 
   /// Sets labels by name. An empty value removes one; others stay.

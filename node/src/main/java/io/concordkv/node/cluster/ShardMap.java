@@ -68,6 +68,7 @@ public final class ShardMap {
           deleted ? "keyspace " + id : ShardMapFormat.keyspace(id, row.value()).toString();
       case RowKey.OfShard(var id) ->
           deleted ? "shard " + id : ShardMapFormat.shard(id, row.value()).toString();
+      case RowKey.OfSite key -> SiteRows.describe(key, row.value());
       case RowKey.OfNode(var id) ->
           deleted ? "node " + id : ShardMapFormat.node(id, row.value()).toString();
     };
@@ -162,6 +163,10 @@ public final class ShardMap {
   /// The id of the next new shard. Ids only grow.
   public long nextShard() {
     return head.nextShard();
+  }
+
+  public ClusterSites sites() {
+    return new ClusterSites(this, index.sites);
   }
 
   /// The nodes with labels, in order of id.
@@ -295,6 +300,7 @@ public final class ShardMap {
     }
     var rows = new ArrayList<Row>();
     rows.add(new Row(ShardMapFormat.keyspaceKey(keyspace.id()), Bytes.EMPTY));
+    rows.addAll(sites().change(keyspace.id(), SitePolicy.NONE));
     declarations().of(keyspace.id()).forEach(each -> rows.add(each.deletion()));
     Stream.concat(shardsOf(keyspace.id()).stream(), reserved().stream())
         .filter(shard -> shard.keyspace() == keyspace.id())
@@ -360,6 +366,7 @@ public final class ShardMap {
             ? null
             : ErrorCode.BAD_SHARD_MAP;
       }
+      case RowKey.OfSite site -> SiteRows.refusal(site, value);
       case RowKey.OfNode(var id) -> {
         if (!deletes) {
           var _ = ShardMapFormat.node(id, value);
@@ -435,6 +442,7 @@ public final class ShardMap {
             changed.add(ShardMapFormat.shard(id, row.value()));
           }
         }
+        case RowKey.OfSite key -> nextIndex.sites.put(key, row.value());
         case RowKey.OfNode(var id) -> {
           if (deleted) {
             nextIndex.nodes.remove(id);

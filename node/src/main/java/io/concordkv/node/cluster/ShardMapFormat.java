@@ -47,6 +47,9 @@ final class ShardMapFormat {
   sealed interface RowKey {
     record OfHead() implements RowKey {}
 
+    /// @param id of a witness, or of the keyspace with a [SitePolicy]
+    record OfSite(boolean witness, long id) implements RowKey {}
+
     record OfKeyspace(int id) implements RowKey {}
 
     record OfShard(long id) implements RowKey {}
@@ -61,6 +64,9 @@ final class ShardMapFormat {
   }
 
   static RowKey key(Bytes key) {
+    if (SiteRows.isSiteKey(key)) {
+      return SiteRows.key(key);
+    }
     var in = new ByteReader(key);
     if (in.u8() != TABLE || in.u32() != 0) {
       throw new CorruptionError("the shard map has a row of another table");

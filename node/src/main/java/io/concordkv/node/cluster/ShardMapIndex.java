@@ -18,6 +18,7 @@ final class ShardMapIndex {
   /// The reserved shards, which no other table has.
   final TreeMap<Long, ShardDescriptor> reserved = new TreeMap<>();
 
+  final SiteRows sites = new SiteRows();
   final TreeMap<Long, NodeDescriptor> nodes;
   final TreeMap<String, KeyspaceDescriptor> byName;
 
@@ -56,6 +57,7 @@ final class ShardMapIndex {
     keyspaces = new TreeMap<>(other.keyspaces);
     shards = new TreeMap<>(other.shards);
     reserved.putAll(other.reserved);
+    sites.addAll(other.sites);
     nodes = new TreeMap<>(other.nodes);
     byName = new TreeMap<>(other.byName);
     declarations.putAll(other.declarations);

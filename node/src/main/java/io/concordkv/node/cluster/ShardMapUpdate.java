@@ -2,6 +2,7 @@ package io.concordkv.node.cluster;
 
 import io.concordkv.base.Bytes;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// A change of the shard map, which takes effect only if the map still has the version that the
 /// change was computed from. So concurrent changes never mix.
@@ -25,5 +26,15 @@ public record ShardMapUpdate(long ifVersion, List<Row> rows) {
   /// Whether a row is that of a [closed][KeyspaceSettings#closed] or a ranked keyspace.
   public boolean hasClosedOrRankedKeyspace() {
     return rows.stream().anyMatch(ShardMapFormat::isOfClosedOrRankedKeyspace);
+  }
+
+  /// Whether a row is about datacenters.
+  public boolean hasSiteRow() {
+    return rows.stream().map(Row::key).anyMatch(SiteRows::isSiteKey);
+  }
+
+  /// This update with further rows.
+  public ShardMapUpdate and(List<Row> more) {
+    return new ShardMapUpdate(ifVersion, Stream.concat(rows.stream(), more.stream()).toList());
   }
 }

@@ -87,6 +87,9 @@ public sealed interface Command {
       if (update.hasDeclaration()) {
         return CommandKind.DECLARING_SHARD_MAP;
       }
+      if (update.hasSiteRow()) {
+        return CommandKind.SITE_SHARD_MAP;
+      }
       return update.hasClosedOrRankedKeyspace()
           ? CommandKind.CLOSED_SHARD_MAP
           : CommandKind.UPDATE_SHARD_MAP;

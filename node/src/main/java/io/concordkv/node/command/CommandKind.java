@@ -42,6 +42,10 @@ public enum CommandKind {
   ENABLE_SHARD_GROWTH(36, ClusterFeature.GROWING_SHARDS),
   ADVANCE_SPLIT(37, ClusterFeature.GROWING_SHARDS),
   FILL_HALF(38, ClusterFeature.GROWING_SHARDS),
+
+  /// As [#CLOSED_SHARD_MAP], with a row about datacenters.
+  SITE_SHARD_MAP(34, ClusterFeature.DATACENTERS),
+
   /// As [#CLOSED_SHARD_MAP], with the row of a declaration.
   DECLARING_SHARD_MAP(42, ClusterFeature.DECLARATIONS);
 
@@ -113,7 +117,7 @@ public enum CommandKind {
       case PURGE -> new Command.Purge(purgeStep(in));
       case BACKUP_SCHEDULE -> ScheduleChange.read(in);
       case NOTICE -> notice(in);
-      case UPDATE_SHARD_MAP, CLOSED_SHARD_MAP, DECLARING_SHARD_MAP ->
+      case UPDATE_SHARD_MAP, SITE_SHARD_MAP, CLOSED_SHARD_MAP, DECLARING_SHARD_MAP ->
           new Command.UpdateShardMap(
               new ShardMapUpdate(
                   in.varint(),

@@ -143,6 +143,7 @@ public final class EnvelopeCodec {
     var kind = CommandKind.of(atKind(encoded).u8());
     return (kind == CommandKind.UPDATE_SHARD_MAP
                 || kind == CommandKind.CLOSED_SHARD_MAP
+                || kind == CommandKind.SITE_SHARD_MAP
                 || kind == CommandKind.DECLARING_SHARD_MAP)
             && decode(encoded).command() instanceof Command.UpdateShardMap(var update)
         ? update

@@ -11,6 +11,7 @@ import io.concordkv.transport.Transport;
 /// Builds the parts of a node that change keyspaces and place their shards, and drives them.
 public final class ClusterControl {
   private final LoadSurvey survey;
+  private final WitnessMaps witnesses;
   private final KeyspaceChanges keyspaces;
   private final ClusterPlacement placement;
   private final PlacementDriver driver;
@@ -29,7 +30,9 @@ public final class ClusterControl {
       TransactionDriver transactions) {
     survey = new LoadSurvey(env, shards, transport, self, config.leaders().priority());
     keyspaces = new KeyspaceChanges(env, shards, levels, survey, transactions);
-    placement = new ClusterPlacement(env, shards, keyspaces, survey);
+    witnesses = new WitnessMaps(env.clock(), self, transport, shards, keyspaces);
+    var datacenters = new DatacenterSurvey(env, transport, shards, survey);
+    placement = new ClusterPlacement(env, shards, keyspaces, survey, witnesses, datacenters);
     driver =
         new PlacementDriver(
             env.clock(), config.members(), shards, survey, placement, keyspaces.removal());
@@ -48,11 +51,14 @@ public final class ClusterControl {
   /// Handles a frame about the load, the capacity or the leader of shards. Returns false for all
   /// others. On the loop.
   public boolean receive(long from, Frame frame) {
-    return survey.receive(from, frame);
+    return survey.receive(from, frame)
+        || witnesses.receive(from, frame)
+        || placement.datacenters().receive(from, frame);
   }
 
   /// Does the periodic work. On the loop.
   public void sweep() {
+    witnesses.sweep();
     survey.capacity().sweep();
     driver.sweep();
   }

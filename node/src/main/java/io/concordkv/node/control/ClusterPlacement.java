@@ -8,6 +8,7 @@ import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.NodeDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.ShardMapUpdate;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.placement.BalancingStrategy;
 import io.concordkv.node.placement.LoadReport;
@@ -43,6 +44,8 @@ public final class ClusterPlacement {
   private final ControlledShards shards;
   private final KeyspaceChanges keyspaces;
   private final LoadSurvey survey;
+  private final WitnessMaps witnesses;
+  private final DatacenterSurvey datacenters;
   private Consumer<SortedMap<String, ShardCopies>> shortageObserver = _ -> {};
   private SortedMap<String, ShardCopies> shortages = new TreeMap<>();
 
@@ -98,11 +101,23 @@ public final class ClusterPlacement {
     }
   }
 
-  ClusterPlacement(Env env, ControlledShards shards, KeyspaceChanges keyspaces, LoadSurvey survey) {
+  ClusterPlacement(
+      Env env,
+      ControlledShards shards,
+      KeyspaceChanges keyspaces,
+      LoadSurvey survey,
+      WitnessMaps witnesses,
+      DatacenterSurvey datacenters) {
+    this.datacenters = datacenters;
     this.env = env;
     this.shards = shards;
     this.keyspaces = keyspaces;
     this.survey = survey;
+    this.witnesses = witnesses;
+  }
+
+  public DatacenterSurvey datacenters() {
+    return datacenters;
   }
 
   /// All nodes, in order of id.
@@ -153,7 +168,9 @@ public final class ClusterPlacement {
         leader,
         leader == 0 && survey.isComplete(),
         known == null ? 0 : known.bytes(),
-        survey.reports().voters(shard.id()),
+        shard.id() == ShardMap.DEFAULT_SHARD
+            ? survey.reports().voters(shard.id())
+            : survey.reports().holders(shard.id()),
         keyspace == null ? ShardCopies.UNKNOWN : copies(keyspace, shard),
         known == null ? ShardQuota.NONE : known.quota());
   }
@@ -209,6 +226,10 @@ public final class ClusterPlacement {
   public void alter(long id, UnaryOperator<NodeDescriptor> change, Reply<ShardMap> reply) {
     keyspaces.change(
         map -> {
+          var member = shards.cluster().member(id);
+          if (member != null && member.witness()) {
+            return labelWitness(map, change.apply(map.node(id)));
+          }
           if (!survey.voters().contains(id)) {
             throw new ConcordException(ErrorCode.MEMBER_NOT_FOUND);
           }
@@ -220,6 +241,13 @@ public final class ClusterPlacement {
           return update;
         },
         reply);
+  }
+
+  private static ShardMapUpdate labelWitness(ShardMap map, NodeDescriptor node) {
+    if (node.draining()) {
+      throw new ConcordException(ErrorCode.MEMBER_NOT_FOUND);
+    }
+    return map.sites().putWitness(node);
   }
 
   private void requireSuccessors(ShardMap map, ShardMap drained) {
@@ -259,7 +287,9 @@ public final class ClusterPlacement {
     env.loop()
         .post(() -> {
           var known = shards.cluster().shardMap().node(survey.self());
-          if (!known.with(labels).equals(known)) {
+          if (witnesses.isWitness()) {
+            witnesses.publish(labels);
+          } else if (!known.with(labels).equals(known)) {
             alter(
                 survey.self(),
                 node -> node.with(labels),
@@ -290,6 +320,7 @@ public final class ClusterPlacement {
           } else if (!shard.placement().contains(from) || shard.placement().contains(to)) {
             throw new ConcordException(ErrorCode.BAD_MOVE);
           }
+          map.sites().requireAllowed(shard.keyspace(), List.of(to));
           var next = new ArrayList<>(shard.placement());
           next.remove(from);
           next.add(to);

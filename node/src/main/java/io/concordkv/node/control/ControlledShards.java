@@ -3,6 +3,7 @@ package io.concordkv.node.control;
 import io.concordkv.base.ConcordException;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthChange;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.shard.ShardStateMachine;
@@ -12,6 +13,9 @@ import java.util.function.Consumer;
 public interface ControlledShards {
   /// The state of the default shard, which has the members and the shard map.
   ShardStateMachine cluster();
+
+  /// Lets the replicas of this witness follow a map from another member.
+  void followAsWitness(ShardMap map);
 
   /// Whether this node leads the default shard.
   boolean leadsCluster();

@@ -12,6 +12,7 @@ import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapUpdate;
+import io.concordkv.node.cluster.SitePolicy;
 import io.concordkv.node.command.EnableShardGrowth;
 import io.concordkv.node.journal.JournalReader;
 import io.concordkv.node.members.FeatureLevels;
@@ -97,6 +98,48 @@ public final class KeyspaceChanges {
                   ? map.create(name, settings, nodes.getFirst())
                   : map.create(name, settings, byTag, nodes);
           return map.declarations().putInNew(creation, name, declaration::in);
+        },
+        reply);
+  }
+
+  /// Creates a keyspace whose replicas follow `policy` from the start.
+  ///
+  /// @param shards 0: an etcd keyspace, which ignores `partitioning`
+  public void create(
+      String name,
+      KeyspaceSettings settings,
+      Partitioning partitioning,
+      int shards,
+      SitePolicy policy,
+      Reply<ShardMap> reply) {
+    create(
+        settings,
+        map -> {
+          var allowed =
+              survey.voters().stream().filter(node -> policy.allows(map.sites().of(node))).toList();
+          var founders =
+              rules(map).within(policy).found(Math.max(1, shards), settings.replicas()).stream()
+                  .map(chosen -> chosen.isEmpty() ? allowed : chosen)
+                  .toList();
+          var creation =
+              shards == 0
+                  ? map.create(name, settings, founders.getFirst())
+                  : map.create(name, settings, partitioning, founders);
+          var located = map.sites().put(find(map.with(creation), name).id(), policy);
+          if (allowed.isEmpty()) {
+            throw new ConcordException(ErrorCode.MEMBER_NOT_FOUND);
+          }
+          return creation.and(located.rows());
+        },
+        reply);
+  }
+
+  /// Changes the datacenters of a keyspace. Its replicas and leaders follow.
+  public void locate(String name, UnaryOperator<SitePolicy> policy, Reply<ShardMap> reply) {
+    change(
+        map -> {
+          int id = find(map, name).id();
+          return map.sites().put(id, policy.apply(map.sites().policy(id)));
         },
         reply);
   }
@@ -193,6 +236,7 @@ public final class KeyspaceChanges {
             throw new ConcordException(ErrorCode.MEMBER_DRAINING);
           }
           var keyspace = find(map, name);
+          map.sites().requireAllowed(keyspace.id(), nodes);
           var chosen = nodes.stream().distinct().sorted().toList();
           return map.put(
               keyspace.with(keyspace.settings().pinnedTo(chosen.size())),

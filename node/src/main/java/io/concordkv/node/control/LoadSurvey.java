@@ -98,6 +98,7 @@ final class LoadSurvey {
   void ask() {
     long now = env.clock().nanos();
     reports.retain(voters(), now);
+    reports.witnesses(members().stream().filter(Member::witness).map(Member::id).toList());
     reports.put(self, report(), now);
     for (long node : voters()) {
       if (node != self) {

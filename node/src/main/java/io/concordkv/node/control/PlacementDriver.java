@@ -187,7 +187,7 @@ final class PlacementDriver {
     }
     for (var node : map.nodes()) {
       if (shards.cluster().member(node.id()) == null) {
-        return map.forget(node);
+        return map.sites().forget(node);
       }
     }
     var abandoned = removal.abandoned(map);
@@ -215,6 +215,10 @@ final class PlacementDriver {
 
   private List<PlacementNode> nodes(ShardMap map) {
     var lost = silent.lost(rules.replaceAfter());
+    // A datacenter that is silent as a whole has usually lost its link, and returns with its data.
+    var heard =
+        map.sites().count(survey.voters().stream().filter(survey::isAlive).toList()).keySet();
+    lost.removeIf(node -> !map.sites().of(node).isEmpty() && !heard.contains(map.sites().of(node)));
     return survey.voters().stream()
         .map(node ->
             PlacementNode.of(

@@ -15,6 +15,7 @@ import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
@@ -99,11 +100,16 @@ public final class ReplicaCapacity {
 
   /// Returns `update`, or fails with a [ConcordException] if it gives a member too many replicas.
   public ShardMapUpdate checked(ShardMap map, ShardMapUpdate update) {
-    for (long node : map.newlyPlaced(update)) {
+    var growing = new TreeSet<>(map.newlyPlaced(update));
+    if (!growing.isEmpty()) {
+      growing.addAll(map.sites().witnesses());
+    }
+    for (long node : growing) {
       long most = maxReplicas(node);
       if (map.shards().size() + update.rows().size() > most && map.refusal(update) == null) {
         long wanted = replicas(map.with(update), node);
-        if (wanted > most) {
+        if (wanted > most
+            && (wanted > replicas(map, node) || !map.sites().witnesses().contains(node))) {
           throw refusal(node, wanted, most);
         }
       }
@@ -118,7 +124,7 @@ public final class ReplicaCapacity {
 
   private static long replicas(ShardMap map, long node) {
     return Stream.concat(map.shards().stream(), map.reserved().stream())
-        .filter(shard -> shard.placement().contains(node))
+        .filter(shard -> map.sites().voters(shard.placement()).contains(node))
         .count();
   }
 

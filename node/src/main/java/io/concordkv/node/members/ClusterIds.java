@@ -10,11 +10,11 @@ import java.util.List;
 
 /// The ids of members and of their cluster, derived as etcd derives them, so that every first
 /// member comes to the same ones by itself: the first eight bytes of a SHA-1.
-final class ClusterIds {
+public final class ClusterIds {
   private ClusterIds() {}
 
   /// Of the sorted peer URLs and the cluster's token.
-  static long member(List<String> peerUrls, String clusterToken) {
+  public static long member(List<String> peerUrls, String clusterToken) {
     var text = String.join("", peerUrls.stream().sorted().toList()) + clusterToken;
     return head(text.getBytes(StandardCharsets.UTF_8));
   }

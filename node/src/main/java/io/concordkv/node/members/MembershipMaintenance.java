@@ -51,6 +51,10 @@ public final class MembershipMaintenance implements ShardComponent {
     return reconciler.isSettled();
   }
 
+  public void locate(ShardMap map) {
+    reconciler.locate(map);
+  }
+
   /// As [ReplicaReconciler#place].
   public void place(List<Long> nodes, LongPredicate departed) {
     reconciler.place(nodes, departed);

@@ -4,12 +4,14 @@ import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Measure;
 import io.concordkv.node.api.KnownLeader;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.node.requests.PendingWrites;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.table.Member;
+import io.concordkv.raft.SiteLayout;
 import io.concordkv.replica.Replica;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
@@ -28,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// 2. A node of the placement is not a member: add it as a learner.
 /// 3. A surplus member exists, and no node is missing: remove it.
 /// 4. A step would remove the leader: transfer leadership first.
+/// 5. The members are those of the placement, and it needs a witness: add the witness.
 ///
 /// Silent members leave first. A member is only removed if a majority of the others is connected. A
 /// node that leaves the cluster counts as silent, although it may still run.
@@ -60,6 +63,11 @@ public final class ReplicaReconciler {
   private final TreeSet<Long> dismissed = new TreeSet<>();
 
   private List<Long> placement = List.of();
+  private SiteLayout layout = SiteLayout.NONE;
+
+  /// The witness that belongs to the placement; 0: none.
+  private long witness;
+
   private LongPredicate departed = _ -> false;
   private KnownLeader leadership = KnownLeader.UNKNOWN;
   private boolean changing;
@@ -95,6 +103,26 @@ public final class ReplicaReconciler {
     settled &= placement.equals(nodes);
     placement = nodes;
     replica.leaving(!nodes.isEmpty() && !nodes.contains(self));
+  }
+
+  /// Takes the witness and the datacenters of this shard from `map`.
+  void locate(ShardMap map) {
+    var descriptor = map.shard(group);
+    if (descriptor == null) {
+      return;
+    }
+    long wanted = map.sites().witness(descriptor.placement());
+    settled &= wanted == witness;
+    witness = wanted;
+    var next = map.sites().layout(descriptor, self);
+    if (!next.equals(layout)) {
+      layout = next;
+      replica.locate(next);
+    }
+  }
+
+  private boolean belongs(Member member) {
+    return member.id() == witness || placement.contains(member.id());
   }
 
   public void lead(KnownLeader now) {
@@ -159,9 +187,8 @@ public final class ReplicaReconciler {
 
   private boolean isComplete() {
     var members = shard.members();
-    return members.size() == placement.size()
-        && members.stream()
-            .allMatch(member -> !member.learner() && placement.contains(member.id()));
+    return members.size() == placement.size() + (witness == 0 ? 0 : 1)
+        && members.stream().allMatch(member -> !member.learner() && belongs(member));
   }
 
   /// Whether this member has no step to perform until the placement or the leader changes.
@@ -246,11 +273,12 @@ public final class ReplicaReconciler {
     }
     var surplus =
         shard.members().stream()
-            .filter(member -> !placement.contains(member.id()))
+            .filter(member -> !belongs(member))
             // Silent members leave first, and this leader last.
             .sorted(
                 Comparator.comparing((Member member) -> member.id() == self)
-                    .thenComparing(member -> isConnected(member.id())))
+                    .thenComparing(member -> isConnected(member.id()))
+                    .thenComparing(member -> !member.witness()))
             .toList();
     for (var member : shard.members()) {
       if (member.learner()) {
@@ -263,15 +291,24 @@ public final class ReplicaReconciler {
     for (long node : placement) {
       if (shard.member(node) == null) {
         complete = false;
-        boolean known = !shard.wasRemoved(node) || tombstones.containsKey(node);
-        if (known && isSteady(node)) {
+        if (mayJoin(node) && isSteady(node)) {
           return new Command.AddMember(node, List.of(), MemberType.LEARNER);
         }
       }
     }
-    return complete && !surplus.isEmpty() && hasQuorumWithout(surplus.getFirst(), null)
+    if (complete && surplus.isEmpty()) {
+      // The number of voters is even, so a witness does not enlarge the majority.
+      boolean due =
+          witness != 0 && shard.member(witness) == null && mayJoin(witness) && isConnected(witness);
+      return due ? new Command.AddMember(witness, List.of(), MemberType.WITNESS) : null;
+    }
+    return complete && hasQuorumWithout(surplus.getFirst(), null)
         ? new Command.RemoveMember(surplus.getFirst().id())
         : null;
+  }
+
+  private boolean mayJoin(long node) {
+    return !shard.wasRemoved(node) || tombstones.containsKey(node);
   }
 
   /// Whether a majority is connected after the removal of a member.
@@ -288,7 +325,8 @@ public final class ReplicaReconciler {
   }
 
   private Command.Membership promote(Member learner, List<Member> surplus) {
-    boolean alone = shard.members().stream().filter(member -> !member.learner()).count() == 1;
+    boolean alone =
+        shard.members().stream().filter(member -> member.type() == MemberType.VOTER).count() == 1;
     for (var member : surplus) {
       // A leader without another voter first gets one, to which it can transfer leadership.
       if (!member.learner()

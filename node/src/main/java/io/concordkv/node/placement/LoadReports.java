@@ -3,12 +3,14 @@ package io.concordkv.node.placement;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.placement.LoadReport.Replica;
+import io.concordkv.raft.RaftConfig;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /// The latest load reports of all nodes.
@@ -26,6 +28,8 @@ public final class LoadReports {
 
   /// How fast the log of each shard grows.
   private final TreeMap<Long, Growth> growth = new TreeMap<>();
+
+  private List<Long> witnesses = List.of();
 
   private record Dated(long nanos, LoadReport report) {}
 
@@ -115,6 +119,20 @@ public final class LoadReports {
     return known == null ? List.of() : known.voters();
   }
 
+  /// Sets the witnesses of the cluster, which vote without being part of a placement.
+  public void witnesses(List<Long> nodes) {
+    witnesses = nodes;
+  }
+
+  public boolean isWitness(long node) {
+    return witnesses.contains(node);
+  }
+
+  /// As [#voters], without witnesses.
+  public List<Long> holders(long shard) {
+    return voters(shard).stream().filter(node -> !isWitness(node)).toList();
+  }
+
   /// The node that leads a shard; 0: unknown.
   public long leader(long shard) {
     var known = byShard.get(shard);
@@ -134,7 +152,7 @@ public final class LoadReports {
                 known.node,
                 known.replica.bytes(),
                 rate == null ? 0 : rate.perSecond(),
-                outranked(shard)));
+                outranked(map, shard)));
       } else if (known != null) {
         loads.put(shard.id(), ShardLoad.unsettled(known.replica.bytes()));
       }
@@ -142,9 +160,18 @@ public final class LoadReports {
     return loads;
   }
 
-  private List<Long> outranked(ShardDescriptor shard) {
-    int highest = shard.placement().stream().mapToInt(this::priority).max().orElse(0);
-    return shard.placement().stream().filter(node -> priority(node) < highest).toList();
+  private List<Long> outranked(ShardMap map, ShardDescriptor shard) {
+    var policy = map.sites().policy(shard.keyspace());
+    ToIntFunction<Long> preference =
+        node ->
+            hasReported(node)
+                ? policy.rank(map.sites().of(node)) * (RaftConfig.HIGHEST_PRIORITY + 1)
+                    + priority(node)
+                : 0;
+    int highest = shard.placement().stream().mapToInt(preference).max().orElse(0);
+    return shard.placement().stream()
+        .filter(node -> preference.applyAsInt(node) < highest)
+        .toList();
   }
 
   /// A node without a report is silent, and takes no leadership.
@@ -159,6 +186,6 @@ public final class LoadReports {
     return known != null
         && known.leads()
         && (shard.id() == ShardMap.DEFAULT_SHARD
-            || new TreeSet<>(known.voters()).equals(new TreeSet<>(shard.placement())));
+            || new TreeSet<>(holders(shard.id())).equals(new TreeSet<>(shard.placement())));
   }
 }

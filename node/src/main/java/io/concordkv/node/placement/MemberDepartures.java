@@ -108,6 +108,9 @@ public final class MemberDepartures {
 
   /// As [DepartureCheck].
   public @Nullable ErrorCode refusal(Collection<Long> leaving, boolean replaced, long nowNanos) {
+    if (leaving.stream().anyMatch(node -> isNeededWitness(node, leaving))) {
+      return ErrorCode.KEYSPACE_NEEDS_MEMBER;
+    }
     var holders =
         leaving.stream().filter(members::contains).filter(node -> !isEmpty(node)).toList();
     if (map.shards().size() == 1 || holders.isEmpty()) {
@@ -126,6 +129,27 @@ public final class MemberDepartures {
       return null;
     }
     return ErrorCode.KEYSPACE_NEEDS_MEMBER;
+  }
+
+  /// A witness has nothing to move. It may leave while each of its shards is settled, and has a
+  /// connected majority without it.
+  private boolean isNeededWitness(long node, Collection<Long> leaving) {
+    if (members.contains(node) || !map.nodes().contains(map.node(node))) {
+      return false;
+    }
+    return map.shards().stream()
+        .filter(shard -> shard.id() != ShardMap.DEFAULT_SHARD)
+        .anyMatch(shard -> {
+          var wanted = map.sites().voters(shard.placement());
+          boolean involved = wanted.contains(node) || reports.voters(shard.id()).contains(node);
+          long staying =
+              shard.placement().stream()
+                  .filter(each -> alive.test(each) && !leaving.contains(each))
+                  .count();
+          return need(shard, List.of(node)) != Need.NONE
+              || (involved
+                  && (!reports.isSettled(shard) || 2 * staying <= shard.placement().size() + 1));
+        });
   }
 
   /// Whether a running member has replicas. One that runs an older release does not tell.

@@ -8,12 +8,16 @@ import io.concordkv.node.cluster.ShardMap;
 /// @param zone the label `zone`; empty: none
 /// @param machine the label `machine`; empty: none
 /// @param ready whether new replicas may be added
-public record PlacementNode(long id, String zone, String machine, State state, boolean ready) {
+/// @param datacenter the label `datacenter`; empty: none
+public record PlacementNode(
+    long id, String zone, String machine, State state, boolean ready, String datacenter) {
   public static final String ZONE = "zone";
   public static final String MACHINE = "machine";
 
   /// Weighs more than a common machine with all other nodes.
   private static final int SAME_ZONE = 1 << 16;
+
+  private static final long SAME_DATACENTER = 1L << 32;
 
   /// Whether replicas stay on a node, from the best place for them to the worst.
   public enum State {
@@ -24,6 +28,10 @@ public record PlacementNode(long id, String zone, String machine, State state, b
     LOST,
     /// All replicas leave.
     FORCED
+  }
+
+  public PlacementNode(long id, String zone, String machine, State state, boolean ready) {
+    this(id, zone, machine, state, ready, "");
   }
 
   public PlacementNode(long id, String zone, String machine, boolean keeps, boolean ready) {
@@ -40,7 +48,8 @@ public record PlacementNode(long id, String zone, String machine, State state, b
         label(known, ZONE),
         label(known, MACHINE),
         state,
-        state == State.ACCEPTING && connected);
+        state == State.ACCEPTING && connected,
+        known.datacenter());
   }
 
   private static State state(NodeDescriptor node, boolean lost) {
@@ -65,10 +74,15 @@ public record PlacementNode(long id, String zone, String machine, State state, b
         .orElse("");
   }
 
-  /// How likely one failure ends both nodes: they are in the same zone, or else on the same
-  /// machine.
-  int sharedRisk(PlacementNode other) {
-    return (!zone.isEmpty() && zone.equals(other.zone) ? SAME_ZONE : 0)
+  /// How likely one failure ends both nodes: they share a datacenter, a zone or a machine. Equal
+  /// names of zones and machines in different datacenters mean nothing.
+  long sharedRisk(PlacementNode other) {
+    boolean located = !datacenter.isEmpty() && !other.datacenter.isEmpty();
+    if (located && !datacenter.equals(other.datacenter)) {
+      return 0;
+    }
+    return (located ? SAME_DATACENTER : 0)
+        + (!zone.isEmpty() && zone.equals(other.zone) ? SAME_ZONE : 0)
         + (!machine.isEmpty() && machine.equals(other.machine) ? 1 : 0);
   }
 }

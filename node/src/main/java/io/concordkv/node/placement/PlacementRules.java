@@ -1,10 +1,13 @@
 package io.concordkv.node.placement;
 
+import io.concordkv.node.cluster.ClusterSites;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.SitePolicy;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
@@ -19,7 +22,9 @@ import java.util.stream.Stream;
 /// |---|---|
 /// | removed, or drained by force | their replicas leave |
 /// | drained or lost | a replica leaves if another node takes its place |
-/// | too few replicas | add the nodes that share the fewest zones, then machines, then replicas |
+/// | too few replicas | add the nodes that share the fewest datacenters, zones, machines, replicas |
+/// | outside the datacenters of the keyspace | their replicas leave |
+/// | in two datacenters, beside a witness | an odd number of replicas above 1 grows by one |
 /// | too many replicas | remove those that share the most |
 /// | all others | keep their replicas |
 ///
@@ -31,7 +36,10 @@ public final class PlacementRules {
   private final TreeMap<Long, PlacementNode> nodes = new TreeMap<>();
 
   /// The number of replicas on each node, with the changes made so far.
-  private final TreeMap<Long, Integer> replicas = new TreeMap<>();
+  private final TreeMap<Long, Integer> replicas;
+
+  private final ClusterSites sites;
+  private final SitePolicy policy;
 
   private final LongFunction<List<Long>> voters;
 
@@ -44,10 +52,27 @@ public final class PlacementRules {
   public PlacementRules(
       ShardMap map, Collection<PlacementNode> nodes, LongFunction<List<Long>> voters) {
     this.voters = voters;
+    replicas = new TreeMap<>();
+    sites = map.sites();
+    policy = SitePolicy.NONE;
     nodes.forEach(node -> this.nodes.put(node.id(), node));
     for (var shard : map.shards()) {
       shard.placement().forEach(node -> replicas.merge(node, 1, Integer::sum));
     }
+  }
+
+  private PlacementRules(PlacementRules all, SitePolicy policy) {
+    this.policy = policy;
+    voters = all.voters;
+    replicas = all.replicas;
+    sites = all.sites;
+    nodes.putAll(all.nodes);
+    nodes.values().removeIf(node -> !policy.allows(node.datacenter()));
+  }
+
+  /// These rules for the shards of a keyspace with `policy`.
+  public PlacementRules within(SitePolicy policy) {
+    return policy.equals(SitePolicy.NONE) ? this : new PlacementRules(this, policy);
   }
 
   /// The new placements of at most `most` shards, by shard.
@@ -77,10 +102,11 @@ public final class PlacementRules {
   /// The next placement of a shard; the present one if nothing is to change.
   public List<Long> place(KeyspaceDescriptor keyspace, ShardDescriptor shard) {
     var present = shard.placement();
-    if (keyspace.settings().pinned() && present.stream().allMatch(this::keeps)) {
+    var allowed = within(sites.policy(keyspace.id()));
+    if (keyspace.settings().pinned() && present.stream().allMatch(allowed::keeps)) {
       return present;
     }
-    var next = choose(keyspace.settings().replicas(), present, voters.apply(shard.id()));
+    var next = allowed.choose(keyspace.settings().replicas(), present, voters.apply(shard.id()));
     count(present, -1);
     count(next, 1);
     return next;
@@ -104,7 +130,26 @@ public final class PlacementRules {
     return choose(count, present, List.of());
   }
 
-  private List<Long> choose(int count, List<Long> present, List<Long> members) {
+  /// The number of replicas for a setting. Of two datacenters, neither may have the majority.
+  private int balanced(int count) {
+    if (count == 1 || count % 2 == 0 || sites.witnesses().isEmpty()) {
+      return count;
+    }
+    var sizes =
+        sites.count(
+            nodes.values().stream()
+                .filter(node -> node.state() != PlacementNode.State.FORCED)
+                .map(PlacementNode::id)
+                .toList());
+    boolean possible =
+        sizes.size() == 2
+            && Collections.min(sizes.values()) > count / 2
+            && sites.witnessOutside(sizes.keySet()) != 0;
+    return possible ? count + 1 : count;
+  }
+
+  private List<Long> choose(int setting, List<Long> present, List<Long> members) {
+    int count = balanced(setting);
     var next = new ArrayList<>(present.stream().filter(this::keeps).toList());
     int possible =
         next.size() + (int) nodes.values().stream().filter(node -> isNew(node, next)).count();
@@ -148,7 +193,9 @@ public final class PlacementRules {
 
   /// The number of replicas of a shard that cannot leave their drained or lost nodes.
   public long withoutSuccessor(KeyspaceDescriptor keyspace, ShardDescriptor shard) {
-    return choose(keyspace.settings().replicas(), shard.placement()).stream()
+    return within(sites.policy(keyspace.id()))
+        .choose(keyspace.settings().replicas(), shard.placement())
+        .stream()
         .filter(this::awaitsSuccessor)
         .count();
   }
@@ -169,14 +216,16 @@ public final class PlacementRules {
     return placement.stream().map(nodes::get).max(byCost(placement)).orElseThrow().id();
   }
 
-  /// Orders nodes by the risk to share a failure with the other nodes of a placement, and then by
-  /// their replicas.
+  /// Orders nodes by the risk to share a failure with the other nodes of a placement, then by the
+  /// preference for leaders, and then by their replicas.
   private Comparator<PlacementNode> byCost(List<Long> placement) {
     return Comparator.comparingLong((PlacementNode node) -> risk(node, placement))
+        .thenComparingInt(node -> -policy.rank(node.datacenter()))
         .thenComparing(node -> replicas.getOrDefault(node.id(), 0));
   }
 
-  /// The number of other nodes in the same zone, and then on the same machine.
+  /// The number of other nodes in the same datacenter, then in the same zone, and then on the same
+  /// machine.
   private long risk(PlacementNode node, List<Long> placement) {
     long risk = 0;
     for (long id : placement) {

@@ -2,6 +2,7 @@ package io.concordkv.node.placement;
 
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.SitePolicy;
 import io.concordkv.node.cluster.SplitPlans;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Moves replicas and leaders from loaded nodes to others. Each run plans a few changes:
 ///
-/// 1. Replicas in the same zone, or on the same machine, move apart.
+/// 1. Replicas in the same datacenter or zone, or on the same machine, move apart.
 /// 2. The node with the most load gives replicas to the one with the least.
 /// 3. The same for leaders, which only move to a replica of their shard with the highest priority.
 ///
@@ -103,6 +104,17 @@ public final class ShardBalancer {
     return moves.getOrDefault(from, 0) < MAX_MOVES && moves.getOrDefault(to, 0) < MAX_MOVES;
   }
 
+  private SitePolicy policy(ShardDescriptor shard) {
+    return map.sites().policy(shard.keyspace());
+  }
+
+  /// Whether the keyspace likes the datacenter of `to` at least as much as that of `from`.
+  private boolean suits(ShardDescriptor shard, long from, long to) {
+    var policy = policy(shard);
+    var target = map.sites().of(to);
+    return policy.allows(target) && policy.rank(target) >= policy.rank(map.sites().of(from));
+  }
+
   private void move(ShardDescriptor shard, long from, long to) {
     var next = new ArrayList<>(shard.placement());
     next.remove(from);
@@ -137,7 +149,10 @@ public final class ShardBalancer {
       }
       nodes.values().stream()
           .filter(node -> node.ready() && !shard.placement().contains(node.id()))
-          .filter(node -> mayMove(from, node.id()) && risk(node.id(), shard, from) < risk)
+          .filter(node ->
+              mayMove(from, node.id())
+                  && policy(shard).allows(node.datacenter())
+                  && risk(node.id(), shard, from) < risk)
           .min(Comparator.comparingLong(node -> risk(node.id(), shard, from)))
           .ifPresent(node -> move(shard, from, node.id()));
     }
@@ -183,7 +198,8 @@ public final class ShardBalancer {
             shard.placement().contains(from)
                 && !shard.placement().contains(to)
                 && mayMove(from, to)
-                && risk(to, shard, from) <= risk(from, shard, from));
+                && risk(to, shard, from) <= risk(from, shard, from)
+                && suits(shard, from, to));
   }
 
   private void balanceLeaders() {

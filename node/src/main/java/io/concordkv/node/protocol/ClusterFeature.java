@@ -32,6 +32,9 @@ public enum ClusterFeature {
   CLOSED_KEYSPACES(7),
   /// Journals, restores and standby clusters. An older release would write without a record.
   JOURNALS(8),
+  /// The datacenters of keyspaces, and witnesses in all shards, which an older leader would remove.
+  DATACENTERS(9),
+
   /// Declarations of indexes, time series and validators. An older release cannot read their rows.
   DECLARATIONS(10),
   /// Permissions, leases and splits in sharded keyspaces. An older release would end the copies of

@@ -56,6 +56,18 @@ public enum FrameKind {
   /// Introduces the server of a member.
   CARD(83),
 
+  /// Tells a witness the version of the shard map.
+  MAP_VERSION(115),
+
+  /// The shard map for a witness. Without a payload, the question for it.
+  WITNESS_MAP(116),
+
+  /// Asks a member with data to store the labels of a witness.
+  WITNESS_LABELS(117),
+
+  /// Measures the round trip to a member.
+  ROUND_TRIP(118),
+
   /// This kind and those up to [#FINDINGS] belong to transactions.
   PREPARE(84),
   VOTE(85),

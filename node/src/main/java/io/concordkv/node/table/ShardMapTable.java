@@ -27,6 +27,8 @@ public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardM
   public ClusterFeature feature() {
     if (uses(ClusterFeature.DECLARATIONS)) {
       return ClusterFeature.DECLARATIONS;
+    } else if (uses(ClusterFeature.DATACENTERS)) {
+      return ClusterFeature.DATACENTERS;
     } else if (current.hasClosedOrRankedKeyspaces()) {
       return ClusterFeature.CLOSED_KEYSPACES;
     } else if (current.hasTransactions()) {
@@ -40,6 +42,7 @@ public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardM
     return switch (feature) {
       case KEYSPACES -> current.version() > 0;
       case TRANSACTIONS -> current.hasTransactions();
+      case DATACENTERS -> current.sites().hasRows();
       case SHARDING -> current.hasShardedKeyspaces();
       case CLOSED_KEYSPACES -> current.hasClosedOrRankedKeyspaces();
       case DECLARATIONS -> !current.declarations().isEmpty();

@@ -36,6 +36,7 @@ final class CommitGateway {
 
   private final Clock clock;
   private final long self;
+  private final long roundTripNanos;
   private final RandomGenerator random;
   private final Supplier<ShardMap> map;
   private final Coordinators coordinators;
@@ -110,7 +111,9 @@ final class CommitGateway {
       long self,
       RandomGenerator random,
       Supplier<ShardMap> map,
-      Coordinators coordinators) {
+      Coordinators coordinators,
+      long roundTripNanos) {
+    this.roundTripNanos = roundTripNanos;
     this.clock = clock;
     this.self = self;
     this.random = random;
@@ -159,7 +162,7 @@ final class CommitGateway {
     if (waits) {
       commit.waits.run();
     }
-    long limitNanos = attemptNanos(commit, waits);
+    long limitNanos = attemptNanos(commit, waits, plan.parts().size());
     commit.nextNanos = clock.nanos() + limitNanos;
     long current = ++number;
     pending.put(current, commit);
@@ -174,9 +177,10 @@ final class CommitGateway {
   }
 
   /// An attempt gets at most 80 % of the time that its commit has left.
-  private long attemptNanos(Pending commit, boolean waits) {
+  private long attemptNanos(Pending commit, boolean waits, int parts) {
+    long links = (3 + 3L * (waits ? parts : 1)) * roundTripNanos;
     long left = (commit.endNanos - clock.nanos()) * 4 / 5;
-    return Math.clamp(left, SHORTEST_NANOS, waits ? LATER_NANOS : FIRST_NANOS);
+    return Math.clamp(left, SHORTEST_NANOS, (waits ? LATER_NANOS : FIRST_NANOS) + links);
   }
 
   /// An attempt without writes has had all its locks at these revisions.

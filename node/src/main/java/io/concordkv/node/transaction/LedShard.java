@@ -4,6 +4,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.mvcc.Operation;
+import io.concordkv.node.api.LeaderRules;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
@@ -12,7 +13,6 @@ import io.concordkv.node.transaction.ShardPolls.Findings;
 import io.concordkv.node.transaction.ShardPolls.Inquiry;
 import io.concordkv.txn.AttemptResult;
 import io.concordkv.txn.CommitAttempt;
-import io.concordkv.txn.DeadlockRule;
 import io.concordkv.txn.InteractiveLock;
 import io.concordkv.txn.LockAnswer;
 import io.concordkv.txn.ReadBarrier;
@@ -80,12 +80,11 @@ final class LedShard {
     void sendToGateway(long from, long node, LockMessage message);
   }
 
-  /// @param deadlocks the rule for interactive locks
   LedShard(
       LocalShard shard,
       long term,
       Env env,
-      DeadlockRule deadlocks,
+      LeaderRules rules,
       Sender sender,
       Supplier<ShardMap> map,
       ShardPolls polls) {
@@ -93,7 +92,8 @@ final class LedShard {
     this.term = term;
     this.env = env;
     this.sender = sender;
-    transactions = new ShardTransactions(shard.id(), term, shard.state(), deadlocks);
+    transactions = new ShardTransactions(shard.id(), term, shard.state(), rules.deadlocks());
+    transactions.allowRoundTrip(rules.maxRoundTrip().toNanos());
     this.map = map;
     fence = new DropFence(shard, term, map);
     long now = env.clock().nanos();

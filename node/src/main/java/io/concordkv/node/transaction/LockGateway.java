@@ -37,6 +37,7 @@ final class LockGateway {
 
   private final Clock clock;
   private final long self;
+  private final long roundTripNanos;
   private final Supplier<ShardMap> map;
   private final Leaders leaders;
   private final LocalOutcomes outcomes;
@@ -105,7 +106,9 @@ final class LockGateway {
       RandomGenerator random,
       Supplier<ShardMap> map,
       Leaders leaders,
-      LocalOutcomes outcomes) {
+      LocalOutcomes outcomes,
+      long roundTripNanos) {
+    this.roundTripNanos = roundTripNanos;
     this.clock = clock;
     this.self = self;
     this.map = map;
@@ -142,7 +145,10 @@ final class LockGateway {
       }
       var transaction = transactions.computeIfAbsent(rank, _ -> new Open());
       end(transaction, ErrorCode.CANCELED);
-      long limit = Math.min(WAIT_NANOS, request.timeoutMillis() * 1_000_000 * 4 / 5);
+      long limit =
+          Math.min(
+              WAIT_NANOS + 2L * parts.size() * roundTripNanos,
+              request.timeoutMillis() * 1_000_000 * 4 / 5);
       var added = new Pending(rank, transaction, parts, reply, clock.nanos() + limit);
       transaction.request = added;
       ask(added);
@@ -172,7 +178,7 @@ final class LockGateway {
   private void send(Pending request) {
     long now = clock.nanos();
     request.transaction.usedNanos = now;
-    request.nextNanos = now + REPEAT_NANOS;
+    request.nextNanos = now + REPEAT_NANOS + 2 * roundTripNanos;
     long waitMillis = Math.max(0, request.endNanos - now) * 4 / 5 / 1_000_000;
     leaders.send(
         request.part().shard(),

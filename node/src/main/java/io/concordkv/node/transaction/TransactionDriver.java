@@ -2,6 +2,7 @@ package io.concordkv.node.transaction;
 
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Timer;
+import io.concordkv.node.api.LeaderRules;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.api.RequestStep;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
@@ -22,7 +23,6 @@ import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import io.concordkv.txn.AttemptResult;
 import io.concordkv.txn.CommitAttempt;
-import io.concordkv.txn.DeadlockRule;
 import io.concordkv.txn.LockAnswer;
 import io.concordkv.txn.Priority;
 import io.concordkv.txn.ReadBarrier;
@@ -67,7 +67,7 @@ public final class TransactionDriver implements Transactions {
   private final LockGateway locks;
   private final ShardPolls polls;
   private final BlockedKeys blocked;
-  private final DeadlockRule deadlocks;
+  private final LeaderRules rules;
 
   /// The shards that this node leads and that have transactions.
   private final TreeMap<Long, LedShard> led = new TreeMap<>();
@@ -78,15 +78,16 @@ public final class TransactionDriver implements Transactions {
   /// @param self the id of this node
   /// @param map returns the latest known shard map
   /// @param shards returns the replica of a shard on this node
-  /// @param deadlocks the rule for interactive locks in the shards that this node leads
+  /// @param rules for the shards that this node leads
   public TransactionDriver(
       Env env,
       long self,
       Supplier<ShardMap> map,
       LongFunction<@Nullable LocalShard> shards,
       Transport transport,
-      DeadlockRule deadlocks) {
-    this.deadlocks = deadlocks;
+      LeaderRules rules) {
+    this.rules = rules;
+    long roundTripNanos = rules.maxRoundTrip().toNanos();
     this.env = env;
     this.self = self;
     this.map = map;
@@ -97,7 +98,7 @@ public final class TransactionDriver implements Transactions {
         new CommitGateway.Coordinators() {
           @Override
           public long send(long shard, long number, long limitMillis, CommitAttempt attempt) {
-            if (ShardTransactions.isShort(attempt, limitMillis)) {
+            if (roundTripNanos > 0 || ShardTransactions.isShort(attempt, limitMillis)) {
               var _ = sendToLeader(shard, new AttemptLimit(number, limitMillis));
             }
             return sendToLeader(shard, new Attempt(number, attempt));
@@ -113,7 +114,9 @@ public final class TransactionDriver implements Transactions {
             routes.forget(shard);
           }
         };
-    gateway = new CommitGateway(env.clock(), self, env.random("transactions"), map, coordinators);
+    gateway =
+        new CommitGateway(
+            env.clock(), self, env.random("transactions"), map, coordinators, roundTripNanos);
     admission = new CommitAdmission(env.clock(), gateway::commit);
     var leaders =
         new LockGateway.Leaders() {
@@ -128,7 +131,9 @@ public final class TransactionDriver implements Transactions {
           }
         };
     var outcomes = new LocalOutcomes(env.loop(), shards);
-    locks = new LockGateway(env.clock(), self, env.random("locks"), map, leaders, outcomes);
+    locks =
+        new LockGateway(
+            env.clock(), self, env.random("locks"), map, leaders, outcomes, roundTripNanos);
     blocked = new BlockedKeys(env.clock().nanos());
     polls = new ShardPolls(env.clock(), env.random("polls").nextLong(), this::inquire);
   }
@@ -404,7 +409,7 @@ public final class TransactionDriver implements Transactions {
       return null;
     }
     long term = local.steps().leadership().term();
-    var started = new LedShard(local, term, env, deadlocks, new ShardSender(), map, polls);
+    var started = new LedShard(local, term, env, rules, new ShardSender(), map, polls);
     led.put(shard, started);
     return started.isPassive() ? null : started;
   }

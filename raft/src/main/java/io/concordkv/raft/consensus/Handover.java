@@ -2,6 +2,7 @@ package io.concordkv.raft.consensus;
 
 import io.concordkv.raft.Configuration;
 import io.concordkv.raft.Message;
+import io.concordkv.raft.RaftConfig;
 import io.concordkv.raft.progress.Progress;
 import java.util.TreeMap;
 
@@ -10,6 +11,7 @@ import java.util.TreeMap;
 /// timeout, the leader resumes.
 ///
 /// With priorities, a leader also starts a transfer by itself to a member with a higher priority.
+/// The rank of its datacenter counts before the priority of a member.
 final class Handover {
   private final MemberState self;
   private final Followers followers;
@@ -17,6 +19,10 @@ final class Handover {
   private final TreeMap<Long, Integer> priorities = new TreeMap<>();
   private long to;
   private int ticks;
+
+  /// The applied index half an election timeout before the next automatic transfer. A distant
+  /// member of a busy group always lacks the latest entries.
+  private long appliedEarlier = Long.MAX_VALUE;
 
   Handover(MemberState self, Followers followers, Confirmation confirmation) {
     this.self = self;
@@ -84,6 +90,9 @@ final class Handover {
 
   void tick() {
     ticks++;
+    if (ticks == 3 * self.config.electionTicks() / 2) {
+      appliedEarlier = self.log.applied();
+    }
     if (to != 0 && ticks >= self.config.electionTicks()) {
       to = 0;
       ticks = 0;
@@ -105,15 +114,21 @@ final class Handover {
 
   private long preferred() {
     long best = 0;
-    int highest = self.config.priority();
+    int highest = preference(self.id(), self.config.priority());
     for (var peer : followers.all()) {
-      int priority = priorities.getOrDefault(peer.member(), 0);
-      if (priority > highest && peer.counted() >= self.log.applied() && mayTakeOver(peer)) {
+      int priority = preference(peer.member(), priorities.getOrDefault(peer.member(), 0));
+      boolean outranks = self.sites.rank(peer.member()) > self.sites.rank(self.id());
+      long needed = Math.min(self.log.applied(), outranks ? appliedEarlier : Long.MAX_VALUE);
+      if (priority > highest && peer.counted() >= needed && mayTakeOver(peer)) {
         highest = priority;
         best = peer.member();
       }
     }
     return best;
+  }
+
+  private int preference(long member, int priority) {
+    return self.sites.rank(member) * (RaftConfig.HIGHEST_PRIORITY + 1) + priority;
   }
 
   private void order(long member) {

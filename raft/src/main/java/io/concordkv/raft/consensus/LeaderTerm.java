@@ -62,6 +62,7 @@ final class LeaderTerm {
   /// Returns false if no quorum was heard from for an election timeout.
   boolean tick() {
     handover.tick();
+    unsettled |= replication.tick();
     if (++quorumTicks >= self.config.electionTicks()) {
       quorumTicks = 0;
       if (self.config.checkQuorum() && !followers.hearsQuorum()) {

@@ -7,6 +7,7 @@ import io.concordkv.raft.RaftBacklog;
 import io.concordkv.raft.RaftConfig;
 import io.concordkv.raft.RaftStatus;
 import io.concordkv.raft.Role;
+import io.concordkv.raft.SiteLayout;
 import io.concordkv.raft.quorum.Quorum;
 import java.util.SortedMap;
 
@@ -32,6 +33,8 @@ final class MemberState {
 
   /// See [RaftNode#leaving].
   boolean leaving;
+
+  SiteLayout sites = SiteLayout.NONE;
 
   MemberState(RaftConfig config, RaftLog log, Configuration configuration, HardState hardState) {
     this.config = config;

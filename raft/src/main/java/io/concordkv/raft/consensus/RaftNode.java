@@ -14,6 +14,7 @@ import io.concordkv.raft.RaftConfig;
 import io.concordkv.raft.RaftStatus;
 import io.concordkv.raft.Ready;
 import io.concordkv.raft.Role;
+import io.concordkv.raft.SiteLayout;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.raft.quorum.VoteResult;
 import io.concordkv.raft.read.ReadRounds;
@@ -223,6 +224,10 @@ public final class RaftNode {
     self.leaving = leaving;
   }
 
+  public void locate(SiteLayout sites) {
+    self.sites = sites;
+  }
+
   public boolean hasReady() {
     settle();
     return readies.any();
@@ -420,7 +425,10 @@ public final class RaftNode {
   }
 
   private void follow(long term, long leader) {
-    resign();
+    if (leadership != null) {
+      leadership.resign();
+      leadership = null;
+    }
     if (term != self.term) {
       self.term = term;
       self.vote = 0;
@@ -479,13 +487,6 @@ public final class RaftNode {
       follow(self.term, 0);
     } else if (leadership != null) {
       leadership.reconfigured();
-    }
-  }
-
-  private void resign() {
-    if (leadership != null) {
-      leadership.resign();
-      leadership = null;
     }
   }
 

@@ -14,10 +14,12 @@ import java.util.List;
 /// newer, and nothing else. It gets an entry only after the leader has it on disk, while other
 /// members get it in parallel. Otherwise, after a power failure, an entry could exist on witnesses
 /// alone. Their logs would then be the newest, and no member with data could win their votes. For
-/// the same reason a witness gets nothing after an entry that removes this leader.
+/// the same reason a witness gets nothing after an entry that removes this leader. With several
+/// datacenters, the [WitnessGate] applies, too.
 final class Replication {
   private final MemberState self;
   private final Followers followers;
+  private final WitnessGate gate;
 
   /// The last entry that a witness may have.
   private long lastForWitnesses = Long.MAX_VALUE;
@@ -25,6 +27,12 @@ final class Replication {
   Replication(MemberState self, Followers followers) {
     this.self = self;
     this.followers = followers;
+    gate = new WitnessGate(self, followers);
+  }
+
+  /// Returns whether entries may have become due.
+  boolean tick() {
+    return gate.tick();
   }
 
   /// This leader steps down once the entry at `index` is committed.
@@ -125,7 +133,7 @@ final class Replication {
   /// The last entry that a follower may have.
   private long end(Progress peer) {
     return isWitness(peer)
-        ? Math.min(self.log.persisted(), lastForWitnesses)
+        ? Math.min(Math.min(self.log.persisted(), lastForWitnesses), gate.limit())
         : self.log.lastIndex();
   }
 

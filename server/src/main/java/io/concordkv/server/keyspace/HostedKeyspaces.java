@@ -7,6 +7,7 @@ import io.concordkv.node.EtcdStore;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.ClusterSites;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
@@ -131,7 +132,7 @@ public final class HostedKeyspaces implements MetricSource {
   }
 
   private void follow(ShardMap map) {
-    var next = new Survey();
+    var next = new Survey(map.sites());
     int expected = KeyspaceDescriptor.DEFAULT.id();
     for (var keyspace : map.keyspaces()) {
       if (keyspace.id() != KeyspaceDescriptor.DEFAULT.id()) {
@@ -167,6 +168,12 @@ public final class HostedKeyspaces implements MetricSource {
     /// Whether a keyspace with a lower id than the current one has been dropped. It may have had
     /// the same name.
     private boolean afterDrop;
+
+    private final ClusterSites sites;
+
+    Survey(ClusterSites sites) {
+      this.sites = sites;
+    }
 
     private void add(KeyspaceDescriptor keyspace, List<ShardDescriptor> shards) {
       var name = keyspace.name();
@@ -217,7 +224,8 @@ public final class HostedKeyspaces implements MetricSource {
       } else if (shard.placement().contains(node.id())) {
         opening.add(name);
       } else {
-        places.put(name, new KeyspaceLocation.Elsewhere(shard.placement()));
+        places.put(
+            name, new KeyspaceLocation.Elsewhere(sites.nearestFirst(shard.placement(), node.id())));
       }
     }
   }

@@ -44,6 +44,10 @@ public final class NodeChannels implements AutoCloseable {
         known.add(channels.computeIfAbsent(url.toString(), _ -> dial.apply(url)));
       }
     }
+    if (known.stream().skip(1).anyMatch(each -> each.getState(false) == ConnectivityState.READY)) {
+      // The first node is the nearest. Later calls return to it once it is connected.
+      var _ = known.getFirst().getState(true);
+    }
     for (var wanted : List.of(ConnectivityState.READY, ConnectivityState.IDLE)) {
       for (var channel : known) {
         if (channel.getState(false) == wanted) {

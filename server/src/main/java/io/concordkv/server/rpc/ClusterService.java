@@ -6,6 +6,7 @@ import static io.concordkv.server.spec.MethodScope.CLUSTER;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.api.Answer;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.members.ClusterMembership;
@@ -32,6 +33,7 @@ import io.concordkv.server.wire.AnswerHeaders;
 import io.concordkv.server.wire.PeerUrls;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /// The members of the cluster. The answers have no revision.
@@ -42,8 +44,10 @@ final class ClusterService {
           .audits("member", "peer_urls", "learner");
 
   private final ClusterMembership membership;
+  private final Supplier<ShardMap> map;
 
-  ClusterService(ClusterMembership membership) {
+  ClusterService(ClusterMembership membership, Supplier<ShardMap> map) {
+    this.map = map;
     this.membership = membership;
   }
 
@@ -68,7 +72,13 @@ final class ClusterService {
         call.reply(answer ->
             MemberListResponse.newBuilder()
                 .setHeader(AnswerHeaders.at(answer.header(), 0))
-                .addAllMembers(members(answer))
+                .addAllMembers(
+                    messages(answer.value())
+                        .map(each ->
+                            each.toBuilder()
+                                .setDatacenter(map.get().sites().of(each.getID()))
+                                .build())
+                        .toList())
                 .build()));
   }
 

@@ -234,7 +234,7 @@ public final class EtcdServices implements KeyspaceStreams {
   }
 
   private List<ServerServiceDefinition> wholeCluster(Node node, HostedKeyspaces keyspaces) {
-    var cluster = new ClusterService(node.defaultShard().membership());
+    var cluster = new ClusterService(node.defaultShard().membership(), keyspaces::map);
     return List.of(
         cluster.bind(service(ClusterGrpc.SERVICE_NAME)),
         cluster.bindOwn(service(MembersGrpc.SERVICE_NAME)),

@@ -12,6 +12,7 @@ import io.concordkv.proto.v1.Keyspace;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.Partitioning;
 import io.concordkv.proto.v1.Shard;
+import io.concordkv.server.site.SiteMessages;
 import io.concordkv.server.wire.ByteStrings;
 import java.util.function.LongUnaryOperator;
 
@@ -34,6 +35,7 @@ final class KeyspaceMessages {
                     .setQuotaBytes(settings.quotaBytes())
                     .setTransactions(settings.transactions()))
             .setClosing(keyspace.closing());
+    SiteMessages.add(map.sites().policy(keyspace.id()), message.getSettingsBuilder());
     // Programs send settings back, or copy them. The value false would then open a keyspace.
     if (settings.closed() || keyspace.isSharded()) {
       message.getSettingsBuilder().setClosed(true);

@@ -10,6 +10,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.SitePolicy;
 import io.concordkv.node.cluster.SplitPlans;
 import io.concordkv.node.control.ClusterPlacement;
 import io.concordkv.node.control.ForcedDrop;
@@ -37,6 +38,7 @@ import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.local.OneAnswer;
 import io.concordkv.server.sharded.ShardCompaction;
 import io.concordkv.server.sharded.ShardedCalls;
+import io.concordkv.server.site.SiteMessages;
 import io.concordkv.server.spec.MethodSpec;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusException;
@@ -124,10 +126,21 @@ final class KeyspaceService {
     Reply<ShardMap> reply =
         call.handle(map -> hosted.whenServed(map, name, () -> call.answer(response(map, name))));
     int shards = request.getShards();
+    var policy =
+        SiteMessages.hasPolicy(wanted)
+            ? SiteMessages.changed(SitePolicy.NONE, wanted)
+            : SitePolicy.NONE;
     if (shards == 0 && !request.hasPartitioning()) {
       // The caller has a name exactly if the default keyspace has authentication.
       boolean closed = closeNew.getAsBoolean() && !call.principal().name().isEmpty();
-      keyspaces.create(name, KeyspaceMessages.changed(defaults.withClosed(closed), wanted), reply);
+
+      keyspaces.create(
+          name,
+          KeyspaceMessages.changed(defaults.withClosed(closed), wanted),
+          KeyspaceDescriptor.Partitioning.WHOLE,
+          0,
+          policy,
+          reply);
     } else if (shards < 1 || shards > SplitPlans.MAX_SHARDS) {
       call.fail(ErrorCode.BAD_SHARD_COUNT);
     } else if (wanted.hasClosed() && !wanted.getClosed()) {
@@ -139,6 +152,7 @@ final class KeyspaceService {
           KeyspaceMessages.changed(defaults.withTransactions(true), wanted).withClosed(false),
           KeyspaceMessages.partitioning(request.getPartitioning()),
           shards,
+          policy,
           reply);
     }
   }
@@ -150,8 +164,16 @@ final class KeyspaceService {
     Reply<ShardMap> reply =
         call.handle(map -> hosted.whenFollowed(map, () -> call.answer(response(map, name))));
     if (request.getMembersCount() == 0) {
-      keyspaces.alter(
-          name, settings -> KeyspaceMessages.changed(settings, request.getSettings()), reply);
+      var wanted = request.getSettings();
+      Runnable alter =
+          () ->
+              keyspaces.alter(name, settings -> KeyspaceMessages.changed(settings, wanted), reply);
+      if (SiteMessages.hasPolicy(wanted)) {
+        keyspaces.locate(
+            name, policy -> SiteMessages.changed(policy, wanted), call.handle(_ -> alter.run()));
+      } else {
+        alter.run();
+      }
     } else if (request.hasSettings()) {
       call.fail(ErrorCode.BAD_SETTING);
     } else {
@@ -273,6 +295,7 @@ final class KeyspaceService {
           KeyspaceMessages.keyspace(map, each, shard -> leaders.getOrDefault(shard, 0L)).toBuilder()
               .mergeFrom(use.getOrDefault(each.name(), Keyspace.newBuilder()).build())
               .setCopies(fewest.present())
+              .addAllCriticalDatacenters(placement.datacenters().critical(map, each))
               .setWantedCopies(fewest.wanted())
               .setLeaderless(leaderless.contains(each.name())));
     }
@@ -296,6 +319,7 @@ final class KeyspaceService {
     var planned = placement.plannedCopies(map, keyspace);
     return KeyspaceMessages.keyspace(map, keyspace, _ -> 0).toBuilder()
         .setCopies(planned.present())
+        .addAllCriticalDatacenters(placement.datacenters().critical(map, keyspace))
         .setWantedCopies(planned.wanted())
         .setLeaderless(hosted.isLeaderless(keyspace.name()))
         .build();

@@ -19,6 +19,8 @@ import io.concordkv.proto.v1.AlterNodeResponse;
 import io.concordkv.proto.v1.BalanceRequest;
 import io.concordkv.proto.v1.BalanceResponse;
 import io.concordkv.proto.v1.Label;
+import io.concordkv.proto.v1.ListDatacentersRequest;
+import io.concordkv.proto.v1.ListDatacentersResponse;
 import io.concordkv.proto.v1.ListNodesRequest;
 import io.concordkv.proto.v1.ListNodesResponse;
 import io.concordkv.proto.v1.ListShardsRequest;
@@ -34,6 +36,7 @@ import io.concordkv.proto.v1.SplitShardResponse;
 import io.concordkv.server.auth.CallPermission;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.site.SiteMessages;
 import io.concordkv.server.spec.MethodSpec;
 import io.grpc.ServerServiceDefinition;
 import java.util.TreeMap;
@@ -63,6 +66,9 @@ final class PlacementService {
       MethodSpec.writes(PlacementGrpc.getSplitShardMethod(), CallPermission.LATEST_ROOT)
           .in(CLUSTER)
           .audits("shard", "cancel");
+  private static final MethodSpec<ListDatacentersRequest, ListDatacentersResponse>
+      LIST_DATACENTERS =
+          MethodSpec.reads(PlacementGrpc.getListDatacentersMethod(), ROOT).in(CLUSTER);
 
   private static final int MAX_LABELS = 16;
   private static final int MAX_LABEL_LENGTH = 100;
@@ -78,6 +84,9 @@ final class PlacementService {
   ServerServiceDefinition bind(ServiceBuilder service) {
     return service
         .unary(LIST_NODES, this::listNodes)
+        .unary(
+            LIST_DATACENTERS,
+            (_, call) -> placement.datacenters().list(call.reply(SiteMessages::list)))
         .unary(ALTER_NODE, this::alterNode)
         .unary(LIST_SHARDS, this::listShards)
         .unary(MOVE_REPLICA, this::move)

@@ -38,7 +38,8 @@ public final class StalenessHeader {
     if (!parts.matches()) {
       throw new ConcordException(
           ErrorCode.BAD_SETTING,
-          "concordkv: the header concord-max-staleness must be a time such as 500ms, 5s, 2m or 1h");
+          ErrorCode.BAD_SETTING.message()
+              + ": the header concord-max-staleness must be a time such as 500ms, 5s, 2m or 1h");
     }
     double unitNanos =
         switch (parts.group(2)) {

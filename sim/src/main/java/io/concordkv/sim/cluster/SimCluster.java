@@ -10,6 +10,7 @@ import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.table.Member;
 import io.concordkv.raft.Role;
 import io.concordkv.sim.model.ModelReplay;
+import io.concordkv.sim.net.LinkSet;
 import io.concordkv.sim.net.SimNetwork;
 import io.concordkv.sim.violation.Violation;
 import io.concordkv.testkit.SimEnv;
@@ -21,6 +22,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -145,6 +147,21 @@ public final class SimCluster {
   /// Registers `observer`, which receives each node directly after it has opened its files.
   public void onOpened(Consumer<SimNode> observer) {
     opened.add(observer);
+  }
+
+  /// The datacenter of a node under [SwarmToggle#SITES]: 0, 1 or 2. An even number of founders
+  /// leaves the last one to witnesses.
+  public int site(SimNode node) {
+    return node.witness ? 2 : nodes.indexOf(node) % (2 + swarm.nodes() % 2);
+  }
+
+  public List<SimNode> inSite(int site) {
+    return nodes.stream().filter(node -> site(node) == site).toList();
+  }
+
+  /// The links between a datacenter and all other nodes.
+  public LinkSet around(int site) {
+    return LinkSet.around(new TreeSet<>(inSite(site).stream().map(SimNode::id).toList()));
   }
 
   /// Members without permanent data loss.

@@ -3,6 +3,7 @@ package io.concordkv.sim.cluster;
 import io.concordkv.node.api.LeaderRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.raft.RaftConfig;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -71,6 +72,10 @@ public record SwarmConfig(
     }
     int clients = own.apply("clients").nextInt(2, 12);
     int nodes = setup.nodes() == 0 ? nodes(own.apply("nodes")) : setup.nodes();
+    boolean sites = drawn.contains(SwarmToggle.SITES);
+    if (sites && setup.nodes() == 0) {
+      nodes = own.apply("siteNodes").nextInt(2, 6);
+    }
     var knobs = new DrawnSettings(own);
     var drawnConfig = knobs.draw(drawn.contains(SwarmToggle.READ_LEASES));
     var background = drawnConfig.background();
@@ -137,8 +142,13 @@ public record SwarmConfig(
     int priority = priorities.get(number % priorities.size());
     int drift = leaseDrifts.get(number % leaseDrifts.size());
     return config.toBuilder()
-        .leaders(new LeaderRules(drift, priority, config.leaders().deadlocks()))
+        .leaders(new LeaderRules(drift, priority, config.leaders().deadlocks(), maxRoundTrip()))
         .build();
+  }
+
+  /// The longest round trip between datacenters that the election timeout allows.
+  public Duration maxRoundTrip() {
+    return has(SwarmToggle.SITES) ? config.electionTimeout().dividedBy(10) : Duration.ZERO;
   }
 
   /// Clock drift that read leases tolerate, in percent; 0 if read leases are off.

@@ -78,6 +78,9 @@ public enum SwarmToggle {
   /// The shards of a keyspace with leases and transactions are split. Only with keyspaces, and only
   /// on request.
   SPLITS(0),
+  /// The nodes are in three datacenters, or in two with a witness. Links between them are slow, and
+  /// whole datacenters fail. No seed draws this toggle.
+  SITES(0),
   /// Seeds with keyspaces keep [#ROT] and [#MEMBERS]. No seed draws this toggle, so recorded seeds
   /// keep their runs.
   ALL_FAULTS(0),

@@ -331,7 +331,10 @@ public final class KeyspaceClients {
         boolean complete =
             status.leader() != 0
                 && status.applied() == status.last().index()
-                && status.configuration().voters().equals(new TreeSet<>(shard.placement()))
+                && status
+                    .configuration()
+                    .voters()
+                    .equals(new TreeSet<>(map.sites().voters(shard.placement())))
                 && !status.configuration().joint()
                 && (last == -1 || last == status.applied());
         if (!complete) {
@@ -340,7 +343,7 @@ public final class KeyspaceClients {
         last = status.applied();
       }
     }
-    return cluster.keepers().stream()
+    return cluster.sound().stream()
         .allMatch(
             node -> node.up() != null && hasNoDropped(map, Objects.requireNonNull(node.up())));
   }

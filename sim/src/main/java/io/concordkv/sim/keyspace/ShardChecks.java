@@ -4,6 +4,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.replica.wire.HeartbeatBatchCodec;
 import io.concordkv.sim.model.ApiModel;
 import io.concordkv.sim.model.ModelReplay;
@@ -39,6 +40,12 @@ public final class ShardChecks implements FrameObserver {
   /// Shards whose state does not follow from their own log. [SplitWorkload] checks their content.
   private final TreeSet<Long> splittable = new TreeSet<>();
 
+  /// The names of the witnesses, whose logs have no commands.
+  private final TreeSet<String> witnesses = new TreeSet<>();
+
+  /// The newest shard map of any node. The state of a witness has none.
+  private ShardMap newest = ShardMap.EMPTY;
+
   private record Checks(
       ModelReplay replay,
       ClusterOracle oracle,
@@ -68,7 +75,7 @@ public final class ShardChecks implements FrameObserver {
           var replay = new ModelReplay(nanos);
           return new Checks(
               replay,
-              new ClusterOracle(replay, media, damaged, _ -> false),
+              new ClusterOracle(replay, media, damaged, witnesses::contains),
               new StateCheck(replay, damaged),
               new FilesCheck(),
               new TreeMap<>(),
@@ -104,10 +111,15 @@ public final class ShardChecks implements FrameObserver {
         .allMatch(step -> step.intents().isEmpty() && step.records().isEmpty());
   }
 
+  public void noteWitness(String name) {
+    witnesses.add(name);
+  }
+
   /// Checks the shards of a node. Call this after every event of its loop.
   public void look(String name, Node node, Env env) {
-    byShard.forEach((shard, checks) -> noteRemoval(node, shard, checks));
     var map = node.defaultShard().stateMachine().shardMap();
+    newest = map.version() > newest.version() ? map : newest;
+    byShard.forEach((shard, checks) -> noteRemoval(node, shard, checks));
     for (var shard : node.hosted()) {
       if (map.nameOfShard(shard.id()).equals(SplitWorkload.KEYSPACE)) {
         splittable.add(shard.id());
@@ -123,6 +135,9 @@ public final class ShardChecks implements FrameObserver {
     var status = shard.replica().status();
     checks.oracle.look(name, shard, status);
     checks.lastIndex.put(status.id(), status.last().index());
+    if (witnesses.contains(name)) {
+      return;
+    }
     if (!splittable.contains(shard.id())) {
       checks.states.look(name, shard, env);
     }
@@ -130,13 +145,13 @@ public final class ShardChecks implements FrameObserver {
   }
 
   /// A removed replica takes its promises with it, except for its votes.
-  private static void noteRemoval(Node node, long shard, Checks checks) {
+  private void noteRemoval(Node node, long shard, Checks checks) {
     long term = node.removedIn(shard);
     if (term != checks.removedIn.getOrDefault(node.id(), 0L)) {
       expectNoMember(node, shard, checks);
       checks.lastIndex.remove(node.id());
       checks.removedIn.put(node.id(), term);
-      if (node.defaultShard().stateMachine().shardMap().wasDropped(shard)) {
+      if (newest.wasDropped(shard)) {
         checks.oracle.forgetDropped(node.id());
       } else {
         checks.oracle.forget(node.id());
@@ -145,13 +160,13 @@ public final class ShardChecks implements FrameObserver {
   }
 
   /// A node may delete a replica with data only after the group has removed it, or with the shard.
-  private static void expectNoMember(Node node, long shard, Checks checks) {
+  private void expectNoMember(Node node, long shard, Checks checks) {
     long committed = checks.replay.size();
     var configuration = committed == 0 ? null : checks.replay.step(committed).configuration();
     boolean isMember = configuration != null && configuration.members().contains(node.id());
     boolean hasData = checks.lastIndex.getOrDefault(node.id(), 0L) > 0;
     Violation.unless(
-        !isMember || !hasData || node.defaultShard().stateMachine().shardMap().wasDropped(shard),
+        !isMember || !hasData || newest.wasDropped(shard),
         REMOVAL,
         () ->
             "member %d deleted its replica of shard %d, which has %s"

@@ -13,6 +13,8 @@ enum SwarmKind {
   /// Tests a primary cluster and its standby with each seed.
   STANDBY("standby", StandbySeedRun.class, 1),
 
+  /// As `KEYSPACES`, in several datacenters.
+  SITES("sites", SitesSeedRun.class, 1),
   /// Tests one engine with each seed. A seed takes a fiftieth of the time of a cluster seed, so
   /// there are more seeds.
   ENGINE("engine", EngineSeedRun.class, 10),

@@ -78,6 +78,8 @@ enum FaultKind {
   FADING_LEASE(SwarmToggle.READ_LEASES, 4),
   /// A leader transfers its leadership and does not hear of its successor.
   DEAF_HANDOVER(SwarmToggle.READ_LEASES, 2),
+  /// A whole datacenter loses its power or its links.
+  SITE_LOSS(SwarmToggle.SITES, 8),
   /// A member saves a snapshot. Snapshots are planned separately, so they replace no other fault.
   SNAPSHOT(SwarmToggle.SNAPSHOTS, 0),
   /// A coordinator of transactions ends shortly after a step. Planned separately, as snapshots.

@@ -46,6 +46,14 @@ final class LinkFaults {
     field.trouble(new NetworkFault.Cut(LinkSet.of(node)), fault.harmMillis());
   }
 
+  void loseSite(PlannedFault fault) {
+    int site = field.cluster.site(field.victim(fault));
+    field.trouble(new NetworkFault.Cut(field.cluster.around(site)), fault.harmMillis());
+    if (fault.chance().nextBoolean()) {
+      field.cluster.inSite(site).forEach(node -> field.powerCut(node, fault.harmMillis()));
+    }
+  }
+
   void bridge(PlannedFault fault) {
     var ids = field.shuffledIds(fault.chance());
     int half = ids.size() / 2;

@@ -116,6 +116,7 @@ public final class Nemesis {
       case HALVES -> between.halves(fault);
       case ISOLATE_LEADER -> between.isolateLeader(field.leaderOr(victim), fault);
       case ISOLATE_ONE -> between.isolate(victim.id(), fault);
+      case SITE_LOSS -> between.loseSite(fault);
       case BRIDGE -> between.bridge(fault);
       case RING -> between.ring(fault);
       case ONE_WAY -> between.oneWay(fault);

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.LongBinaryOperator;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +44,7 @@ public final class SimNetwork {
   private final TreeMap<Long, TreeMap<Long, LinkDirection>> wires = new TreeMap<>();
   private final List<NetworkFault> troubles = new ArrayList<>();
   private final RepeatedFrames echoes = new RepeatedFrames();
+  private LongBinaryOperator distanceMicros = (_, _) -> 0;
 
   public SimNetwork(Simulation simulation, FrameObserver wiretap) {
     this.simulation = simulation;
@@ -55,6 +57,11 @@ public final class SimNetwork {
     var port = new Port(env, node);
     ports.put(node, port);
     return port;
+  }
+
+  /// Sets a lasting delay from each node to each other one, which no healing ends.
+  public void distances(LongBinaryOperator micros) {
+    distanceMicros = micros;
   }
 
   public void add(NetworkFault trouble) {
@@ -210,6 +217,7 @@ public final class SimNetwork {
     }
     long micros = micros(wire, weather) + waiting(wire, encoded, bytesPerSecond);
     micros += lateMicros == 0 ? 0 : wire.chance.nextInt(lateMicros);
+    micros += distanceMicros.applyAsLong(from, to);
     boolean inOrder = !weather.reordered() && lateMicros == 0;
     if (frame.kind() < ReplicaHost.FIRST_NODE_KIND) {
       echo(wire, frame, encoded, echoed ? micros : 0);

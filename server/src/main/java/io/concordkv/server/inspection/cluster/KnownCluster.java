@@ -111,7 +111,9 @@ record KnownCluster(
       List<ShardDescription> replicas,
       Map<Long, MemberDescription.Builder> described) {
     var placement =
-        shard.id() == ShardMap.DEFAULT_SHARD ? List.copyOf(described.keySet()) : shard.placement();
+        shard.id() == ShardMap.DEFAULT_SHARD
+            ? List.copyOf(described.keySet())
+            : map.sites().voters(shard.placement());
     var latest =
         replicas.stream()
             .max(Comparator.comparingLong(each -> each.getReplicas(0).getAppliedIndex()))

@@ -1,0 +1,109 @@
+package io.concordkv.cli.site;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.concordkv.cli.Eventually;
+import io.concordkv.cli.LocalCommand;
+import io.concordkv.cli.Ran;
+import io.concordkv.cli.config.ServerSettings;
+import io.concordkv.cli.local.SiteRelay;
+import io.concordkv.cli.options.ServerOptions;
+import io.concordkv.cli.process.RunningServer;
+import io.concordkv.client.ClientOptions;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.transport.LoopbackPorts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// One member in each of two datacenters, in this process.
+final class TwoSitesIT {
+  private final List<Integer> ports = LoopbackPorts.free(5);
+  private final List<Object> ends = new CopyOnWriteArrayList<>();
+
+  @TempDir Path directory;
+
+  private String url(int port) {
+    return "http://127.0.0.1:" + ports.get(port);
+  }
+
+  private static ServerOptions options(String... flags) {
+    return ServerOptions.of(ServerSettings.of(List.of(flags), Map.of(), List.of()), "data");
+  }
+
+  private RunningServer start(int number, String site) {
+    return RunningServer.start(
+        options(
+            "--name=" + site,
+            "--data-dir=" + directory.resolve(site),
+            "--listen-client-urls=" + url(number),
+            "--listen-peer-urls=" + url(number + 2),
+            "--initial-cluster=east=" + url(2) + ",west=" + url(3),
+            "--node-labels=datacenter=" + site),
+        ends::add,
+        ends::add);
+  }
+
+  private Ran concord(String line) {
+    return LocalCommand.run(("--endpoints=" + url(0) + " " + line).split(" "));
+  }
+
+  @Test
+  void clients_and_keyspaces_choose_their_datacenter() throws IOException {
+    try (var east = start(0, "east");
+        var relay = new SiteRelay(Duration.ofMillis(300))) {
+      try (var west = start(1, "west")) {
+        Eventually.holds(
+            "both have labels",
+            Trial.PATIENCE,
+            () ->
+                concord("datacenter list -w fields")
+                    .out()
+                    .matches("(?s)\"Name\" : \"east.*\"Name\" : \"west.*"));
+        assertThat(concord("keyspace create k --shards=2 --leader-in=West").err())
+            .contains("k stops if the datacenter east or west is lost");
+        assertThat(concord("keyspace describe k").out()).contains("\"LeaderIn\" : \"west\"");
+        assertThat(concord("keyspace alter k --datacenters=south").err())
+            .contains("The datacenters are [east, west]");
+        assertThat(concord("keyspace alter k --leader-in= -w fields").succeeded())
+            .doesNotContain("LeaderIn");
+        assertThat(concord("datacenter list").out()).contains("default, k");
+        relay.forward(ports.get(4), ports.get(1), "west", _ -> "east");
+        expectCallsAt(east, ClientOptions.of(url(4), url(0)));
+        expectCallsAt(west, ClientOptions.of(url(0), url(4)).withDatacenter("West"));
+        assertThat(concord("--keyspace=k put a 1").succeeded()).contains("OK");
+        assertThat(concord("--keyspace=k get a --prefix").succeeded()).isEqualTo("a\n1\n");
+      }
+      assertThat(concord("--keyspace=k get a --prefix --max-staleness=1h").succeeded())
+          .isEqualTo("a\n1\n");
+      assertThat(concord("--keyspace=k get a --max-staleness=1ms --command-timeout=300ms").exit())
+          .isNotZero();
+    }
+    assertThat(ends).isEmpty();
+  }
+
+  private static void expectCallsAt(RunningServer server, ClientOptions options) {
+    try (var client = ConcordClient.open(options.withCallTimeout(Trial.PATIENCE))) {
+      Eventually.holds(
+          "calls arrive there",
+          Trial.PATIENCE,
+          () -> client.kv().put("a", "b").getHeader().getMemberId() == server.member());
+    }
+  }
+
+  @Test
+  void slow_links_lengthen_the_election_timeout() {
+    assertThat(options("--max-round-trip=80ms").node().electionTimeout()).hasSeconds(1);
+    assertThat(options("--max-round-trip=200ms").node().electionTimeout()).hasSeconds(2);
+    assertThatThrownBy(() -> options("--max-round-trip=80"))
+        .hasMessageContaining("--max-round-trip");
+    assertThatThrownBy(() -> options("--max-round-trip=200ms", "--election-timeout=1000"))
+        .hasMessageContaining("use 2000");
+  }
+}

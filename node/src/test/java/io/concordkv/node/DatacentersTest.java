@@ -1,0 +1,197 @@
+package io.concordkv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.Result;
+import io.concordkv.node.api.Answer;
+import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.cluster.KeyspaceSettings;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.SitePolicy;
+import io.concordkv.node.command.MemberType;
+import io.concordkv.node.control.DatacenterSurvey;
+import io.concordkv.node.table.Member;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// Two datacenters with two members each, and a witness in a third one.
+class DatacentersTest {
+  private static final List<String> SITES = List.of("east", " East", "west", "west", "north");
+  private static final Duration BOUND = Duration.ofSeconds(5);
+
+  private final TestNodes nodes = TestNodes.found(4, NodeConfig.DEFAULT);
+
+  @BeforeEach
+  void stretch() {
+    nodes.add(nodes.leader(), "n4", MemberType.WITNESS);
+    nodes.join("n4", nodes.leader());
+    nodes.settle();
+    for (int i = 0; i < SITES.size(); i++) {
+      node(i).placement().publish(new TreeMap<>(Map.of("datacenter", SITES.get(i))));
+    }
+    nodes.until("all have labels", () -> map().nodes().size() == SITES.size());
+  }
+
+  private Node node(int number) {
+    return nodes.one("n" + number).node();
+  }
+
+  private ShardMap map() {
+    return node(3).defaultShard().stateMachine().shardMap();
+  }
+
+  private <T> T ask(Consumer<Reply<T>> call) {
+    return nodes.ask(reply ->
+        call.accept(
+            Reply.from(
+                value -> reply.done(new Answer<>(node(3).defaultShard().header(0), value)),
+                reply::failed)));
+  }
+
+  private long create(String name, int replicas, List<String> datacenters, String... leaderIn) {
+    ShardMap map =
+        ask(reply ->
+            node(3)
+                .keyspaces()
+                .create(
+                    name,
+                    KeyspaceSettings.DEFAULT.withReplicas(replicas),
+                    KeyspaceDescriptor.Partitioning.WHOLE,
+                    0,
+                    new SitePolicy(datacenters, List.of(leaderIn)),
+                    reply));
+    nodes.settle();
+    return map.nextShard() - 1;
+  }
+
+  private HostedShard replica(int node, long shard) {
+    return Objects.requireNonNull(node(node).hosted(shard));
+  }
+
+  private void put(int node, long shard, String key) {
+    Result _ =
+        nodes.ask(reply ->
+            replica(node, shard)
+                .write(
+                    new Operation.Put(Bytes.of(key), Bytes.EMPTY, 0, false, false, false), reply));
+  }
+
+  private String leadingSite(long shard) {
+    return map().sites().of(replica(3, shard).replica().status().leader());
+  }
+
+  @Test
+  void a_keyspace_survives_the_datacenter_of_its_leader_and_returns_there() {
+    long shard = create("k", 3, List.of(), "EAST");
+    assertThat(replica(3, shard).replica().status().configuration().voters()).hasSize(5);
+    assertThat(leadingSite(shard)).isEqualTo("east");
+    put(0, shard, "before");
+    List.of("n0", "n1", "n4").forEach(nodes::kill);
+    nodes.start("n4");
+    nodes.until("west leads", () -> leadingSite(shard).equals("west"));
+    put(3, shard, "after");
+    assertThat(replica(3, shard).stateMachine().store().revision()).isEqualTo(3);
+    assertThat(replica(4, shard).stateMachine().store().revision()).isOne();
+    nodes.start("n0");
+    nodes.until("east leads again", () -> leadingSite(shard).equals("east"));
+    ShardMap _ = ask(reply -> node(3).keyspaces().drop("k", reply));
+    nodes.until("the witness follows the drop", () -> node(4).hosted(shard) == null);
+  }
+
+  @Test
+  void a_witness_gets_an_entry_only_after_the_other_datacenter_or_a_timeout() {
+    long shard = create("k", 0, List.of(), "east");
+    long before = replica(4, shard).replica().status().last().index();
+    List.of("n2", "n3").forEach(nodes::deafen);
+    long start = nodes.simulation.nanos();
+    put(0, shard, "first");
+    assertThat(nodes.simulation.nanos() - start).isGreaterThan(900_000_000);
+    assertThat(replica(4, shard).replica().status().last().index()).isGreaterThan(before);
+    start = nodes.simulation.nanos();
+    put(0, shard, "second");
+    assertThat(nodes.simulation.nanos() - start).isLessThan(100_000_000);
+  }
+
+  @Test
+  void replicas_stay_in_the_datacenters_of_their_keyspace() {
+    long shard = create("k", 0, List.of("east"));
+    assertThat(node(3).hosted(shard)).isNull();
+    List<DatacenterSurvey.Site> sites = ask(node(3).placement().datacenters()::list);
+    assertThat(sites)
+        .map(site -> site.name() + site.dependents())
+        .containsExactly("east[k]", "north[]", "west[]");
+    assertThatThrownBy(() ->
+            this.<ShardMap>ask(
+                reply -> node(3).placement().move(shard, node(0).id(), node(3).id(), reply)))
+        .hasMessageContaining("limited to the datacenters [east]");
+    assertThatThrownBy(() -> create("other", 0, List.of("north")))
+        .hasMessageContaining("The datacenters are [east, west]");
+    assertThatThrownBy(() -> create("other", 0, List.of("east"), "west"))
+        .hasMessageContaining("the leader cannot be in west");
+    put(0, shard, "key");
+    ShardMap _ =
+        ask(reply ->
+            node(3)
+                .keyspaces()
+                .locate("k", _ -> new SitePolicy(List.of("west"), List.of()), reply));
+    nodes.until(
+        "the data has moved", () -> node(0).hosted(shard) == null && node(1).hosted(shard) == null);
+    assertThat(replica(3, shard).stateMachine().store().revision()).isEqualTo(2);
+  }
+
+  @Test
+  void a_witness_may_not_leave_while_a_keyspace_needs_its_vote() {
+    long shard = create("k", 2, List.of());
+    var holder = node(0).hosted(shard) != null ? "n0" : "n1";
+    nodes.kill(holder);
+    nodes.settle();
+    Runnable remove =
+        () ->
+            nodes.<List<Member>>ask(
+                reply -> node(3).defaultShard().membership().remove(node(4).id(), reply));
+    assertThatThrownBy(remove::run).hasMessage(ErrorCode.KEYSPACE_NEEDS_MEMBER.message());
+    nodes.start(holder);
+    nodes.settle();
+    remove.run();
+    var replica = Objects.requireNonNull(nodes.one(holder).node().hosted(shard)).replica();
+    nodes.until(
+        "the shard removes it, too", () -> replica.status().configuration().witnesses().isEmpty());
+  }
+
+  @Test
+  void an_isolated_member_answers_within_the_bound_and_then_fails() {
+    Supplier<Boolean> read =
+        () ->
+            ask(reply ->
+                node(3)
+                    .defaultShard()
+                    .parts
+                    .context
+                    .reads()
+                    .awaitWithin(BOUND.toNanos(), reply, () -> reply.done(true)));
+    nodes.simulation.runFor(BOUND);
+    for (int i = 0; i < 10; i++) {
+      long start = nodes.simulation.events();
+      assertThat(read.get()).isTrue();
+      assertThat(nodes.simulation.events() > start).as("waits").isEqualTo(i == 0);
+      nodes.simulation.runFor(Duration.ofSeconds(1));
+    }
+    nodes.deafen("n3");
+    assertThat(read.get()).isTrue();
+    nodes.simulation.runFor(BOUND);
+    assertThatThrownBy(read::get).hasMessage(ErrorCode.TIMEOUT.message());
+  }
+}
