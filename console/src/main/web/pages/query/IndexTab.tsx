@@ -74,7 +74,7 @@ export function IndexTab({ view }: { view: View }) {
   const [name] = useParam("index");
   const [tab] = useParam("tab");
   const [dialog, setDialog] = useState<"create" | "drop">();
-  const session = useSession().data;
+  const session = useSession();
   const refusal = !!session?.user && !session.roles.includes("root") && "This needs the role root.";
   const index = list.data?.indexes.find((each) => each.name === name) ?? list.data?.indexes[0];
   const open = (next?: string) => goTo("query", { tab, index: next });

@@ -39,6 +39,11 @@ final class IndexFaultsIT {
             .withKeyspace(keyspace));
   }
 
+  private static void restart(ProcessCluster cluster, int member) {
+    cluster.restart(member);
+    cluster.server(member).awaitReady(PATIENCE);
+  }
+
   /// A query may fail during a fault, but its answer is never wrong.
   private static void check(ModelledItems items, ConcordClient client, int round) {
     Eventually.holds(
@@ -79,7 +84,7 @@ final class IndexFaultsIT {
         items.write(writer, "parts", 10);
         switch (round) {
           case 2 -> cluster.kill(1);
-          case 5 -> cluster.restart(1);
+          case 5 -> restart(cluster, 1);
           case 7 -> admin.keyspaces().compact("parts");
           case 9 -> IndexedServer.damage(cluster.dataDirectory(1));
           case 8, 20 ->
@@ -99,7 +104,7 @@ final class IndexFaultsIT {
     var indexes = cluster.dataDirectory(2).resolve("indexes");
     ProcessCluster.delete(indexes);
     Files.writeString(indexes, "no directory");
-    cluster.restart(2);
+    restart(cluster, 2);
     try (var healthy = client(cluster, 0, "default");
         var broken = client(cluster, 2, "default")) {
       healthy.index("all").create("", IndexFields.text("$"));
