@@ -6,6 +6,7 @@ import io.concordkv.node.access.AccessControl;
 import io.concordkv.node.access.CallerGuard;
 import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.node.copy.JournalKeeper;
 import io.concordkv.node.leases.ShardLeases;
@@ -108,7 +109,7 @@ final class ShardAssembly {
             : node.defaultShard().get().stateMachine().shardMap().keyspace(site.keyspace());
     guard =
         owner != null && owner.isSharded()
-            ? new CallerGuard(node.defaultShard().get().access(), state, owner.name())
+            ? new CallerGuard(node.defaultShard().get().access(), state, () -> name(node, owner))
             : new CallerGuard(access, state);
     accounts = new UserAccounts(dispatcher, access, state, reads, writes, quota, headers::latest);
     var keyspaceReads =
@@ -192,4 +193,7 @@ final class ShardAssembly {
   private boolean isPublished() {
     return members.maintenance().isPublished();
   }
+
+/// The present name of a keyspace; after its drop, one in which no role has a permission.
+private static String name(NodeContext node, KeyspaceDescriptor keyspace) { var now = node.defaultShard().get().stateMachine().shardMap().keyspace(keyspace.id()); return now == null ? "~dropped" : now.name(); }
 }

@@ -81,7 +81,7 @@ abstract class GrowingShardsContract {
             .split(" "));
   }
 
-  private String succeed(String words) {
+  final String succeed(String words) {
     var ran = run(words);
     assertThat(ran.exit()).as(ran.err()).isZero();
     return ran.out();
@@ -109,7 +109,7 @@ abstract class GrowingShardsContract {
     }
   }
 
-  private static void put(ConcordClient client, String key, long lease) {
+  static void put(ConcordClient client, String key, long lease) {
     client
         .kv()
         .put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).setLease(lease).build());

@@ -26,25 +26,25 @@ public final class CallerGuard implements RequestGuard {
   private final AccessControl access;
   private final ShardStateMachine shard;
   private final AuthStore auth;
-  private final OperationRules rules;
-  private final KeyspaceRights rights;
+  private final Supplier<String> keyspace;
   private final boolean sharded;
 
   public CallerGuard(AccessControl access, ShardStateMachine shard) {
-    this(access, shard, AuthRole.OWN_KEYSPACE);
+    this(access, shard, () -> AuthRole.OWN_KEYSPACE);
   }
 
-  /// For a shard of the sharded keyspace with the name `keyspace`.
+  /// For a shard of a sharded keyspace.
   ///
   /// @param access that of the default keyspace
-  public CallerGuard(AccessControl access, ShardStateMachine shard, String keyspace) {
+/// @param keyspace returns its name, which changes at the end of a restore
+  public CallerGuard(AccessControl access, ShardStateMachine shard, Supplier<String> keyspace) {
     this.access = access;
     this.shard = shard;
-    rights = access.rightsIn(keyspace);
-    auth = rights.auth();
-    rules = new OperationRules(rights, shard.store()::leaseKeys);
-    sharded = !keyspace.isEmpty();
-  }
+    this.keyspace = keyspace; auth = rights().auth(); sharded = !keyspace.get().isEmpty(); }
+
+private KeyspaceRights rights() { return access.rightsIn(keyspace.get()); }
+
+private OperationRules rules() { return sharded ? new OperationRules(rights(), shard.store()::leaseKeys) : shard.rules(); }
 
   @Override
   public boolean enforced() {
@@ -53,18 +53,18 @@ public final class CallerGuard implements RequestGuard {
 
   @Override
   public void range(Span span, Reply<?> reply, Runnable next) {
-    check(reply, () -> rights.readRefusal(reply.caller().principal(), span), next);
+    check(reply, () -> rights().readRefusal(reply.caller().principal(), span), next);
   }
 
   @Override
   public void read(Operation.GuardedCommit commit, Reply<?> reply, Runnable next) {
-    check(reply, () -> rules.refusal(reply.caller().principal(), commit), next);
+    check(reply, () -> rules().refusal(reply.caller().principal(), commit), next);
   }
 
   @Override
   public void write(Mutation mutation, Reply<?> reply, Runnable next) {
     if (sharded) {
-      check(reply, () -> rules.refusal(reply.caller().principal(), mutation), next);
+      check(reply, () -> rules().refusal(reply.caller().principal(), mutation), next);
     } else if (mutation instanceof Operation) {
       check(reply, () -> null, next);
     } else {
@@ -92,16 +92,16 @@ public final class CallerGuard implements RequestGuard {
       return nobody;
     }
     return switch (question) {
-      case KEEP_ALIVE -> rules.writeLease(caller.principal(), lease);
+      case KEEP_ALIVE -> rules().writeLease(caller.principal(), lease);
       case TIME_TO_LIVE -> null;
-      case TIME_TO_LIVE_AND_KEYS -> rules.readLease(caller.principal(), lease);
+      case TIME_TO_LIVE_AND_KEYS -> rules().readLease(caller.principal(), lease);
     };
   }
 
   @Override
   public @Nullable ErrorCode keysRefusal(List<Bytes> keys, Caller caller) {
     for (var key : keys) {
-      var refused = rights.readRefusal(caller.principal(), Span.of(key));
+      var refused = rights().readRefusal(caller.principal(), Span.of(key));
       if (refused != null) {
         return refused;
       }
@@ -119,7 +119,7 @@ public final class CallerGuard implements RequestGuard {
     var refused = AccessControl.nobody(caller);
     if (refused == null && auth.rootRefusal(caller.principal()) != null) {
       for (var lease : shard.store().leases()) {
-        refused = rules.readLease(caller.principal(), lease.id());
+        refused = rules().readLease(caller.principal(), lease.id());
         if (refused != null) {
           return refused;
         }
@@ -130,7 +130,7 @@ public final class CallerGuard implements RequestGuard {
 
   @Override
   public @Nullable String watchRefusal(Span span, Caller caller) {
-    var why = access.refusal(caller, !sharded, () -> rights.readRefusal(caller.principal(), span));
+    var why = access.refusal(caller, !sharded, () -> rights().readRefusal(caller.principal(), span));
     return why == null ? null : "rpc error: code = " + kind(why) + " desc = " + why.message();
   }
 

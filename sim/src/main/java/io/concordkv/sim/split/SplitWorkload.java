@@ -73,8 +73,9 @@ public final class SplitWorkload {
     resting = true;
   }
 
-  public void stop() {
-    keyspace.stopped = true;
+  /// Sends all commits once more. Clients of leases finish their rounds.
+public void stop() {
+    keyspace.stopped = true; commits.forEach(commit -> commit.send(1));
   }
 
   private void act() {
