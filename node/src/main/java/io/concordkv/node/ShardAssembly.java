@@ -194,6 +194,9 @@ final class ShardAssembly {
     return members.maintenance().isPublished();
   }
 
-/// The present name of a keyspace; after its drop, one in which no role has a permission.
-private static String name(NodeContext node, KeyspaceDescriptor keyspace) { var now = node.defaultShard().get().stateMachine().shardMap().keyspace(keyspace.id()); return now == null ? "~dropped" : now.name(); }
+  /// The present name of a keyspace; after its drop, one in which no role has a permission.
+  private static String name(NodeContext node, KeyspaceDescriptor keyspace) {
+    var now = node.defaultShard().get().stateMachine().shardMap().keyspace(keyspace.id());
+    return now == null ? "~dropped" : now.name();
+  }
 }

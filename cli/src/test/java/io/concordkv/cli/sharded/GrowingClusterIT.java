@@ -26,17 +26,20 @@ final class GrowingClusterIT extends GrowingShardsContract {
     addUsers(NODES);
   }
 
-@Test void a_backup_during_a_split_restores_keys_and_leases_for_the_same_users(@TempDir Path repository) {
-var ann = create("saved", 2);
-long lease = ann.lease().grant(600).getID();
-IntStream.range(0, 20).forEach(i -> put(ann, "app/" + i, i < 10 ? lease : 0));
-succeed("shard split " + shards("saved").getFirst());
-succeed("shard split --no-wait " + shards("saved").getLast());
-succeed("backup save --yes " + repository);
-ann.kv().deletePrefix("app/");
-succeed("backup restore --keyspace=saved --replace " + repository);
-succeed("shard split " + shards("saved").getFirst());
-assertThat(ann.kv().scanPrefix("app/")).hasSize(20);
-ann.lease().revoke(lease);
-assertThat(ann.kv().scanPrefix("app/")).hasSize(10); }
+  @Test
+  void a_backup_during_a_split_restores_keys_and_leases_for_the_same_users(
+      @TempDir Path repository) {
+    var ann = create("saved", 2);
+    long lease = ann.lease().grant(600).getID();
+    IntStream.range(0, 20).forEach(i -> put(ann, "app/" + i, i < 10 ? lease : 0));
+    succeed("shard split " + shards("saved").getFirst());
+    succeed("shard split --no-wait " + shards("saved").getLast());
+    succeed("backup save --yes " + repository);
+    ann.kv().deletePrefix("app/");
+    succeed("backup restore --keyspace=saved --replace " + repository);
+    succeed("shard split " + shards("saved").getFirst());
+    assertThat(ann.kv().scanPrefix("app/")).hasSize(20);
+    ann.lease().revoke(lease);
+    assertThat(ann.kv().scanPrefix("app/")).hasSize(10);
+  }
 }

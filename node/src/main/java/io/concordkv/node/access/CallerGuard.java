@@ -36,15 +36,22 @@ public final class CallerGuard implements RequestGuard {
   /// For a shard of a sharded keyspace.
   ///
   /// @param access that of the default keyspace
-/// @param keyspace returns its name, which changes at the end of a restore
+  /// @param keyspace returns its name, which changes at the end of a restore
   public CallerGuard(AccessControl access, ShardStateMachine shard, Supplier<String> keyspace) {
     this.access = access;
     this.shard = shard;
-    this.keyspace = keyspace; auth = rights().auth(); sharded = !keyspace.get().isEmpty(); }
+    this.keyspace = keyspace;
+    auth = rights().auth();
+    sharded = !keyspace.get().isEmpty();
+  }
 
-private KeyspaceRights rights() { return access.rightsIn(keyspace.get()); }
+  private KeyspaceRights rights() {
+    return access.rightsIn(keyspace.get());
+  }
 
-private OperationRules rules() { return sharded ? new OperationRules(rights(), shard.store()::leaseKeys) : shard.rules(); }
+  private OperationRules rules() {
+    return sharded ? new OperationRules(rights(), shard.store()::leaseKeys) : shard.rules();
+  }
 
   @Override
   public boolean enforced() {
@@ -130,7 +137,8 @@ private OperationRules rules() { return sharded ? new OperationRules(rights(), s
 
   @Override
   public @Nullable String watchRefusal(Span span, Caller caller) {
-    var why = access.refusal(caller, !sharded, () -> rights().readRefusal(caller.principal(), span));
+    var why =
+        access.refusal(caller, !sharded, () -> rights().readRefusal(caller.principal(), span));
     return why == null ? null : "rpc error: code = " + kind(why) + " desc = " + why.message();
   }
 

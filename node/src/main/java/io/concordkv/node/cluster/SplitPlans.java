@@ -59,7 +59,8 @@ public final class SplitPlans {
         "its keyspace is not sharded. Create one with --shards, and copy the keys");
     require(!keyspace.closing(), "its keyspace is being dropped");
     require(!keyspace.isHidden(), "its keyspace is an unfinished copy");
-    require(!keyspace.isHidden(), "its keyspace is still being restored or copied"); require(parent.buckets() > 1, "it has only one bucket. Use more different tags or paths");
+    require(!keyspace.isHidden(), "its keyspace is still being restored or copied");
+    require(parent.buckets() > 1, "it has only one bucket. Use more different tags or paths");
     require(running < MAX_SPLITS, MAX_SPLITS + " splits are running. Try again when one has ended");
     require(
         map.shardsOf(keyspace.id()).size() + running < MAX_SHARDS,

@@ -79,9 +79,12 @@ public final class FeatureLevels {
 
   /// The members that have not confirmed `feature`. None if the cluster uses it already.
   private List<Long> unconfirmed(ClusterFeature feature) {
-    // Both came with one release. So a standby can grant leases after a failover without all members.
-boolean implied = feature == ClusterFeature.GROWING_SHARDS && shard.get().tables().uses(ClusterFeature.JOURNALS);
-if (implied || !feature.needsConfirmation() || shard.get().tables().uses(feature)) {
+    // Both came with one release. So a standby can grant leases after a failover without all
+    // members.
+    boolean implied =
+        feature == ClusterFeature.GROWING_SHARDS
+            && shard.get().tables().uses(ClusterFeature.JOURNALS);
+    if (implied || !feature.needsConfirmation() || shard.get().tables().uses(feature)) {
       return List.of();
     }
     long now = clock.nanos();

@@ -132,12 +132,14 @@ public final class ShardSplits {
 
   /// Does the periodic work for a replica of a sharded keyspace.
   public void sweep(ShardContext shard) {
-    if (!leads(shard) ) {
+    if (!leads(shard)) {
       return;
     }
     if (shard.state().tables().split().isRunning()) {
       parents.putIfAbsent(shard.group(), false);
-    } else if (splitBytes > 0 && shard.state().roleRefusal() == null && shard.state().store().bytes() > splitBytes) {
+    } else if (splitBytes > 0
+        && shard.state().roleRefusal() == null
+        && shard.state().store().bytes() > splitBytes) {
       splitLarge(shard);
     }
   }

@@ -37,7 +37,7 @@ final class RepeatedCommit {
 
   void send(int times) {
     var node = keyspace.someNode();
-    if (node == null || times == 0 ) {
+    if (node == null || times == 0) {
       return;
     }
     Runnable again = () -> keyspace.later(2000, () -> send(times - 1));

@@ -74,8 +74,9 @@ public final class SplitWorkload {
   }
 
   /// Sends all commits once more. Clients of leases finish their rounds.
-public void stop() {
-    keyspace.stopped = true; commits.forEach(commit -> commit.send(1));
+  public void stop() {
+    keyspace.stopped = true;
+    commits.forEach(commit -> commit.send(1));
   }
 
   private void act() {

@@ -47,7 +47,7 @@ final class SpreadLease {
   }
 
   private void next() {
-    if ( rounds-- == 0) {
+    if (rounds-- == 0) {
       end();
       return;
     }
