@@ -131,7 +131,7 @@ test-long: ## run the long tests: more seeds, crashes at every disk operation, d
 lint: ## check the code with Error Prone and NullAway, its format, and for unused dependencies
 	@$(maven) -Plint process-test-classes
 
-test-all: lint test test-long test-console test-clients sim ## run all checks and tests, then many simulated clusters
+test-all: lint test test-long test-console test-java test-clients sim ## run all checks and tests, then many simulated clusters
 
 test-unit: ## run the fast tests
 	@$(maven) test
@@ -144,6 +144,9 @@ test-e2e: ## run etcdctl, jetcd and the launchers against a real cluster
 
 test-go: build ## lint and test the Go client with this build, and with ETCD=path or the etcd in the PATH
 	@clients/go/check.sh '$(ETCD)'
+
+test-java: install build ## try the Java client on Java 17 with the libraries of Spring Boot, the example plugin, and an OIDC login
+	@packaging/java/check.sh
 
 test-console: build ## check types and lint of the web console, and test it in Chromium
 	@console/check.sh
