@@ -46,6 +46,12 @@ final class DistributionIT {
     assertThat(run(Map.of(), "etcd", "--version").succeeded()).contains("ConcordKV Version: ");
   }
 
+  @Test
+  void the_shipped_plugins_load() {
+    assertThat(run(Map.of(), "concord", "plugin", "list").succeeded())
+        .contains("ldap", "oidc", "json-schema");
+  }
+
   /// The directory of the programs has a blank in its name.
   @Test
   void the_commands_that_a_new_cluster_suggests_work_in_a_shell() throws IOException {

@@ -181,8 +181,8 @@ class HouseTest {
   }
 
   private static List<Path> sources() {
-    return ProjectLayout.SEES.keySet().stream()
-        .map(module -> ProjectLayout.checkout().resolve(module).resolve("src"))
+    return ProjectLayout.folders()
+        .map(folder -> folder.resolve("src"))
         .filter(Files::isDirectory)
         .toList();
   }

@@ -3,12 +3,15 @@ package io.concordkv.house;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /// The modules of the project below one root package. A module owns the package with its name.
 ///
@@ -168,9 +171,17 @@ record ProjectLayout(String root) {
     return new ClassFileImporter().importPaths(written);
   }
 
+  /// The folders of all modules, also those of the shipped plugins.
+  static Stream<Path> folders() {
+    var shipped =
+        Stream.of(Objects.requireNonNull(checkout().resolve("plugins").toFile().listFiles()))
+            .map(File::toPath);
+    return Stream.concat(SEES.keySet().stream().map(checkout()::resolve), shipped);
+  }
+
   static List<Path> built() {
-    return SEES.keySet().stream()
-        .map(module -> checkout().resolve(module).resolve("target/classes"))
+    return folders()
+        .map(folder -> folder.resolve("target/classes"))
         .filter(Files::isDirectory)
         .toList();
   }

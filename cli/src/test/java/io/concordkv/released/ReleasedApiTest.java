@@ -10,6 +10,7 @@ import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.PreparedTable;
 import io.concordkv.embedded.Salvage;
 import io.concordkv.embedded.Verification;
+import io.concordkv.plugin.PluginSettings;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.lsm.TableBuilder;
 import java.io.IOException;
@@ -28,11 +29,11 @@ import org.junit.jupiter.api.Test;
 /// Programs that were compiled against a released version must still work: every signature in
 /// `api.txt` must exist. New signatures are always permitted.
 ///
-/// The API consists of all public types of `base`, `storage.engine` and `client`, and of the
-/// reachable types of `embedded`: [#ENTRY_POINTS] and exceptions. Types in their signatures belong
-/// to it, too, such as those of `base.env`, which engines receive, and `TableBuilder`. All other
-/// types of `embedded` (such as `HostedStore`, for the simulator) and of subpackages are internal,
-/// even if they are public in Java: they may change and move.
+/// The API consists of all public types of `base`, `plugin`, `storage.engine` and `client`, and of
+/// the reachable types of `embedded`: [#ENTRY_POINTS] and exceptions. Types in their signatures
+/// belong to it, too, such as those of `base.env`, which engines receive, and `TableBuilder`. All
+/// other types of `embedded` (such as `HostedStore`, for the simulator) and of subpackages are
+/// internal, even if they are public in Java: they may change and move.
 ///
 /// Before a release, `-Dgolden=write` adds the new signatures to the file. It never removes one.
 class ReleasedApiTest {
@@ -47,6 +48,7 @@ class ReleasedApiTest {
           List.of(
               Bytes.class,
               Env.class,
+              PluginSettings.class,
               ConcordClient.class,
               ConcordDb.class,
               Engine.class,
@@ -90,7 +92,10 @@ class ReleasedApiTest {
   private static SortedMap<String, Set<String>> reachable() {
     var packages =
         Set.of(
-            Bytes.class.getPackage(), ConcordClient.class.getPackage(), Engine.class.getPackage());
+            Bytes.class.getPackage(),
+            PluginSettings.class.getPackage(),
+            ConcordClient.class.getPackage(),
+            Engine.class.getPackage());
     var api =
         TYPES.reachableFrom(type ->
             packages.contains(type.getPackage())

@@ -51,6 +51,11 @@ public final class Engines {
     }
   }
 
+  /// Undoes [#register]. Close the stores of the engine first.
+  public static void unregister(String name) {
+    REGISTERED.remove(name);
+  }
+
   /// Sorted.
   public List<String> names() {
     return List.copyOf(providers.keySet());

@@ -36,6 +36,10 @@ final class SchemaValidator implements WriteValidator {
     try {
       var tree = StrictJson.parse(text);
       var draft = tree.path("$schema").asString(SpecificationVersion.DRAFT_2020_12.getDialectId());
+      if (!DRAFTS.matcher(draft).matches()) {
+        throw new IllegalArgumentException(
+            "this $schema is not allowed; name a draft, or leave it out: " + draft);
+      }
       BoundedEvaluation.check(META.getSchema(SchemaLocation.of(draft)), tree, chars);
       schema = registry(patterns).getSchema(tree);
       schema.initializeValidators();
