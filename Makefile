@@ -96,8 +96,9 @@ server: cache ## run a single node in the foreground, with data in ./data
 client: build ## open an interactive prompt to a running node
 	@bin/concord shell
 
-cluster: cache ## start nodes in the background, three or as config.env says; DATACENTERS=3 gives them slow links
-	@bin/concord cluster start $(if $(DATACENTERS),'--datacenters=$(DATACENTERS)') $(if $(ROUND_TRIP),'--round-trip=$(ROUND_TRIP)')
+cluster: cache ## start nodes in the background, three or as config.env says; DATACENTERS=3 or STANDBY=true for several sites
+	@bin/concord cluster start $(if $(DATACENTERS),'--datacenters=$(DATACENTERS)') $(if $(STANDBY),'--standby=$(STANDBY)') \
+	  $(if $(ROUND_TRIP),'--round-trip=$(ROUND_TRIP)')
 
 demo: cache ## run a cluster with sample data and load, to show the web console
 	@bin/concord demo

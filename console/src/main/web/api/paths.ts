@@ -21,7 +21,7 @@ export function pathOf(method: Method): string {
 
 /** Whether only the keyspace `default` serves the method. */
 export function isAboutCluster(method: Method): boolean {
-  return /^(Backups|Keyspaces|Placement|Members|Cluster)\/|^Inspection\/(Describe|Diagnose|Metrics|Events)$/.test(
+  return /^(Backups|Keyspaces|Placement|Standby|Members|Cluster)\/|^Inspection\/(Describe|Diagnose|Metrics|Events)$/.test(
     method,
   );
 }

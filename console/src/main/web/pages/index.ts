@@ -12,3 +12,4 @@ import "./audit/AuditPage";
 import "./leases/LeasesPage";
 import "./watchers/WatchersPage";
 import "./cluster/ClusterPage";
+import "./replication/ReplicationPage";

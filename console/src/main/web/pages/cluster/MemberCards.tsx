@@ -4,7 +4,7 @@ import type { ReactNode } from "react";
 import { escapeText, formatAge, formatCount, formatId, formatSize, plural } from "../../formats";
 import { Badge, Icon, MemberName, Meter, UserText } from "../../ui";
 import { MemberRole, MemberState } from "./badges";
-import { type Cluster, groupBy, isUp, type Member } from "./model";
+import { type Cluster, groupBy, isUp, type Member, spareVoters } from "./model";
 
 interface CardsProps {
   cluster: Cluster;
@@ -22,7 +22,11 @@ export function MemberCards(props: CardsProps) {
   );
   return (
     <section aria-label="Members">
-      <Sites label="datacenter" members={props.cluster.members}>
+      <Sites
+        label="datacenter"
+        members={props.cluster.members}
+        badge={(inside) => <SiteRisk cluster={props.cluster} inside={inside} />}
+      >
         {(inDatacenter) => (
           <Sites label="zone" members={inDatacenter}>
             {cards}
@@ -37,10 +41,12 @@ export function MemberCards(props: CardsProps) {
 function Sites({
   label,
   members,
+  badge,
   children,
 }: {
   label: "datacenter" | "zone";
   members: Member[];
+  badge?(members: Member[]): ReactNode;
   children(members: Member[]): ReactNode;
 }) {
   const groups = groupBy(members, label);
@@ -58,6 +64,7 @@ function Sites({
             <Icon of={label === "zone" ? MapPin : Building2} size={12} />
             <span className="faint">{value ? label : `no ${label}`}</span>
             <strong className="row grow">{value && <UserText text={value} />}</strong>
+            {groups.length > 1 && badge?.(inside)}
             <span className="faint number">
               {inside.filter(isUp).length} of {inside.length} up
             </span>
@@ -67,6 +74,15 @@ function Sites({
       ))}
     </div>
   );
+}
+
+/** Warns if shards have their quorum only with the members of this datacenter. */
+function SiteRisk({ cluster, inside }: { cluster: Cluster; inside: Member[] }) {
+  const without = { ...cluster, members: cluster.members.filter((member) => !inside.includes(member)) };
+  const count = cluster.shards.filter(
+    (shard) => spareVoters(cluster, shard) >= 0 && spareVoters(without, shard) < 0,
+  ).length;
+  return count > 0 && <Badge tone="warning">Its loss stops {plural(count, "shard")}</Badge>;
 }
 
 function MemberCard({ cluster, member, selected, onSelect }: CardsProps & { member: Member }) {

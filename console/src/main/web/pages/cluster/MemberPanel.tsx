@@ -88,7 +88,7 @@ export function MemberPanel({ cluster, member, onClose }: MemberProps & { onClos
                     (member.type === "WITNESS" && "A witness never leads.") ||
                     (!runs(member) && "The member does not run."),
                 )}
-          {button("labels", "Labels", Tags, noReplicas)}
+          {button("labels", "Labels", Tags, member.type !== "WITNESS" && noReplicas)}
           {member.draining
             ? button("drain", "End the drain", ArrowDownToLine, false)
             : button("drain", "Drain", ArrowUpFromLine, noReplicas)}

@@ -189,7 +189,7 @@ export function TransferDialog({ cluster, shard, to, onClose }: ShardProps & { t
 }
 
 function MoveDialog({ cluster, shard, onClose }: ShardProps) {
-  const holders = cluster.members.filter((member) => shard.placement.includes(member.id));
+  const holders = cluster.members.filter((member) => member.type !== "WITNESS" && shard.placement.includes(member.id));
   const from = useMemberChoice(
     "From",
     holders,

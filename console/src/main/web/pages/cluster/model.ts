@@ -51,7 +51,8 @@ export function isUp(member: Member): boolean {
 }
 
 export function labelOf(member: Member, name: string): string {
-  return member.labels.find((label) => label.name === name)?.value ?? "";
+  const plain = (text: string) => (name === "datacenter" ? text.trim().toLowerCase() : text);
+  return plain(member.labels.find((label) => plain(label.name) === name)?.value ?? "");
 }
 
 export function shardTitle(shard: Shard): string {

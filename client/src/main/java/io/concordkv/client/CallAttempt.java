@@ -12,6 +12,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -56,6 +57,9 @@ final class CallAttempt<Q, A> {
   private static final Pattern VALIDATOR_FAILED =
       Pattern.compile("(keyspace [a-z0-9-]+: )?concordkv: validator ");
 
+  /// The answer of a standby cluster, and of both clusters while they exchange their roles.
+  private static final String NOT_PRIMARY = "concordkv: not the primary";
+
   private final CallRouter calls;
   private final MethodDescriptor<Q, A> method;
   private final Q request;
@@ -70,8 +74,9 @@ final class CallAttempt<Q, A> {
   /// Members that currently have the request.
   private final Map<MemberConnection, ClientCall<Q, A>> underWay = new HashMap<>(4);
 
-  /// Members that failed this call once. Before the next attempt there is a pause.
-  private final Set<MemberConnection> failed = new HashSet<>(4);
+  /// Members that failed this call, the latest one last. Before their next attempt there is a
+  /// pause.
+  private final Set<MemberConnection> failed = new LinkedHashSet<>(4);
 
   /// Members with a role that excludes this call.
   private final Set<MemberConnection> wrong = new HashSet<>(4);
@@ -135,11 +140,11 @@ final class CallAttempt<Q, A> {
         return;
       }
       // A member that already has the request may answer checks but never the request.
-      var last = new HashSet<>(failed);
+      var last = new LinkedHashSet<>(failed);
       last.addAll(underWay.keySet());
       candidates = new ArrayList<>(members);
       candidates.removeAll(last);
-      candidates.addAll(members.stream().filter(last::contains).toList());
+      candidates.addAll(last);
       candidates.removeAll(wrong);
     }
     if (candidates.isEmpty()) {
@@ -257,14 +262,15 @@ final class CallAttempt<Q, A> {
         new ClientException.Rejected(
             status.getCode(), FailureText.of(status), member.endpoint(), cause, lost);
     boolean wrongMember = saysWrongMember(status);
-    boolean noReplica = String.valueOf(status.getDescription()).startsWith(NO_REPLICA);
+    var text = String.valueOf(status.getDescription());
+    boolean elsewhere = text.startsWith(NO_REPLICA) || text.startsWith(NOT_PRIMARY);
     boolean notExecuted =
         !trace.sent()
             || wrongMember
-            || (trace.answered() && (MemberConnection.saysNoLeader(status) || noReplica));
+            || (trace.answered() && (MemberConnection.saysNoLeader(status) || elsewhere));
     // An attempt that the deadline interrupts would hide why the member cannot pass the call on.
     boolean last =
-        noReplica
+        elsewhere
             && hasFailed(member)
             && deadline.timeRemaining(TimeUnit.MILLISECONDS) < LAST_ATTEMPT_MILLIS;
     if (last || deadline.isExpired() || status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
@@ -289,7 +295,8 @@ final class CallAttempt<Q, A> {
     boolean again;
     synchronized (this) {
       refusal = answer;
-      again = !failed.add(member);
+      again = failed.remove(member);
+      failed.add(member);
       if (wrongMember) {
         wrong.add(member);
       }

@@ -1,6 +1,7 @@
 package io.concordkv.client;
 
 import io.concordkv.client.site.NearestSite;
+import io.concordkv.client.site.PrimaryGenerations;
 import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
@@ -68,9 +69,11 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     this.options = options;
     this.shards = new ShardDiscovery(this);
     this.network = networkThread();
+    var generations = new PrimaryGenerations();
     this.members =
         options.endpoints().stream()
-            .map(each -> new MemberConnection(each, channel(each), secure(each), dialTimeout()))
+            .map(each ->
+                new MemberConnection(each, channel(each), secure(each), dialTimeout(), generations))
             .toList();
     this.login =
         new LoginToken(

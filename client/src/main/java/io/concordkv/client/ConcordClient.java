@@ -8,6 +8,7 @@ import io.concordkv.client.kv.IsolationLevel;
 import io.concordkv.client.kv.OptimisticTransaction;
 import io.concordkv.client.kv.TransactionLoop;
 import io.concordkv.client.series.SeriesClient;
+import io.concordkv.client.site.StandbyClient;
 import io.concordkv.client.transaction.ClientTransaction;
 import io.concordkv.client.transaction.StoreTransactions;
 import io.concordkv.client.transaction.TransactionIsolation;
@@ -132,6 +133,11 @@ public final class ConcordClient implements AutoCloseable {
   /// Reads and atomic commits over several keyspaces.
   public StoreClient store() {
     return store;
+  }
+
+  /// Commands for a primary cluster and its standby. Use it with a client of the default keyspace.
+  public StandbyClient standby() {
+    return new StandbyClient(calls::leaderless);
   }
 
   /// Lists and moves the replicas of keyspaces. Use it with a client of the default keyspace.

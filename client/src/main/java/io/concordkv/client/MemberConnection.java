@@ -1,6 +1,7 @@
 package io.concordkv.client;
 
 import io.concordkv.client.site.NearestSite;
+import io.concordkv.client.site.PrimaryGenerations;
 import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.health.HealthCheckResponse;
 import io.concordkv.proto.health.HealthGrpc;
@@ -43,6 +44,7 @@ final class MemberConnection {
   private final Endpoint endpoint;
   private final ManagedChannel channel;
   private final boolean secure;
+  private final PrimaryGenerations generations;
 
   /// The same connection, for calls that a member must refuse while it knows no leader.
   private final Channel needingLeader;
@@ -68,7 +70,12 @@ final class MemberConnection {
   }
 
   MemberConnection(
-      Endpoint endpoint, ManagedChannel channel, boolean secure, Duration dialTimeout) {
+      Endpoint endpoint,
+      ManagedChannel channel,
+      boolean secure,
+      Duration dialTimeout,
+      PrimaryGenerations generations) {
+    this.generations = generations;
     this.endpoint = endpoint;
     this.secure = secure;
     this.channel = channel;
@@ -173,6 +180,13 @@ final class MemberConnection {
 
           @Override
           public void onCompleted() {
+            if (generations.isOutdated(headers.get())) {
+              result.complete(
+                  new Health.Unreachable(
+                      Status.UNAVAILABLE.withDescription(
+                          "another cluster has become the primary")));
+              return;
+            }
             distance = distance.measured(headers.get(), System.nanoTime() - startNanos);
             served();
             result.complete(new Health.Serving());

@@ -33,6 +33,7 @@ import io.concordkv.server.rpc.EtcdServices;
 import io.concordkv.server.series.SeriesService;
 import io.concordkv.server.series.SeriesUpkeep;
 import io.concordkv.server.site.LocalSite;
+import io.concordkv.server.site.PrimaryGate;
 import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.ChannelOption;
@@ -157,6 +158,7 @@ public final class ConcordServer implements AutoCloseable {
       gateway.countWith(calls);
     }
     var site = new LocalSite(node);
+    var primary = new PrimaryGate(node, clients.connections());
     var checks =
         new HealthChecks(
             new StoreHealth(node.defaultShard()),
@@ -170,7 +172,7 @@ public final class ConcordServer implements AutoCloseable {
         new HttpPaths("HTTP probes", node, checks, page, browsers, switches, null, arrivals);
     var assembly =
         new HandlerAssembly(node, keyspaces, services, config, calls, methods, paths, others, loop);
-    page.register(calls, site, indexes, keyspaces, assembly.proxy());
+    page.register(calls, site, primary, indexes, keyspaces, assembly.proxy());
     page.register(paths.remoteStorage());
     var routes = assembly.routes();
     methods.searchWith(routes);
@@ -188,6 +190,7 @@ public final class ConcordServer implements AutoCloseable {
                   builder(first, paths, routes, config, services, loop)
                       .channelFactory(gate.listeners(loop.channel(first), first.secure(), false))
                       .intercept(site)
+                      .intercept(primary)
                       .intercept(others.clients())
                       .addStreamTracerFactory(new SelectedKeyspace(calls)));
       long tickNanos = config.electionTimeout().toNanos();
@@ -200,6 +203,7 @@ public final class ConcordServer implements AutoCloseable {
                     routes.tick();
                     others.tick();
                     site.tick();
+                    primary.tick();
                     arrivals.tick();
                   },
                   tickNanos,

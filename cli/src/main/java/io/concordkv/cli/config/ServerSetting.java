@@ -108,6 +108,13 @@ public enum ServerSetting {
   CLIENT_CERT_FILE("", "certificate for connections of the server to itself; not needed here"),
   CLIENT_KEY_FILE("", "its key; not needed here"),
   AUTO_TLS("false", "make a certificate for https:// addresses of clients"),
+  PEER_CLUSTER(
+      "",
+      "the other cluster of a standby pair, with its client URLs: east=https://e1:2379,https://e2:2379"),
+  PEER_CLUSTER_USER("", "name:password of a user with the role root in that cluster"),
+  PEER_CLUSTER_CA_FILE("", "PEM file with the authorities of that cluster"),
+  PEER_CLUSTER_CERT_FILE("", "PEM file with a client certificate for that cluster"),
+  PEER_CLUSTER_KEY_FILE("", "PEM file with its key"),
   PEER_CERT_FILE("", "PEM file with the certificate for https:// addresses of members"),
   PEER_KEY_FILE("", "PEM file with its key"),
   PEER_TRUSTED_CA_FILE("", "PEM file with the authorities of members, which need a certificate"),
@@ -189,6 +196,7 @@ public enum ServerSetting {
   boolean isSecret() {
     return this == DISCOVERY_USER
         || this == DISCOVERY_PASSWORD
+        || this == PEER_CLUSTER_USER
         || this == DISCOVERY_TOKEN
         || this == AUTHENTICATORS
         || this == ENCRYPTION_KEY_COMMAND;

@@ -11,6 +11,7 @@ public enum LocalSetting {
   SERVER_PEER_PORT_BASE("the same for the ports between nodes (default: 1000 above the client's)"),
   SERVER_NODE_COUNT("number of nodes, 1 to 9 (3)"),
   SERVER_DATACENTERS("3: three sites with slow links; 2: two sites and a witness, five nodes (1)"),
+  SERVER_STANDBY("true: a primary and a standby cluster, each with 1 to 4 nodes (1)"),
   SERVER_ROUND_TRIP("milliseconds of a round trip between these sites (80)"),
   SERVER_HOST("name or address of this machine at which the nodes listen (127.0.0.1)"),
   SERVER_MAX_WAL_ENTRIES("log entries after which a node writes its state and may cut its log"),

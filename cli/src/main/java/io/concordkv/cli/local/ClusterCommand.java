@@ -26,7 +26,7 @@ public final class ClusterCommand {
            concord cluster cut DATACENTER... | heal
 
     Runs some nodes on this machine for trials. delete also deletes their data.
-    cut ends the links of datacenters, until heal.
+    cut ends the links of datacenters, until heal. stop east stops one cluster of a standby pair.
 
       --config=FILE             file with settings (default: config.env beside the directory of this program)
       --dir=DIR                 the same as --data-base-path
@@ -52,20 +52,28 @@ public final class ClusterCommand {
 
   private static void change(CommandWords words) {
     var operands = words.operands();
-    if (operands.isEmpty() || (operands.size() > 1) != operands.getFirst().equals("cut")) {
+    if (operands.isEmpty()) {
       throw bad();
     }
     var plan = new ClusterPlan(settings(words));
     var links = new TrialLinks(plan.directory());
     var cluster = new LocalCluster(plan, _ -> List.of());
-    switch (words.operands().getFirst()) {
-      case "start" -> cluster.start();
-      case "stop" -> cluster.stop();
-      case "delete" -> cluster.delete();
-      case "cut", "heal" -> links.cut(operands.subList(1, operands.size()));
-      case "relay" -> links.serve(plan.roundTripMillis());
-      default -> throw bad();
+    var pair = new TrialPair(plan);
+    var verb = operands.getFirst();
+    var sites = operands.subList(1, operands.size());
+    if (sites.isEmpty() == verb.equals("cut") && !(verb.equals("stop") && pair.exists())) {
+      throw bad();
     }
+    Runnable action =
+        switch (verb) {
+          case "start" -> pair.exists() || plan.isPair() ? pair::start : cluster::start;
+          case "stop" -> pair.exists() ? () -> pair.stop(sites) : cluster::stop;
+          case "delete" -> pair.exists() ? pair::delete : cluster::delete;
+          case "cut", "heal" -> () -> links.cut(sites);
+          case "relay" -> () -> links.serve(plan.roundTripMillis());
+          default -> throw bad();
+        };
+    action.run();
   }
 
   private static int run(List<String> arguments, String usage, Consumer<CommandWords> command) {
@@ -74,7 +82,7 @@ public final class ClusterCommand {
       return ExitCode.OK.number();
     }
     try {
-      command.accept(CommandWords.of(arguments, _ -> false));
+      command.accept(CommandWords.of(arguments, "standby"::equals));
       return ExitCode.OK.number();
     } catch (CommandFailure e) {
       System.err.println("Error: " + e.getMessage());

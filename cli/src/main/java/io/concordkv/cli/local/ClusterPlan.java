@@ -2,12 +2,14 @@ package io.concordkv.cli.local;
 
 import io.concordkv.cli.config.DefaultHost;
 import io.concordkv.cli.config.ServerSetting;
+import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.envfile.LocalSetting;
 import io.concordkv.cli.envfile.LocalSettings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -35,7 +37,15 @@ final class ClusterPlan {
   private final LocalSettings settings;
   private final String host;
 
+  /// The folder of one cluster of a pair; empty: the whole trial.
+  private final String folder;
+
   ClusterPlan(LocalSettings settings) {
+    this(settings, "");
+  }
+
+  private ClusterPlan(LocalSettings settings, String folder) {
+    this.folder = folder;
     this.settings = settings;
     host = settings.text(LocalSetting.SERVER_HOST).orElse(LocalNode.LOOPBACK);
   }
@@ -43,7 +53,30 @@ final class ClusterPlan {
   Path directory() {
     return settings
         .path(LocalSetting.SERVER_DATA_BASE_PATH)
-        .orElseGet(() -> Path.of(".cluster").toAbsolutePath());
+        .orElseGet(() -> Path.of(".cluster").toAbsolutePath())
+        .resolve(folder);
+  }
+
+  ClusterPlan in(String site) {
+    return new ClusterPlan(settings, site);
+  }
+
+  boolean isPair() {
+    return settings
+        .text(LocalSetting.SERVER_STANDBY)
+        .filter(text -> ServerSettings.isOn("--standby", text))
+        .isPresent();
+  }
+
+  /// The nodes of both clusters of a new pair.
+  List<LocalNode> nodesOfPair() {
+    refuse(LocalSetting.SERVER_STANDBY, !Files.exists(directory().resolve("nodes")), "no standby");
+    if (datacenters() > 1) {
+      throw settings.wrong(
+          LocalSetting.SERVER_DATACENTERS, "cannot be combined with a standby in a trial");
+    }
+    requireLoopback();
+    return nodes();
   }
 
   /// Returns the address of `SERVER_HOST`, which must belong to this machine.
@@ -69,6 +102,10 @@ final class ClusterPlan {
   }
 
   private int count() {
+    if (isPair()) {
+      return 2
+          * (int) settings.number(LocalSetting.SERVER_NODE_COUNT, 1, PORTS.size() / 2).orElse(1);
+    }
     return (int)
         settings
             .number(LocalSetting.SERVER_NODE_COUNT, 1, PORTS.size())
@@ -98,7 +135,7 @@ final class ClusterPlan {
     requireLoopback();
   }
 
-  void requireLoopback() {
+  private void requireLoopback() {
     if (!listenAddress().isAnyLocalAddress()
         && !listenAddress().equals(InetAddress.getLoopbackAddress())) {
       throw settings.wrong(

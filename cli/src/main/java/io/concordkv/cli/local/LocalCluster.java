@@ -99,7 +99,11 @@ public final class LocalCluster {
     }
   }
 
-  private List<LocalNode> known() {
+  boolean exists() {
+    return Files.exists(list);
+  }
+
+  List<LocalNode> known() {
     try {
       return Files.readAllLines(list).stream().map(LocalNode::parse).toList();
     } catch (IOException e) {
@@ -245,7 +249,7 @@ public final class LocalCluster {
     System.out.println("Wrote and read a key through every node.");
   }
 
-  private static ConcordClient client(List<LocalNode> nodes) {
+  static ConcordClient client(List<LocalNode> nodes) {
     return ConcordClient.open(
         new ClientOptions(
             nodes.stream().map(node -> Endpoint.parse(node.clientUrl())).toList(),

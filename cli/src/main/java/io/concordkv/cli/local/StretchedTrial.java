@@ -111,12 +111,12 @@ record StretchedTrial(List<TrialLinks.Route> routes) {
               sites
                   .computeIfAbsent(route(node).orElseThrow().site(), _ -> new ArrayList<>())
                   .add(node));
-      explain(sites);
+      explain(sites, "docs/datacenters.md");
     }
   }
 
-  static void explain(SortedMap<String, List<LocalNode>> sites) {
-    System.out.println("The endpoints of each datacenter, for the drills in docs/datacenters.md:");
+  static void explain(SortedMap<String, List<LocalNode>> sites, String page) {
+    System.out.println("The endpoints of each datacenter, for the drills in " + page + ":");
     sites.forEach((site, nodes) ->
         System.out.println(
             "  export "

@@ -6,6 +6,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.cli.config.ConfigException;
+import io.concordkv.cli.copy.RemoteLink;
 import io.concordkv.cli.discovery.FirstMembers;
 import io.concordkv.cli.options.DiscoveryOptions;
 import io.concordkv.cli.options.RequestOptions;
@@ -13,10 +14,12 @@ import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.cli.outcome.ProgramVersion;
 import io.concordkv.cli.repository.MemberTargets;
 import io.concordkv.cli.restoration.RestoredDirectory;
+import io.concordkv.client.ConcordClient;
 import io.concordkv.node.MemberDialer;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.server.ConcordServer;
 import io.concordkv.server.IoLoop;
@@ -28,7 +31,9 @@ import io.concordkv.server.wire.RequestLimits;
 import io.concordkv.transport.peer.PeerTransport.Expulsion;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
@@ -57,6 +62,7 @@ public final class RunningServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RunningServer.class);
 
   private final IoLoop loop;
+  private final Map<String, ConcordClient> peerClusters = new TreeMap<>();
 
   // Null until the start has opened them.
   private @Nullable AuditLog audit;
@@ -114,6 +120,9 @@ public final class RunningServer implements AutoCloseable {
     // Unusable certificates are reported before any data is opened.
     var tls = ClientTls.of(options);
     var peerTls = PeerCertificates.of(options);
+    options
+        .peerClusters()
+        .forEach((name, peer) -> peerClusters.put(name, ConcordClient.open(peer)));
     audit = options.audit() == null ? null : AuditLog.open(options.audit());
     var directory = Path.of(options.dataDir());
     var env =
@@ -139,6 +148,9 @@ public final class RunningServer implements AutoCloseable {
     var node = onLoop(measured, config, bootstrap, new PeerDialer(env, options, peerTls, expelled));
     this.node = node;
     warnOfIgnoredSettings(bootstrap, node);
+    var links = new TreeMap<String, ClusterLink>();
+    peerClusters.forEach((name, client) -> links.put(name, new RemoteLink(client, env.loop())));
+    node.standby().connect(links);
     node.transactions().observeBlocked(problem -> LOG.warn("{}", problem));
     node.observeDamage(problem -> LOG.error("data {}", problem));
     node.placement().observeShortages(ShortageLog::write);
@@ -259,6 +271,7 @@ public final class RunningServer implements AutoCloseable {
     if (server != null) {
       server.drain();
     }
+    peerClusters.values().forEach(ConcordClient::close);
     if (node != null && !stop(node)) {
       return false;
     }

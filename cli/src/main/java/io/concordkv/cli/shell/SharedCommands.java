@@ -29,6 +29,7 @@ import io.concordkv.cli.mirror.MakeMirrorCommand;
 import io.concordkv.cli.plugin.PluginCommand;
 import io.concordkv.cli.plugin.ValidatorCommand;
 import io.concordkv.cli.series.SeriesCommand;
+import io.concordkv.cli.standby.StandbyCommand;
 import io.concordkv.cli.tool.CompletionCommand;
 import io.concordkv.cli.tool.OptionsCommand;
 import io.concordkv.cli.tool.VersionCommand;
@@ -61,6 +62,7 @@ public final class SharedCommands {
                 new IndexCommand(),
                 new NodeCommand(),
                 new DatacenterCommand(),
+                new StandbyCommand(),
                 new ShardCommand(),
                 new TransactionCommand(),
                 new WatchersCommand(),

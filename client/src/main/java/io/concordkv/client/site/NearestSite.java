@@ -41,7 +41,7 @@ public final class NearestSite<M> {
     /// This distance after a check with these headers.
     public Distance measured(@Nullable Metadata headers, long roundTripNanos) {
       var name = headers == null ? null : headers.get(HEADER);
-      return name == null
+      return name == null || PrimaryGenerations.isPassive(headers)
           ? UNKNOWN
           : new Distance(new String(name, StandardCharsets.UTF_8), Math.min(nanos, roundTripNanos));
     }

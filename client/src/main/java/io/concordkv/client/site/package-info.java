@@ -1,4 +1,4 @@
-/// The choice of the datacenter that serves a client. Not for applications.
+/// Several datacenters: the commands for a standby cluster, and the choice of the members to call.
 @NullMarked
 package io.concordkv.client.site;
 

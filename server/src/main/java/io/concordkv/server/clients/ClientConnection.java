@@ -6,6 +6,8 @@ import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import java.net.SocketAddress;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 public final class ClientConnection {
   /// Limit of a user agent.
   public static final int MAX_TEXT_CHARS = 200;
+
+  private static final long RETIRE_SECONDS = 5;
 
   private static final AttributeKey<ClientConnection> OF_CHANNEL =
       AttributeKey.valueOf("io.concordkv.client-connection");
@@ -29,6 +33,7 @@ public final class ClientConnection {
   private volatile String userAgent = "";
   private volatile String user = "";
   private volatile long member;
+  private final AtomicBoolean retired = new AtomicBoolean();
 
   ClientConnection(long number, Channel channel) {
     this.number = number;
@@ -89,6 +94,21 @@ public final class ClientConnection {
   /// Ends all its calls.
   public void close() {
     abort(channel);
+  }
+
+  /// Tells a client of gRPC to use a new connection, and ends the remaining calls after 5 seconds.
+  /// The connection of a member stays.
+  public void retire() {
+    if (member == 0 && retired.compareAndSet(false, true)) {
+      if (protocol.equalsIgnoreCase("gRPC")) {
+        channel
+            .eventLoop()
+            .execute(() -> {
+              var _ = channel.close();
+            });
+      }
+      var _ = channel.eventLoop().schedule(this::close, RETIRE_SECONDS, TimeUnit.SECONDS);
+    }
   }
 
   /// Closes `channel` at once, also with open streams.

@@ -11,6 +11,9 @@ public interface KeyspaceHealth {
   String DATA_CORRUPTION = "data_corruption";
   String NON_LEARNER = "non_learner";
 
+  /// Fails in a standby cluster, which passes all other checks.
+  String PRIMARY = "primary";
+
   /// The check of `/health`: no alarm, and a linearizable read.
   String HEALTH = "health";
 

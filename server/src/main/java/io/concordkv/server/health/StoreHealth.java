@@ -2,6 +2,7 @@ package io.concordkv.server.health;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
@@ -39,6 +40,7 @@ public final class StoreHealth implements KeyspaceHealth {
       case SERIALIZABLE_HEALTH -> health(true, excluded, status, then);
       case SERIALIZABLE_READ -> read(true, status, then);
       case LINEARIZABLE_READ -> read(false, status, then);
+      case PRIMARY -> read(false, then);
       case NON_LEARNER ->
           then.accept(status.memberType() == MemberType.LEARNER ? "not supported for learner" : "");
       case DATA_CORRUPTION -> then.accept(corruption(status));
@@ -83,6 +85,16 @@ public final class StoreHealth implements KeyspaceHealth {
       then.accept(serializable ? "" : String.join("; ", status.errors()));
       return;
     }
+    read(
+        serializable,
+        error ->
+            then.accept(
+                error.equals(ErrorCode.NOT_PRIMARY.message()) && status.leader() != 0
+                    ? ""
+                    : error));
+  }
+
+  private void read(boolean serializable, Consumer<String> then) {
     store.range(
         RangeQuery.of(Span.of(Bytes.of("\0"))).limit(1),
         serializable,

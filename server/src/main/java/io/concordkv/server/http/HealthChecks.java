@@ -81,7 +81,9 @@ public record HealthChecks(KeyspaceHealth health, HealthCounts counts, Supplier<
           case READY + "/" -> READY_CHECKS;
           default -> List.<String>of();
         };
-    return checks.contains(name) ? List.of(name) : List.of();
+    return checks.contains(name) || path.equals(READY + "/" + KeyspaceHealth.PRIMARY)
+        ? List.of(name)
+        : List.of();
   }
 
   private void run(

@@ -65,6 +65,7 @@ import io.concordkv.server.sharded.ShardAccess;
 import io.concordkv.server.sharded.ShardedCalls;
 import io.concordkv.server.sharded.ShardedRoles;
 import io.concordkv.server.sharded.ShardedRules;
+import io.concordkv.server.site.StandbyService;
 import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.store.StoreGateway;
 import io.concordkv.server.wire.RequestLimits;
@@ -247,6 +248,7 @@ public final class EtcdServices implements KeyspaceStreams {
                 node.defaultShard().access())
             .bind(service(KeyspacesGrpc.SERVICE_NAME)),
         new JournalService(node).bind(this::service),
+        new StandbyService(node.standby()).bind(this::service),
         new BackupService(node).bind(service(BackupsGrpc.SERVICE_NAME)),
         new PlacementService(node.placement(), node.splits())
             .bind(service(PlacementGrpc.SERVICE_NAME)),

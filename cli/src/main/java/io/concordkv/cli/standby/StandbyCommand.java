@@ -1,0 +1,202 @@
+package io.concordkv.cli.standby;
+
+import io.concordkv.cli.command.ClientCommand;
+import io.concordkv.cli.command.GlobalOptions;
+import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.cli.text.InputLines;
+import io.concordkv.client.ClientException;
+import io.concordkv.client.Endpoint;
+import io.concordkv.client.site.StandbyClient;
+import io.concordkv.proto.v1.FailoverRequest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/// Runs a second cluster as a copy of the first one, and changes their roles.
+@Command(
+    name = "standby",
+    description = "Keep a copy of this cluster in another datacenter, and switch to it",
+    footer = {
+      "",
+      "The members of both clusters need --peer-cluster. Give --endpoints of one cluster only."
+    },
+    subcommands = {
+      StandbyCommand.Show.class,
+      StandbyCommand.Follow.class,
+      StandbyCommand.Switchover.class,
+      StandbyCommand.Failover.class,
+      StandbyCommand.Lost.class,
+      StandbyCommand.Verify.class,
+      StandbyCommand.Detach.class
+    })
+public final class StandbyCommand {
+  abstract static class OfPair extends ClientCommand {
+    /// Longer than the longest fence.
+    private static final Duration PATIENCE = Duration.ofHours(2);
+
+    /// A client that waits for long commands. Its answering endpoints are those of one cluster.
+    StandbyClient standby() {
+      refuse(OutputFormat.FIELDS);
+      var given = options().client(session()).withKeyspace("default");
+      var first = session().client(given);
+      var clusters = new TreeMap<Long, List<Endpoint>>();
+      ClientException failure = null;
+      for (var endpoint : given.endpoints()) {
+        try {
+          clusters
+              .computeIfAbsent(
+                  first.maintenance().status(endpoint).getHeader().getClusterId(),
+                  _ -> new ArrayList<>())
+              .add(endpoint);
+        } catch (ClientException silent) {
+          failure = silent;
+        }
+      }
+      if (clusters.isEmpty()) {
+        throw Objects.requireNonNull(failure);
+      } else if (clusters.size() > 1) {
+        throw badArguments("--endpoints has members of several clusters: give those of one");
+      }
+      var one = given.withEndpoints(clusters.firstEntry().getValue());
+      return session()
+          .client(
+              options().limitsCommands(session().environment())
+                  ? one
+                  : one.withCallTimeout(PATIENCE))
+          .standby();
+    }
+
+    StandbyPrinter pairPrinter() {
+      return new StandbyPrinter(out(), format());
+    }
+  }
+
+  abstract static class Confirmed extends OfPair {
+    @Option(names = "--yes", description = "do not ask")
+    private boolean yes;
+
+    void confirm(String effect) throws IOException {
+      out().flush();
+      if (!yes) {
+        session().err().print(effect + " Type yes to continue: ");
+        session().err().flush();
+        var answer = new InputLines(session().in()).next();
+        if (answer == null || !answer.strip().equalsIgnoreCase("yes")) {
+          throw new CommandFailure(ExitCode.ERROR, "nothing was changed; --yes skips the question");
+        }
+      }
+    }
+  }
+
+  @Command(
+      name = "status",
+      description = "Print the role of this cluster, and the lag of a standby")
+  static final class Show extends OfPair {
+    @Override
+    public void run() {
+      refuse(OutputFormat.FIELDS);
+      pairPrinter()
+          .status(
+              session()
+                  .client(options().client(session()).withKeyspace("default"))
+                  .standby()
+                  .status());
+    }
+  }
+
+  @Command(
+      name = "follow",
+      description = "Make this empty cluster the standby of another one: NAME")
+  static final class Follow extends OfPair {
+    @Parameters(paramLabel = "NAME", description = "a name in --peer-cluster")
+    private String peer = "";
+
+    @Option(
+        names = "--fence-after",
+        paramLabel = "30s",
+        description =
+            "the primary stops after this time without its standby, so that there are never two")
+    private String fenceAfter = "0s";
+
+    @Option(names = "--discard", description = "delete all data of this cluster")
+    private boolean discard;
+
+    @Override
+    public void run() {
+      var fence = GlobalOptions.duration("--fence-after", fenceAfter);
+      pairPrinter().status(standby().follow(peer, fence, discard));
+    }
+  }
+
+  @Command(name = "switchover", description = "Exchange the roles of both clusters without a loss")
+  static final class Switchover extends OfPair {
+    @Override
+    public void run() {
+      pairPrinter().status(standby().switchover());
+    }
+  }
+
+  @Command(
+      name = "failover",
+      description = "Make this standby the primary, after the loss of the other cluster")
+  static final class Failover extends Confirmed {
+    @Option(
+        names = "--primary-is-stopped",
+        description = "you have stopped all members of the primary; needed without a fence")
+    private boolean primaryIsStopped;
+
+    @Override
+    public void run() throws IOException {
+      var standby = standby();
+      var request = FailoverRequest.newBuilder().setPrimaryIsStopped(primaryIsStopped).build();
+      pairPrinter().possibleLoss(standby.failover(request.toBuilder().setDryRun(true).build()));
+      confirm("Changes that this standby lacks are lost, and all watches start again.");
+      pairPrinter().status(standby.failover(request));
+    }
+  }
+
+  @Command(
+      name = "lost",
+      description = "List the changes of this former primary that a failover has lost")
+  static final class Lost extends OfPair {
+    @Override
+    public void run() {
+      pairPrinter().lost(standby().lost());
+    }
+  }
+
+  @Command(
+      name = "verify",
+      description = "Compare the keys of this standby with those of its primary")
+  static final class Verify extends OfPair {
+    @Override
+    public void run() {
+      var result = standby().verify();
+      pairPrinter().comparisons(result);
+      if (result.getShardsList().stream().anyMatch(shard -> !shard.getEqual())) {
+        throw new CommandFailure(
+            ExitCode.ERROR,
+            "the standby differs. For a new copy, run standby detach here, and then standby follow --discard");
+      }
+    }
+  }
+
+  @Command(name = "detach", description = "End the pair; a standby becomes an independent cluster")
+  static final class Detach extends Confirmed {
+    @Override
+    public void run() throws IOException {
+      var standby = standby();
+      confirm(
+          "The copy and the fence end. This cluster then accepts writes, whatever the other one does.");
+      pairPrinter().status(standby.detach());
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/// The command `concord standby`.
+@NullMarked
+package io.concordkv.cli.standby;
+
+import org.jspecify.annotations.NullMarked;

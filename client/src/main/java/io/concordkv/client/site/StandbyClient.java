@@ -1,0 +1,72 @@
+package io.concordkv.client.site;
+
+import io.concordkv.client.inspection.InspectionClient;
+import io.concordkv.proto.v1.DetachRequest;
+import io.concordkv.proto.v1.FailoverRequest;
+import io.concordkv.proto.v1.FollowRequest;
+import io.concordkv.proto.v1.ListLostRequest;
+import io.concordkv.proto.v1.ListLostResponse;
+import io.concordkv.proto.v1.PairStatus;
+import io.concordkv.proto.v1.PairStatusRequest;
+import io.concordkv.proto.v1.StandbyGrpc;
+import io.concordkv.proto.v1.SwitchoverRequest;
+import io.concordkv.proto.v1.VerifyStandbyRequest;
+import io.concordkv.proto.v1.VerifyStandbyResponse;
+import java.time.Duration;
+
+/// The commands for a primary cluster and its standby. They need the role `root`, and a client with
+/// the endpoints of one cluster only. A command continues after its call has timed out.
+public final class StandbyClient {
+  private final InspectionClient.LeaderlessCalls calls;
+
+  /// `ConcordClient.standby` creates it.
+  public StandbyClient(InspectionClient.LeaderlessCalls calls) {
+    this.calls = calls;
+  }
+
+  public PairStatus status() {
+    return calls.call(StandbyGrpc.getStatusMethod(), PairStatusRequest.getDefaultInstance(), true);
+  }
+
+  /// Makes this cluster the standby of `peer`, a name in `--peer-cluster`.
+  ///
+  /// @param fenceAfter the primary stops after this time without its standby; zero: never
+  /// @param discard whether the data of this cluster may be deleted
+  public PairStatus follow(String peer, Duration fenceAfter, boolean discard) {
+    return calls.call(
+        StandbyGrpc.getFollowMethod(),
+        FollowRequest.newBuilder()
+            .setPeer(peer)
+            .setFenceMillis(fenceAfter.toMillis())
+            .setDiscard(discard)
+            .build(),
+        false);
+  }
+
+  /// Exchanges the roles without a loss, within 30 seconds.
+  public PairStatus switchover() {
+    return calls.call(
+        StandbyGrpc.getSwitchoverMethod(), SwitchoverRequest.getDefaultInstance(), false);
+  }
+
+  /// Makes this standby the primary. The changes that it lacks are lost.
+  public PairStatus failover(FailoverRequest request) {
+    return calls.call(StandbyGrpc.getFailoverMethod(), request, false);
+  }
+
+  /// Ends the pair. A standby becomes an independent cluster.
+  public PairStatus detach() {
+    return calls.call(StandbyGrpc.getDetachMethod(), DetachRequest.getDefaultInstance(), false);
+  }
+
+  /// The changes of this fenced cluster that the new primary lacks.
+  public ListLostResponse lost() {
+    return calls.call(StandbyGrpc.getListLostMethod(), ListLostRequest.getDefaultInstance(), false);
+  }
+
+  /// Compares each shard of this standby with that of the primary.
+  public VerifyStandbyResponse verify() {
+    return calls.call(
+        StandbyGrpc.getVerifyMethod(), VerifyStandbyRequest.getDefaultInstance(), false);
+  }
+}

@@ -1,0 +1,139 @@
+package io.concordkv.server.site;
+
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.Node;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.journal.PairRole;
+import io.concordkv.proto.health.HealthGrpc;
+import io.concordkv.server.call.LeaderRule;
+import io.concordkv.server.clients.ClientConnection;
+import io.concordkv.server.clients.ClientConnections;
+import io.concordkv.server.metrics.MetricSamples;
+import io.concordkv.server.metrics.MetricSource;
+import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.ForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Leads clients away from a cluster that is not the primary. The node itself refuses their writes
+/// and linearizable reads, so safety does not depend on this class. Any thread may call it.
+///
+/// A client behind a load balancer reaches the other cluster only with a new connection. So all
+/// connections end when this cluster gives up its role, and later each one with a refused call.
+public final class PrimaryGate implements ServerInterceptor, MetricSource {
+  /// In answers to health checks: the generation of a primary, or 0 in a cluster that is none.
+  private static final Metadata.Key<String> GENERATION =
+      Metadata.Key.of("concord-generation", Metadata.ASCII_STRING_MARSHALLER);
+
+  /// A younger connection stays, so that a client without another address does not dial in a loop.
+  private static final long YOUNG_MILLIS = 250;
+
+  private static final Logger LOG = LoggerFactory.getLogger(PrimaryGate.class);
+
+  private final Node node;
+  private final ClientConnections connections;
+  private volatile PairRole role = PairRole.ALONE;
+  private volatile long generation;
+  private volatile long lagMillis = -1;
+
+  public PrimaryGate(Node node, ClientConnections connections) {
+    this.node = node;
+    this.connections = connections;
+    node.standby().observeRole(this::follow);
+  }
+
+  private void follow(PairRole next, long nextGeneration) {
+    boolean yields = isPassive(next) && !isPassive(role);
+    if (next != role) {
+      LOG.info("role of the cluster role={} generation={}", next, nextGeneration);
+    }
+    generation = nextGeneration;
+    role = next;
+    if (yields) {
+      connections.all().forEach(ClientConnection::retire);
+    }
+  }
+
+  private static boolean isPassive(PairRole role) {
+    return role.follows() || role == PairRole.FENCED;
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    if (role == PairRole.ALONE) {
+      return next.startCall(call, headers);
+    }
+    var gated = new GatedCall<>(call);
+    var method = call.getMethodDescriptor();
+    boolean watch = "Watch".equals(method.getBareMethodName()) && !isHealth(method);
+    // A watch of a fenced cluster would stay silent for ever.
+    if (watch && (role == PairRole.FENCED || (role.follows() && LeaderRule.askedFor(headers)))) {
+      gated.close(ErrorStatuses.of(ErrorCode.NOT_PRIMARY), new Metadata());
+      return new ServerCall.Listener<>() {};
+    }
+    return next.startCall(gated, headers);
+  }
+
+  private static boolean isHealth(MethodDescriptor<?, ?> method) {
+    return HealthGrpc.SERVICE_NAME.equals(method.getServiceName());
+  }
+
+  private final class GatedCall<Q, A>
+      extends ForwardingServerCall.SimpleForwardingServerCall<Q, A> {
+    GatedCall(ServerCall<Q, A> call) {
+      super(call);
+    }
+
+    @Override
+    public void sendHeaders(Metadata sent) {
+      if (isHealth(getMethodDescriptor())) {
+        sent.put(GENERATION, Long.toString(role.serves() ? generation : 0));
+      }
+      super.sendHeaders(sent);
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      super.close(status, trailers);
+      var connection = ClientConnection.of(getAttributes());
+      // During a switchover, this cluster may be the next primary.
+      boolean settled = isPassive(role) || role == PairRole.PRIMARY;
+      if (settled
+          && connection != null
+          && String.valueOf(status.getDescription()).startsWith(ErrorCode.NOT_PRIMARY.message())
+          && System.currentTimeMillis() - connection.startedMillis() > YOUNG_MILLIS) {
+        connection.retire();
+      }
+    }
+  }
+
+  /// Samples the lag. Call it about once a second.
+  public void tick() {
+    if (role != PairRole.ALONE) {
+      node.inspect(node.standby()::lagMillis, Reply.from(millis -> lagMillis = millis, _ -> {}));
+    }
+  }
+
+  @Override
+  public void collect(MetricSamples out) {
+    if (role != PairRole.ALONE) {
+      out.gauge(
+          "concordkv_standby_is_primary",
+          "1 in the primary of a pair, 0 in the other cluster.",
+          role.serves() ? 1 : 0);
+      if (lagMillis >= 0) {
+        out.gauge(
+            "concordkv_standby_lag_seconds",
+            "Age of the newest state of the primary that this standby has.",
+            lagMillis / 1e3);
+      }
+    }
+  }
+}

@@ -1,0 +1,146 @@
+package io.concordkv.server.site;
+
+import com.google.protobuf.Message;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.standby.Standby;
+import io.concordkv.node.standby.StandbyStatus;
+import io.concordkv.proto.v1.FollowRequest;
+import io.concordkv.proto.v1.ListLostResponse;
+import io.concordkv.proto.v1.PairStatus;
+import io.concordkv.proto.v1.StandbyGrpc;
+import io.concordkv.proto.v1.VerifyStandbyResponse;
+import io.concordkv.server.auth.CallPermission;
+import io.concordkv.server.call.ServiceBuilder;
+import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.spec.MethodScope;
+import io.concordkv.server.spec.MethodSpec;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Function;
+
+/// Passes the calls of `concordkv.v1.Standby` to the node.
+public final class StandbyService {
+  private static final int MAX_LOST = 1000;
+  private static final int MAX_NAME_CHARS = 63;
+
+  private final Standby standby;
+
+  public StandbyService(Standby standby) {
+    this.standby = standby;
+  }
+
+  /// @param services returns the builder of a service by its name
+  public ServerServiceDefinition bind(Function<String, ServiceBuilder> services) {
+    return services
+        .apply(StandbyGrpc.SERVICE_NAME)
+        .unary(reads(StandbyGrpc.getStatusMethod()), (_, call) -> standby.status(status(call)))
+        .unary(
+            writes(StandbyGrpc.getFollowMethod()).audits("peer", "fence_millis", "discard"),
+            this::follow)
+        .unary(
+            writes(StandbyGrpc.getSwitchoverMethod()),
+            (_, call) -> standby.switchover(status(call)))
+        .unary(
+            writes(StandbyGrpc.getFailoverMethod()).audits("primary_is_stopped", "dry_run"),
+            (request, call) ->
+                standby.failover(request.getPrimaryIsStopped(), request.getDryRun(), status(call)))
+        .unary(writes(StandbyGrpc.getDetachMethod()), (_, call) -> standby.detach(status(call)))
+        .unary(
+            reads(StandbyGrpc.getListLostMethod()),
+            (_, call) -> standby.lost(MAX_LOST, call.reply(StandbyService::loss)))
+        .unary(
+            reads(StandbyGrpc.getVerifyMethod()),
+            (_, call) -> standby.verify(call.reply(StandbyService::comparisons)))
+        .build();
+  }
+
+  private static <Q extends Message, A> MethodSpec<Q, A> reads(MethodDescriptor<Q, A> method) {
+    return MethodSpec.reads(method, CallPermission.LATEST_ROOT).in(MethodScope.CLUSTER);
+  }
+
+  private static <Q extends Message, A> MethodSpec<Q, A> writes(MethodDescriptor<Q, A> method) {
+    return MethodSpec.writes(method, CallPermission.LATEST_ROOT).in(MethodScope.CLUSTER);
+  }
+
+  private void follow(FollowRequest request, UnaryCall<PairStatus> call) {
+    var peer = request.getPeer().strip().toLowerCase(Locale.ROOT);
+    if (peer.length() > MAX_NAME_CHARS) {
+      throw new ConcordException(ErrorCode.BAD_SETTING);
+    }
+    standby.follow(
+        peer, Duration.ofMillis(request.getFenceMillis()), request.getDiscard(), status(call));
+  }
+
+  private static Reply<StandbyStatus> status(UnaryCall<PairStatus> call) {
+    return call.reply(StandbyService::message);
+  }
+
+  private static PairStatus message(StandbyStatus status) {
+    var message =
+        PairStatus.newBuilder()
+            .setRole(
+                switch (status.role()) {
+                  case ALONE -> PairStatus.Role.ALONE;
+                  case PRIMARY -> PairStatus.Role.PRIMARY;
+                  case STANDBY -> PairStatus.Role.STANDBY;
+                  case FENCED -> PairStatus.Role.FENCED;
+                  case DRAINING, SEALED, REOPENING -> PairStatus.Role.YIELDING;
+                  case SWITCHING, PROMOTING, DETACHING -> PairStatus.Role.PROMOTING;
+                })
+            .setGeneration(status.generation())
+            .setPeer(status.peer())
+            .setFenceMillis(status.fenceMillis())
+            .setComplete(status.complete())
+            .setProblem(status.problem());
+    if (status.silentMillis() >= 0) {
+      message.setSilentMillis(status.silentMillis());
+    }
+    if (status.lagMillis() >= 0) {
+      message.setLagMillis(status.lagMillis());
+    }
+    for (var shard : status.shards()) {
+      message
+          .addShardsBuilder()
+          .setKeyspace(shard.keyspace())
+          .setId(shard.id())
+          .setRevision(shard.revision())
+          .setMissingChanges(shard.missing());
+    }
+    return message.build();
+  }
+
+  private static ListLostResponse loss(Standby.Loss loss) {
+    var message =
+        ListLostResponse.newBuilder()
+            .setTotal(loss.total())
+            .addAllUnknownKeyspaces(loss.keyspaces());
+    for (var change : loss.changes()) {
+      message
+          .addChangesBuilder()
+          .setKeyspace(change.keyspace())
+          .setShard(change.shard())
+          .setRevision(change.revision())
+          .setTimeMillis(change.millis())
+          .setSummary(change.summary());
+    }
+    return message.build();
+  }
+
+  private static VerifyStandbyResponse comparisons(List<Standby.Comparison> shards) {
+    var message = VerifyStandbyResponse.newBuilder();
+    for (var each : shards) {
+      message
+          .addShardsBuilder()
+          .setKeyspace(each.keyspace())
+          .setShard(each.shard())
+          .setRevision(each.revision())
+          .setEqual(each.equal());
+    }
+    return message.build();
+  }
+}
