@@ -12,6 +12,7 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceSettings;
+import io.concordkv.node.cluster.NodeDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.SitePolicy;
 import io.concordkv.node.command.MemberType;
@@ -193,5 +194,20 @@ class DatacentersTest {
     assertThat(read.get()).isTrue();
     nodes.simulation.runFor(BOUND);
     assertThatThrownBy(read::get).hasMessage(ErrorCode.TIMEOUT.message());
+  }
+
+  @Test
+  void a_drain_keeps_the_witness_while_a_datacenter_is_connected_but_silent() {
+    long shard = create("k", 3, List.of(), "west");
+    nodes.settle();
+    List.of("n0", "n1").forEach(nodes::deafen);
+    nodes.settle();
+    for (int silent = 0; silent < 2; silent++) {
+      long id = node(silent).id();
+      ShardMap _ =
+          ask(reply -> node(3).placement().alter(id, NodeDescriptor::drainedByForce, reply));
+      nodes.until("it leaves", () -> replica(3, shard).stateMachine().member(id) == null);
+      put(3, shard, "key");
+    }
   }
 }

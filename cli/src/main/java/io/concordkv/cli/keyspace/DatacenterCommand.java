@@ -46,6 +46,9 @@ public final class DatacenterCommand {
                   site.getLeaders(),
                   dependents(site)));
           table.print(out());
+          if (all.stream().allMatch(site -> site.getDependentKeyspacesCount() == 0)) {
+            tell("All keyspaces survive the loss of any one datacenter.");
+          }
         }
       }
     }

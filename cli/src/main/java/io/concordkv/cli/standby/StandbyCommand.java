@@ -7,6 +7,7 @@ import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.text.InputLines;
 import io.concordkv.client.ClientException;
+import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
 import io.concordkv.client.site.StandbyClient;
 import io.concordkv.proto.v1.FailoverRequest;
@@ -46,14 +47,15 @@ public final class StandbyCommand {
     StandbyClient standby() {
       refuse(OutputFormat.FIELDS);
       var given = options().client(session()).withKeyspace("default");
-      var first = session().client(given);
+
       var clusters = new TreeMap<Long, List<Endpoint>>();
       ClientException failure = null;
       for (var endpoint : given.endpoints()) {
-        try {
+        // A login is valid in one cluster only.
+        try (var member = ConcordClient.open(given.withEndpoints(List.of(endpoint)))) {
           clusters
               .computeIfAbsent(
-                  first.maintenance().status(endpoint).getHeader().getClusterId(),
+                  member.maintenance().status(endpoint).getHeader().getClusterId(),
                   _ -> new ArrayList<>())
               .add(endpoint);
         } catch (ClientException silent) {
@@ -81,7 +83,7 @@ public final class StandbyCommand {
 
   abstract static class Confirmed extends OfPair {
     @Option(names = "--yes", description = "do not ask")
-    private boolean yes;
+    boolean yes;
 
     void confirm(String effect) throws IOException {
       out().flush();
@@ -157,7 +159,12 @@ public final class StandbyCommand {
     public void run() throws IOException {
       var standby = standby();
       var request = FailoverRequest.newBuilder().setPrimaryIsStopped(primaryIsStopped).build();
-      pairPrinter().possibleLoss(standby.failover(request.toBuilder().setDryRun(true).build()));
+      // A dry run would wait once more for a silent primary.
+      pairPrinter()
+          .possibleLoss(
+              yes
+                  ? standby.status()
+                  : standby.failover(request.toBuilder().setDryRun(true).build()));
       confirm("Changes that this standby lacks are lost, and all watches start again.");
       pairPrinter().status(standby.failover(request));
     }

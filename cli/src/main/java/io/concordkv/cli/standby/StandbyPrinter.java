@@ -71,7 +71,7 @@ record StandbyPrinter(ResultOutput out, OutputFormat format) {
   }
 
   void possibleLoss(PairStatus status) {
-    if (isForPeople()) {
+    if (isForPeople() && status.getShardsCount() > 0) {
       out.line("A failover keeps at least these revisions:");
       shards(status.getShardsList());
       out.line(

@@ -94,9 +94,18 @@ public final class ClusterSites {
   /// The datacenters without which `voters` have no majority, or no member with data. Nodes without
   /// a label count as the datacenter with the empty name.
   public List<String> critical(Collection<Long> voters, LongPredicate witness) {
+    return critical(voters, witness, List.of());
+  }
+
+  /// The same while the members `silent` have failed.
+  public List<String> critical(
+      Collection<Long> voters, LongPredicate witness, Collection<Long> silent) {
     return count(voters).keySet().stream()
         .filter(lost -> {
-          var rest = voters.stream().filter(node -> !of(node).equals(lost)).toList();
+          var rest =
+              voters.stream()
+                  .filter(node -> !of(node).equals(lost) && !silent.contains(node))
+                  .toList();
           return 2 * rest.size() <= voters.size() || rest.stream().allMatch(witness::test);
         })
         .toList();

@@ -24,7 +24,7 @@ public final class DatacenterSurvey {
   ///
   /// @param name empty: the members without the label
   /// @param leaders the number of shards that its members lead
-  /// @param dependents the keyspaces that stop without it, by their present voters
+  /// @param dependents the keyspaces that stop without it, by the voters that answer
   public record Site(String name, List<Peer> members, int leaders, List<String> dependents) {}
 
   /// A member.
@@ -86,6 +86,11 @@ public final class DatacenterSurvey {
   private List<Site> describe(List<Peer> peers, long startNanos) {
     var map = shards.cluster().shardMap();
     var sites = map.sites();
+    var silent =
+        peers.stream()
+            .filter(peer -> peer.roundTripNanos < 0)
+            .map(peer -> peer.member.id())
+            .toList();
     var leaders = new ArrayList<Long>();
     var dependents = new TreeMap<String, TreeSet<String>>();
     for (var shard : map.shards()) {
@@ -96,7 +101,7 @@ public final class DatacenterSurvey {
       var voters = survey.reports().voters(shard.id());
       boolean planned = voters.isEmpty() || shard.id() == ShardMap.DEFAULT_SHARD;
       for (var site :
-          sites.critical(planned ? plannedVoters(map, shard) : voters, this::isWitness)) {
+          sites.critical(planned ? plannedVoters(map, shard) : voters, this::isWitness, silent)) {
         dependents.computeIfAbsent(site, _ -> new TreeSet<>()).add(map.nameOfShard(shard.id()));
       }
     }

@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 /// 5. The members are those of the placement, and it needs a witness: add the witness.
 ///
 /// Silent members leave first. A member is only removed if a majority of the others is connected. A
-/// node that leaves the cluster counts as silent, although it may still run.
+/// node that leaves the cluster counts as silent, although it may still run. With several
+/// datacenters, so does a member that misses the [RollCall].
 ///
 /// A removed member deletes its replica on request and reports the term of its tombstone. Messages
 /// of the old replica may still be on their way, so a node returns only in a later term than that.
@@ -51,6 +52,7 @@ public final class ReplicaReconciler {
   private final long self;
   private final ShardStateMachine shard;
   private final Replica replica;
+  private final RollCall rollCall;
   private final PendingWrites writes;
   private final Transport transport;
 
@@ -89,6 +91,7 @@ public final class ReplicaReconciler {
     this.group = group;
     this.shard = shard;
     this.replica = replica;
+    rollCall = new RollCall(replica);
     this.writes = writes;
     this.transport = transport;
     self = replica.status().id();
@@ -131,6 +134,7 @@ public final class ReplicaReconciler {
       dismissed.clear();
       transfers = 0;
     }
+    rollCall.end();
     leadership = now;
     settled = false;
   }
@@ -209,6 +213,7 @@ public final class ReplicaReconciler {
       transfer();
       return;
     }
+    rollCall.end();
     count(kind(step));
     changing = true;
     // The next period tries again after a refusal.
@@ -271,13 +276,21 @@ public final class ReplicaReconciler {
     if (placement.isEmpty()) {
       return null;
     }
+    boolean stretched =
+        !layout.remote().isEmpty() || shard.members().stream().anyMatch(Member::witness);
+    if (!stretched || shard.members().stream().allMatch(this::belongs)) {
+      rollCall.end();
+    } else if (!rollCall.isRunning(clock.nanos())) {
+      return null;
+    }
     var surplus =
         shard.members().stream()
             .filter(member -> !belongs(member))
             // Silent members leave first, and this leader last.
             .sorted(
                 Comparator.comparing((Member member) -> member.id() == self)
-                    .thenComparing(member -> isConnected(member.id()))
+                    .thenComparing(
+                        member -> isConnected(member.id()) && !rollCall.misses(member.id()))
                     .thenComparing(member -> !member.witness()))
             .toList();
     for (var member : shard.members()) {
@@ -320,7 +333,10 @@ public final class ReplicaReconciler {
             .filter(member -> !member.learner() || member.equals(successor))
             .filter(member -> !member.equals(leaving))
             .toList();
-    long steady = voters.stream().filter(member -> isSteady(member.id())).count();
+    long steady =
+        voters.stream()
+            .filter(member -> isSteady(member.id()) && !rollCall.misses(member.id()))
+            .count();
     return steady > voters.size() / 2;
   }
 

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 /// watches and leases. E is for the embedded store, N for node snapshots, and P for page sizes and
 /// other sizes. A is for users and permissions, alarms, and questions to the leader. K is for the
 /// replicas of keyspaces, and T for transactions over several keyspaces. H is for the halves of
-/// split shards, and for leases over shards.
+/// split shards, and for leases over shards. D is for datacenters.
 final class KnownBugs {
   private KnownBugs() {}
 
@@ -27,6 +27,7 @@ final class KnownBugs {
     span(rows, "N", 1, 10);
     span(rows, "P", 1, 10);
     span(rows, "A", 1, 8);
+    span(rows, "D", 1, 3);
     span(rows, "K", 1, 21);
     span(rows, "T", 1, 25);
     span(rows, "H", 1, 10);
@@ -49,8 +50,8 @@ final class KnownBugs {
     while (digits < name.length() && Character.isDigit(name.charAt(digits))) {
       digits++;
     }
-    int order = "RSMENPAKTH".indexOf(name.charAt(0));
-    return "%d%03d%s"
+    int order = "RSMENPADKTH".indexOf(name.charAt(0));
+    return "%02d%03d%s"
         .formatted(order, Integer.parseInt(name.substring(1, digits)), name.substring(digits));
   }
 
