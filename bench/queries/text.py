@@ -52,7 +52,7 @@ def main() -> bool:
             divided = sum(len(rows ^ matches("plain", text)) for text, rows in answers)
             report.row(
                 f"{title}, best 10",
-                f"{sum(len(rows) for _, rows in answers):,} keys; {divided} more if words end at signs",
+                f"{sum(len(rows) for _, rows in answers):,} keys; {divided} differ with SQLite's own words",
                 sum(len(rows ^ matches("joined", text)) for text, rows in answers),
                 median_millis(texts, lambda text: own.query("search", {"text": text})),
                 median_millis(

@@ -16,7 +16,7 @@ final class AggregatePlan {
   /// Estimated memory of a group with its message, and of each value and summary in it.
   private static final int GROUP_BYTES = 240;
 
-  private static final int PART_BYTES = 130;
+  private static final int PART_BYTES = 160;
 
   final List<GroupAxis> axes;
   final List<GroupMeasure> measures;

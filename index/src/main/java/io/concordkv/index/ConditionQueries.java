@@ -8,6 +8,7 @@ import java.util.List;
 import org.apache.lucene.document.LatLonPoint;
 import org.apache.lucene.document.LongField;
 import org.apache.lucene.document.LongPoint;
+import org.apache.lucene.geo.GeoEncodingUtils;
 import org.apache.lucene.geo.Polygon;
 import org.apache.lucene.index.Term;
 import org.apache.lucene.search.BooleanClause;
@@ -93,8 +94,12 @@ final class ConditionQueries {
         if (box.getSouth() > box.getNorth()) {
           throw IndexSchema.badQuery("the south of a box is above its north: swap them");
         }
-        yield LatLonPoint.newBoxQuery(
-            place(path), box.getSouth(), box.getNorth(), box.getWest(), box.getEast());
+        // Places are rounded down. Without the same rounding, those on these two edges are missed.
+        double south =
+            GeoEncodingUtils.decodeLatitude(GeoEncodingUtils.encodeLatitude(box.getSouth()));
+        double west =
+            GeoEncodingUtils.decodeLongitude(GeoEncodingUtils.encodeLongitude(box.getWest()));
+        yield LatLonPoint.newBoxQuery(place(path), south, box.getNorth(), west, box.getEast());
       }
       case POLYGON -> LatLonPoint.newPolygonQuery(place(path), polygons(condition.getPolygon()));
       case EITHER -> {

@@ -12,7 +12,6 @@ import java.util.Objects;
 import java.util.Set;
 import org.apache.lucene.util.UnicodeUtil;
 import org.jspecify.annotations.Nullable;
-import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.ObjectReadContext;
@@ -101,7 +100,9 @@ final class ExtractedFields {
       }
       var _ = read(json, "", false);
       return json.nextToken() == null;
-    } catch (JacksonException _) {
+    } catch (RuntimeException _) {
+      // No value may stop the index, whatever the parser throws for it.
+
       return false;
     }
   }
@@ -152,13 +153,17 @@ final class ExtractedFields {
   }
 
   private void add(IndexSchema.Column column, Object element) {
+    if (of(column).size() == MAX_VALUES) {
+      invalid.set(column.number());
+      return;
+    }
     var value =
         switch (element) {
           case Scalar scalar -> convert(column, scalar);
           case Map<?, ?> parts when column.is(IndexField.Type.GEO) -> place(parts);
           default -> null;
         };
-    if (value == null || of(column).size() == MAX_VALUES) {
+    if (value == null) {
       invalid.set(column.number());
     } else {
       of(column).add(value);

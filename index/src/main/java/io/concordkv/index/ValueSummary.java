@@ -10,20 +10,28 @@ import io.concordkv.proto.v1.ShardQueryResponse;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.MathContext;
-import java.util.Objects;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// The count, sum, extremes and distribution of the values of one field in one group.
+///
+/// For percentiles it keeps a few values themselves, and more in a sketch. Many small groups would
+/// otherwise need kilobytes each.
 final class ValueSummary {
   private static final double ACCURACY = 0.009;
+  private static final int MAX_KEPT = 256;
 
   /// The memory of an empty sketch, and its growth for each power of two between its values.
   private static final int SKETCH_BYTES = 2500;
 
   private static final int OCTAVE_BYTES = 700;
 
-  private final @Nullable DDSketch sketch;
+  private final boolean percentiles;
   private final QueryAllowance allowance;
+  private double[] kept = {};
+  private int keptCount;
+  private @Nullable DDSketch sketch;
   private long count;
   private double sum;
   private double error;
@@ -37,26 +45,25 @@ final class ValueSummary {
 
   ValueSummary(boolean percentiles, QueryAllowance allowance) {
     this.allowance = allowance;
-    allowance.reserve(percentiles ? SKETCH_BYTES : 0);
-    sketch = percentiles ? DDSketches.unboundedDense(ACCURACY) : null;
+    this.percentiles = percentiles;
   }
 
   void add(double value) {
     add(1, value, value, value);
-    if (sketch != null) {
-      widen(value == 0 ? leastExponent : Math.getExponent(value));
-      double most = sketch.getIndexMapping().maxIndexableValue();
-      sketch.accept(Math.clamp(value, -most, most));
+    if (percentiles) {
+      keep(value);
     }
   }
 
   void add(ShardQueryResponse.Summary other) throws IOException {
-    if (other.getCount() > 0) {
-      add(other.getCount(), other.getSum(), other.getMin(), other.getMax());
-      error += other.getError();
-      if (sketch != null) {
-        widen(other.getLeastExponent());
-        sketch.decodeAndMergeWith(ByteArrayInput.wrap(other.getSketch().toByteArray()));
+    add(other.getCount(), other.getSum(), other.getMin(), other.getMax());
+    error += other.getError();
+    if (percentiles && other.getCount() > MAX_KEPT) {
+      widen(other.getLeastExponent());
+      sketch().decodeAndMergeWith(ByteArrayInput.wrap(other.getSketch().toByteArray()));
+    } else {
+      for (var values = other.getSketch().asReadOnlyByteBuffer(); values.hasRemaining(); ) {
+        keep(values.getDouble());
       }
     }
   }
@@ -69,6 +76,36 @@ final class ValueSummary {
     count += values;
     min = Math.min(min, least);
     max = Math.max(max, most);
+  }
+
+  private void keep(double value) {
+    if (count > MAX_KEPT) {
+      insert(sketch(), value);
+      return;
+    }
+    if (keptCount == kept.length) {
+      int more = Math.max(4, keptCount);
+      allowance.reserve(2L * Double.BYTES * more);
+      kept = Arrays.copyOf(kept, keptCount + more);
+    }
+    kept[keptCount++] = value;
+  }
+
+  private DDSketch sketch() {
+    if (sketch == null) {
+      allowance.reserve(SKETCH_BYTES);
+      sketch = DDSketches.unboundedDense(ACCURACY);
+      for (int i = 0; i < keptCount; i++) {
+        insert(sketch, kept[i]);
+      }
+    }
+    return sketch;
+  }
+
+  private void insert(DDSketch target, double value) {
+    widen(value == 0 ? leastExponent : Math.getExponent(value));
+    double most = target.getIndexMapping().maxIndexableValue();
+    target.accept(Math.clamp(value, -most, most));
   }
 
   private void widen(int exponent) {
@@ -92,6 +129,10 @@ final class ValueSummary {
       var bytes = GrowingByteArrayOutput.withDefaultInitialCapacity();
       sketch.encode(bytes, true);
       message.setSketch(ByteString.copyFrom(bytes.trimmedCopy())).setLeastExponent(leastExponent);
+    } else if (keptCount > 0) {
+      var bytes = ByteBuffer.allocate(Double.BYTES * keptCount);
+      bytes.asDoubleBuffer().put(kept, 0, keptCount);
+      message.setSketch(ByteString.copyFrom(bytes));
     }
     return message.build();
   }
@@ -117,8 +158,11 @@ final class ValueSummary {
     if (rank <= 1 || rank >= (double) count) {
       return rank <= 1 ? min : max;
     }
-    double near =
-        Objects.requireNonNull(sketch).getValueAtQuantile((rank - 0.5) / (double) (count - 1));
+    if (sketch == null) {
+      Arrays.sort(kept, 0, keptCount);
+      return kept[(int) rank - 1];
+    }
+    double near = sketch.getValueAtQuantile((rank - 0.5) / (double) (count - 1));
     return Math.clamp(new BigDecimal(near, new MathContext(4)).doubleValue(), min, max);
   }
 }

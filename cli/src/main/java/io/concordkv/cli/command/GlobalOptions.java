@@ -34,7 +34,7 @@ public final class GlobalOptions {
       names = {"-w", "--write-out"},
       scope = ScopeType.INHERIT,
       paramLabel = "simple|json|fields|table|protobuf",
-      description = "output format")
+      description = "output format; queries also have csv")
   @Nullable String writeOut;
 
   @Option(names = "--hex", scope = ScopeType.INHERIT, description = "print bytes as hex")

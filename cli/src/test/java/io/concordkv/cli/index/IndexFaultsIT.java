@@ -132,7 +132,7 @@ final class IndexFaultsIT {
       Eventually.holds(
           "the index has all keys",
           PATIENCE,
-          () -> index.describe().getStatus().getIndexedKeys() > keys);
+          () -> index.describe().getStatus().getIndexedKeys() == keys + 10);
       var answered = new AtomicInteger();
       var running = new ArrayList<Future<?>>();
       for (int i = 0; i < 6; i++) {

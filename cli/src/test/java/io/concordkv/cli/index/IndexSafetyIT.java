@@ -115,7 +115,7 @@ final class IndexSafetyIT {
       for (var file : saved.entrySet()) {
         Files.write(file.getKey(), file.getValue());
       }
-      server.restart();
+      server.restart("--force-new-cluster");
       assertThat(zeppelins(server)).containsExactly("c", "d");
 
       IndexedServer.damage(directory);

@@ -41,15 +41,19 @@ final class IndexedServer implements AutoCloseable {
     server = start();
   }
 
-  private RunningServer start() {
+  private RunningServer start(String... more) {
     var flags =
-        List.of(
+        Stream.of(
             "--data-dir=" + directory,
             "--bcrypt-cost=4",
             "--listen-client-urls=http://" + address(),
             "--listen-peer-urls=http://127.0.0.1:" + ports.get(1));
     return RunningServer.start(
-        ServerOptions.of(ServerSettings.of(flags, Map.of(), List.of()), ""), ends::add, ends::add);
+        ServerOptions.of(
+            ServerSettings.of(Stream.concat(flags, Stream.of(more)).toList(), Map.of(), List.of()),
+            ""),
+        ends::add,
+        ends::add);
   }
 
   String address() {
@@ -78,8 +82,8 @@ final class IndexedServer implements AutoCloseable {
   }
 
   /// Starts it again after [#close].
-  void restart() {
-    server = start();
+  void restart(String... flags) {
+    server = start(flags);
   }
 
   static List<Path> indexFiles(Path dataDirectory) {

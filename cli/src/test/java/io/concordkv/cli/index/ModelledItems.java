@@ -157,7 +157,7 @@ final class ModelledItems {
     var index = client.index("items");
     var filters = filters();
     var filter = filters.get(round % filters.size());
-    var search = filter.search.limit(17);
+    var search = filter.search.limit(40);
     var matches = items.values().stream().filter(filter.test).toList();
     assertThat(index.search(search.withCount()).getCount()).isEqualTo(matches.size());
     switch (round % 4) {

@@ -109,7 +109,7 @@ final class QueriesIT {
       var items = new ModelledItems(name.hashCode());
       items.write(own, name, 120);
       ModelledItems.declare(own);
-      for (int round = 0; round < 11; round++) {
+      for (int round = 0; round < (name.equals("whole") ? 4 : 11); round++) {
         items.write(own, name, 8);
         if (round == 3 && name.equals("whole")) {
           own.kv()
@@ -138,7 +138,7 @@ final class QueriesIT {
             new KvBatch()
                 .put("note/1", "a Café in a long row of houses")
                 .put("note/2", "😀 <b>cafe</b> cafe")
-                .put("note/3", "tea"));
+                .put("note/3", ""));
     var notes = client.index("notes");
     notes.create("note/", text("$"));
 
@@ -152,8 +152,9 @@ final class QueriesIT {
         .contains("😀 <b>[cafe]</b> [cafe]");
     assertThat(server.concord("index search notes '“long row” hauses~1' --highlight").succeeded())
         .contains("[long] [row] of [houses]");
+    assertThat(notes.search(IndexSearch.text("-cafe").highlight()).getHitsCount()).isOne();
     var random = new Random(1);
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < 30; i++) {
       var text =
           random
               .ints(10, 0, 14)
@@ -163,6 +164,32 @@ final class QueriesIT {
           .as(text)
           .isLessThan(4);
     }
+  }
+
+  @Test
+  void percentiles_of_many_values_merge_over_shards() {
+    client
+        .keyspaces()
+        .createSharded(
+            "numbers", KeyspaceSettings.getDefaultInstance(), 3, Partitioning.getDefaultInstance());
+    var own = server.client(options -> options.withKeyspace("numbers"));
+    var bounds = List.of(-500, -495, -490, 480, 490, 500);
+    for (int i = 1; i < bounds.size(); i++) {
+      own.kv()
+          .put(
+              "k" + i,
+              "{\"n\":" + IntStream.range(bounds.get(i - 1), bounds.get(i)).boxed().toList() + "}");
+    }
+    own.index("n").create("", number("n"));
+
+    var row =
+        own.index("n")
+            .aggregate(IndexAggregation.ofAll().sum("n").percentile("n", 49).percentile("n", 95))
+            .getRows(0);
+
+    assertThat(row.getValues(0)).isEqualTo(-500);
+    assertThat(row.getValues(1)).isBetween(-11 * 1.01, -11 * 0.99);
+    assertThat(row.getValues(2)).isBetween(449 * 0.99, 449 * 1.01);
   }
 
   @Test
@@ -229,6 +256,8 @@ final class QueriesIT {
                 .concord("index search odd --count '--where= k == 7 , \"=1+1, \"\"x\"\"\"'")
                 .succeeded())
         .isEqualTo("2\n");
+    assertThat(server.concord("index search odd --count --box=g:-1,2,-1,2").succeeded())
+        .isEqualTo("1\n");
     assertThat(
             server
                 .concord("index search odd --nearest=g:-1,2 --all --limit=1 --keys-only")

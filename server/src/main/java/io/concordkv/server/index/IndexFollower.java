@@ -2,6 +2,7 @@ package io.concordkv.server.index;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.CorruptionError;
 import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.index.IndexSchema;
 import io.concordkv.index.ReplicaIndex;
@@ -119,7 +120,7 @@ final class IndexFollower {
   /// Runs until the stop or a failure. Returns the longest pause before the next attempt.
   private Duration attempt() throws InterruptedException {
     try (var memory = shared.account().open()) {
-      // A witness fails here, before it has any file.
+      // A replica without data fails here, before it has any file.
       var _ = keys.mark(answers, true);
       if (!shared.grow(memory, OPEN_BYTES)) {
         throw shared.account().refusal(OPEN_BYTES);
@@ -127,7 +128,7 @@ final class IndexFollower {
       new OpenIndex(memory).serve();
     } catch (ConcordException e) {
       problem = String.valueOf(e.getMessage());
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | CorruptionError e) {
       problem = String.valueOf(e.getMessage());
       shared.failures.increment();
       LOG.warn(

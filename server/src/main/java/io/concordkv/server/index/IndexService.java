@@ -63,7 +63,10 @@ public final class IndexService {
   private static final MethodSpec<AggregateRequest, AggregateResponse> AGGREGATE =
       query(IndexesGrpc.getAggregateMethod());
   private static final MethodSpec<ShardQueryRequest, ShardQueryResponse> QUERY_SHARD =
-      query(IndexesGrpc.getQueryShardMethod()).in(MethodScope.SHARD).at();
+      query(IndexesGrpc.getQueryShardMethod())
+          .in(MethodScope.SHARD)
+          .audits("index", "prefix", "keys")
+          .at();
 
   /// Limit of the running calls of a keyspace or shard.
   private static final int MAX_CALLS = 128;
@@ -104,9 +107,9 @@ public final class IndexService {
         parts.shard() == null
             ? new ReadableKeys(replica.access(), "")
             : sharedUsers(parts.keyspace());
-    Function<QueryCall, LocalReplica> local =
+    Function<QueryCall, OwnShard> local =
         call ->
-            new LocalReplica(
+            new OwnShard(
                 new ReplicaQuery(indexes, replica, call),
                 () -> others(service.build(), name, replica.id()));
     var calls = new Calls(parts.keyspace(), replica.id(), rights, local::apply);

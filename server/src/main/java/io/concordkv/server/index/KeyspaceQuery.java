@@ -126,10 +126,11 @@ record KeyspaceQuery(
     shards.ask(shards.all(), _ -> request, receiver);
   }
 
-  /// For work that reads no file.
+  /// For work that reads no file. It waits for no turn, because the call holds memory until its
+  /// end.
   private <T> T compute(Callable<T> work) {
     try {
-      return call.compute(threads, work);
+      return threads.query(work);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

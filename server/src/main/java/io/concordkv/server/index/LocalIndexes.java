@@ -88,7 +88,7 @@ public final class LocalIndexes implements MetricSource {
     for (var declared : map.declarations().all(Declaration.Kind.INDEX)) {
       for (var shard : map.shardsOf(declared.keyspace())) {
         var replica = node.hosted(shard.id());
-        if (replica != null) {
+        if (replica != null && !isWitness(replica)) {
           unwanted.remove(directory(shard.id(), declared.id()));
           follow(declared, replica);
         }
@@ -114,6 +114,11 @@ public final class LocalIndexes implements MetricSource {
       followers.put(directory, follower);
       follower.startAfter(ending.getOrDefault(directory, CompletableFuture.completedFuture(true)));
     }
+  }
+
+  private boolean isWitness(HostedShard replica) {
+    var self = replica.stateMachine().member(node.id());
+    return self != null && self.witness();
   }
 
   private void end(String directory, boolean discard) {

@@ -32,6 +32,7 @@ record ReplicaQuery(LocalIndexes indexes, HostedShard replica, QueryCall call) {
   private static final Duration SHORT_PATIENCE = Duration.ofMillis(20);
 
   private static final int MAX_PAIRS = 1000;
+  private static final int OBJECT_BYTES = 64;
 
   /// @param memory counts the answer
   ShardQueryResponse answer(ShardQueryRequest request, QueryAllowance memory)
@@ -74,6 +75,8 @@ record ReplicaQuery(LocalIndexes indexes, HostedShard replica, QueryCall call) {
             "it is %d revisions behind the writes, which a serializable query accepts"
                 .formatted(mark.revision() - version.revision()));
       }
+      // A waiting query keeps the deletion marks of its view.
+      memory.reserve(version.view().keys() / Byte.SIZE);
       return call.compute(threads, () -> run(request, version, readable, memory));
     } catch (IOException e) {
       follower.damaged(e);
@@ -88,19 +91,26 @@ record ReplicaQuery(LocalIndexes indexes, HostedShard replica, QueryCall call) {
       QueryAllowance memory)
       throws IOException {
     memory.checkTime();
-    if (request.hasAggregate()) {
-      return version.view().aggregate(request.getAggregate(), readable, memory).build();
-    }
+    ShardQueryResponse answer;
     try (var working = call.allowance()) {
-      var answer =
-          version
-              .view()
-              .search(request.getSearch(), readable, working)
-              .setRevision(version.revision())
-              .build();
-      memory.reserve(2L * answer.getSerializedSize());
-      return answer;
+      var found =
+          request.hasAggregate()
+              ? version.view().aggregate(request.getAggregate(), readable, working)
+              : version.view().search(request.getSearch(), readable, working);
+      answer = found.setRevision(version.revision()).build();
     }
+    memory.reserve(memoryBytes(answer));
+    return answer;
+  }
+
+  /// The estimated memory of an answer, with its encoded form.
+  static long memoryBytes(ShardQueryResponse answer) {
+    long objects =
+        answer.getHitsList().stream().mapToLong(hit -> 1 + hit.getValuesCount()).sum()
+            + answer.getGroupsList().stream()
+                .mapToLong(group -> 2 + group.getValuesCount() + group.getSummariesCount())
+                .sum();
+    return 2L * answer.getSerializedSize() + OBJECT_BYTES * objects;
   }
 
   /// Null: all keys of the span.

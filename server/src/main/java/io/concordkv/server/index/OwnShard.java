@@ -19,11 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// replica answers.
 ///
 /// @param others the methods of the shard at each other member with a replica
-record LocalReplica(ReplicaQuery query, Supplier<List<LocalMethods>> others)
+record OwnShard(ReplicaQuery query, Supplier<List<LocalMethods>> others)
     implements KeyspaceQuery.Shards {
-  /// Estimated memory of a parsed answer for each byte on the wire.
-  private static final long PARSED_BYTES = 8;
-
   @Override
   public List<Long> all() {
     return List.of(query.replica().id());
@@ -53,7 +50,7 @@ record LocalReplica(ReplicaQuery query, Supplier<List<LocalMethods>> others)
       if (answer == null) {
         throw ErrorStatuses.of(e).asException();
       }
-      memory.reserve(PARSED_BYTES * answer.getSerializedSize());
+      memory.reserve(ReplicaQuery.memoryBytes(answer));
       return answer;
     }
   }
