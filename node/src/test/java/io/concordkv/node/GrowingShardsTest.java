@@ -8,6 +8,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
+import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
@@ -143,6 +144,27 @@ final class GrowingShardsTest {
     assertThat(log.getFirst()).contains("no room for the halves");
     assertThat(keys()).isEqualTo(before);
     assertThat(replica(FIRST).stateMachine().notices().isFull()).isFalse();
+  }
+
+  @Test
+  void a_split_that_writes_outrun_is_cancelled() {
+    nodes =
+        TestNodes.found(
+            1,
+            NodeConfig.builder()
+                .background(BackgroundLimits.builder().snapshotChunkBytes(1).build())
+                .build());
+    create(1);
+    var parent = replica(FIRST);
+    var write = new Operation.Put(Bytes.of("k"), Bytes.EMPTY, 0, false, false, false);
+    node().splits().begin(FIRST, expected());
+    for (int round = 0; round < 1000 && log.isEmpty(); round++) {
+      IntStream.range(0, 20).forEach(_ -> parent.write(write, expected()));
+      put("k", 0);
+      nodes.pause("n0", Duration.ofSeconds(1));
+      nodes.simulation.runFor(Duration.ofSeconds(1));
+    }
+    assertThat(log.getFirst()).contains("write faster");
   }
 
   @Test

@@ -39,6 +39,11 @@ public final class PartialCopy {
     public static final Position START =
         new Position(Bytes.EMPTY, Bytes.EMPTY, Bytes.EMPTY, Bytes.EMPTY);
 
+    /// The revision that the copy of the history has reached; 0: it has not begun.
+    public long revision() {
+      return history.isEmpty() ? 0 : new KeyspaceFormat(0, 0).readHistoryKey(history).main();
+    }
+
     public void write(ByteWriter out) {
       out.bytes(versions).bytes(history).bytes(appended).bytes(last);
     }

@@ -21,6 +21,9 @@ final class HalfCopier {
   /// Limit of a piece. Each replica applies it in a few milliseconds.
   private static final int PIECE_BYTES = 256 << 10;
 
+  /// The time in which the copy of the history must come nearer to its end.
+  private static final long GAIN_NANOS = 60_000_000_000L;
+
   private final ShardContext parent;
   private final ShardDescriptor half;
   private final Predicate<Bytes> wanted;
@@ -28,6 +31,10 @@ final class HalfCopier {
   private final Consumer<String> impossible;
   private boolean busy;
   private boolean caughtUp;
+
+  // The missing revisions at the last check, and its time.
+  private long lag = Long.MAX_VALUE;
+  private long checkedNanos;
 
   /// @param progress runs after each applied piece
   /// @param impossible gets the reason why the copy cannot end
@@ -96,10 +103,26 @@ final class HalfCopier {
             () -> {
               busy = false;
               caughtUp = piece.caughtUp();
+              checkGain(piece.next().revision());
               parent.env().reached("split/piece");
               progress.run();
             },
             this::failed);
+  }
+
+  /// A split without an end would keep all rows of the parent, and fill the disk.
+  private void checkGain(long copiedRevision) {
+    long now = parent.env().clock().nanos();
+    if (caughtUp || copiedRevision == 0) {
+      lag = Long.MAX_VALUE;
+    } else if (lag == Long.MAX_VALUE || now - checkedNanos > GAIN_NANOS) {
+      long missing = parent.state().store().revision() - copiedRevision;
+      if (missing > lag) {
+        impossible.accept("clients write faster than it is copied");
+      }
+      lag = missing;
+      checkedNanos = now;
+    }
   }
 
   private void failed(ConcordException why) {

@@ -61,7 +61,7 @@ public final class TransientKeyspaces {
     var exists =
         new Compare(missing, Compare.Target.VERSION, Compare.Result.GREATER, 0, Bytes.EMPTY);
     List<Compare> compares = chance.nextInt(FALSE_ONE_IN) == 0 ? List.of(exists) : List.of();
-    return new CommitRequest.Part(keyspace.id(), Principal.NOBODY, List.of(), compares, writes);
+    return new CommitRequest.Part(keyspace.id(), Principal.CLUSTER, List.of(), compares, writes);
   }
 
   /// Whether the keyspace accepts commits.
