@@ -234,35 +234,34 @@ public final class ClusterSink implements RestoreSink {
       Consumer<ByteWriter> request,
       Function<ByteReader, T> answer,
       Completion<T> reply) {
-    // The member of a standby's job may no longer lead, and must not end the job of its successor.
-    long patience =
-        plan == null && call == ClusterCall.OPEN
-            ? 0
-            : (plan == null ? STANDBY_PATIENCE : PATIENCE).toNanos();
-    send(
-        call,
-        CallPayloads.encode(request),
-        env.clock().nanos() + patience,
-        CallPayloads.decoding(answer, reply));
+    send(call, CallPayloads.encode(request), null, CallPayloads.decoding(answer, reply));
   }
 
-  private void send(ClusterCall call, Bytes request, long endNanos, Completion<Bytes> reply) {
+  /// @param failedNanos the time of the first failure; null: there was none
+  private void send(
+      ClusterCall call, Bytes request, @Nullable Long failedNanos, Completion<Bytes> reply) {
     link.send(
         call,
         request,
         Completion.of(
             reply::done,
             error -> {
-              boolean stops = plan == null && error.code() == ErrorCode.STOPPED;
-              if (isTemporary(error.code()) && !stops && env.clock().nanos() - endNanos < 0) {
-                env.loop().after(PAUSE, () -> send(call, request, endNanos, reply));
+              long now = env.clock().nanos();
+              long since = failedNanos == null ? now : failedNanos;
+              if (mayRepeat(call, error.code())
+                  && now - since < (plan == null ? STANDBY_PATIENCE : PATIENCE).toNanos()) {
+                env.loop().after(PAUSE, () -> send(call, request, since, reply));
               } else {
                 reply.failed(error);
               }
             }));
   }
 
-  private static boolean isTemporary(ErrorCode code) {
+  private boolean mayRepeat(ClusterCall call, ErrorCode code) {
+    // The member of a standby's job may no longer lead, and must not end the job of its successor.
+    if (plan == null && (call == ClusterCall.OPEN || code == ErrorCode.STOPPED)) {
+      return false;
+    }
     return code.kind() == ErrorCode.Kind.UNAVAILABLE || code == ErrorCode.TOO_MANY_REQUESTS;
   }
 }

@@ -168,6 +168,7 @@ final class CopiedKeyspaces {
     var name = source.name();
     boolean isDefault = name.equals(DEFAULT.name());
     if (source.shards().isEmpty()
+        || !source.shards().stream().allMatch(CopiedKeyspaces::hasBuckets)
         || (!like.isSharded() && (source.shards().size() > 1 || !covers(source.shards())))) {
       throw refusal("the keyspace " + name + " has impossible shards");
     } else if (!KeyspaceDescriptor.isValidName(name.replaceFirst("~replaced-\\d+$", ""))) {
@@ -178,6 +179,12 @@ final class CopiedKeyspaces {
       throw refusal(
           "the keyspace " + name + " exists. Choose another name with --as, or give --replace");
     }
+  }
+
+  private static boolean hasBuckets(ClusterCatalog.Shard shard) {
+    return Stream.of(shard.from(), shard.to())
+            .allMatch(bound -> bound.isEmpty() || bound.length() == Short.BYTES)
+        && (shard.to().isEmpty() || shard.from().compareTo(shard.to()) < 0);
   }
 
   private static boolean mayReplace(RestoreSink.Plan plan, String name) {

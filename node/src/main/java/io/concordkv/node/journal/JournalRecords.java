@@ -94,6 +94,9 @@ public final class JournalRecords {
 
   /// Fails with a [CorruptionError] if no shard could replay `item`.
   public static void check(JournalItem item) {
+    if (item.position() < 1 || item.position() > Long.MAX_VALUE / 2) {
+      throw new CorruptionError("an item has the position " + item.position());
+    }
     switch (item) {
       case JournalItem.Change change -> {
         var command = EnvelopeCodec.decodeBare(change.command());

@@ -14,6 +14,8 @@ import java.util.TreeMap;
 /// other sizes. A is for users and permissions, alarms, and questions to the leader. K is for the
 /// replicas of keyspaces, and T for transactions over several keyspaces. H is for the halves of
 /// split shards, and for leases over shards. D is for datacenters.
+///
+/// J is for journals, promotions and standby clusters.
 final class KnownBugs {
   private KnownBugs() {}
 
@@ -29,6 +31,7 @@ final class KnownBugs {
     span(rows, "A", 1, 8);
     span(rows, "D", 1, 3);
     span(rows, "K", 1, 21);
+    span(rows, "J", 1, 13);
     span(rows, "T", 1, 25);
     span(rows, "H", 1, 10);
     return rows;

@@ -1,6 +1,7 @@
 package io.concordkv.sim.standby;
 
 import io.concordkv.backup.journal.Completion;
+import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
@@ -38,6 +39,9 @@ final class SimSite {
 
   /// Whether clients avoid this site.
   boolean closed;
+
+  /// The shard of the other site whose records do not arrive here; 0: none.
+  long starvedShard;
 
   /// The longest delay of such a message.
   int delayMillis = 20;
@@ -172,6 +176,10 @@ final class SimSite {
         .after(
             patience,
             () -> end.accept(each -> each.failed(new ConcordException(ErrorCode.TIMEOUT))));
+    if (call == ClusterCall.RECORDS
+        && new ByteReader(request.slice(Long.BYTES)).varint() == starvedShard) {
+      return;
+    }
     carry(() ->
         other
             .any()

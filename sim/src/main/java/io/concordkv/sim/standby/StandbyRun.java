@@ -276,6 +276,11 @@ public final class StandbyRun {
   private void failover() {
     var old = primary;
     var standby = old.other();
+    // Only the needs keep the other shards from running ahead of this one.
+    var shards = old.any().stream().flatMap(node -> SimSite.map(node).shards().stream()).toList();
+    standby.starvedShard = shards.isEmpty() ? 0 : shards.get(random.nextInt(shards.size())).id();
+    simulation.runFor(Duration.ofMillis(random.nextInt(2500)));
+    standby.starvedShard = 0;
     isolate(true);
     if (fence.isZero()) {
       old.stop();

@@ -13,6 +13,9 @@ import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.Operation;
+import io.concordkv.node.UnsafeRecovery;
+import io.concordkv.node.auth.Principal;
+import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.copy.ClusterCall;
 import io.concordkv.node.copy.ClusterLink;
@@ -22,6 +25,7 @@ import io.concordkv.node.journal.JournalKeys;
 import io.concordkv.node.journal.JournalRecords;
 import io.concordkv.node.standby.StandbyStatus;
 import io.concordkv.node.table.ShardKeys;
+import io.concordkv.txn.TransactionId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -123,6 +127,54 @@ class ClusterCopyTest {
                 .engine()
                 .count(JournalKeys.records(0, Long.MAX_VALUE)))
         .isZero();
+  }
+
+  @Test
+  void a_record_that_needs_a_dropped_shard_asks_for_a_survey() {
+    sites.create(east, "a");
+    long dropped = TwoSites.shard(east, "a").id();
+    sites.<ShardMap>ask(reply -> node(east).keyspaces().drop("a", reply));
+    long position = base(1).getLast().position();
+    var nothing = new Operation.GuardedCommit(List.of(), List.of(), List.of());
+    var decide =
+        new Command.Decide(
+            new TransactionId(1, 1, 1), List.of(dropped), Bytes.EMPTY, false, false, nothing);
+    assertThat(node(east).defaultShard().steps().propose(decide, Principal.CLUSTER, _ -> {}))
+        .isNull();
+    sites.pass(5);
+    var forget = records(position).records().getLast();
+    assertThat(forget.forgotten()).hasSize(1);
+    assertThat(forget.needsSurvey()).isTrue();
+  }
+
+  @Test
+  void readers_take_a_new_base_after_a_restore_and_after_an_unsafe_recovery() {
+    var sink = staged(sink(east, Scope.REPLACE));
+    fill(2);
+    long before = base(1).getLast().position();
+    promote(sink);
+    fill(2);
+    assertThat(records(before).needsBase()).isTrue();
+
+    long restored = base(1).getLast().position();
+    long cluster = node(east).cluster();
+    east.stop();
+    var env = sites.simulation.env("east0");
+    sites.<UnsafeRecovery.Done>call(
+        reply -> UnsafeRecovery.run(env, sites.config, cluster, "test", reply::done));
+    env.kill();
+    east.start();
+    sites.pass(3);
+    assertThat(records(restored).needsBase()).isTrue();
+  }
+
+  @Test
+  void a_base_that_exceeds_the_memory_is_refused_before_it_is_stored() {
+    var sink = staged(sink(west, Scope.EMPTY_CLUSTER));
+    var huge =
+        new JournalItem.BasePiece(9, 0, List.of(), new ByteWriter().varint(1L << 50).finish());
+    assertThatThrownBy(() -> sites.<Boolean>call(reply -> sink.append(1, List.of(huge), reply)))
+        .hasMessageContaining("memory");
   }
 
   @Test

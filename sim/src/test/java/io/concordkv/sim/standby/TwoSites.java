@@ -29,9 +29,10 @@ final class TwoSites {
   final Simulation simulation = new Simulation(3).withoutFaultSites();
   final SimSite east;
   final SimSite west;
+  final NodeConfig config;
 
   TwoSites(long journalBytes) {
-    var config =
+    config =
         NodeConfig.builder()
             .wal(StandbyRun.SMALL_LOG)
             .background(
