@@ -203,7 +203,7 @@ mutants: build ## plant known bugs one by one and check that the simulator notic
 	@$(java) -XX:+UseSerialGC -Xmx2g $(sim) io.concordkv.sim.mutant.MutantSeries '$(SEEDS)' '$(SECONDS)' '$(ROWS)'
 
 mutants-by-tests: ## plant the known bugs that name a test, and check that it fails: ROWS=T7,K4 or all
-	@$(maven) -q -pl server,client,embedded -am test-compile dependency:build-classpath -Dmdep.outputFile=target/test-classpath
+	@$(maven) -q -pl server,client,embedded,sim -am test-compile dependency:build-classpath -Dmdep.outputFile=target/test-classpath
 	@$(maven) -q -N dependency:copy -DoutputDirectory=target/mutants -Dmdep.stripVersion \
 	  -Dartifact='org.junit.platform:junit-platform-console-standalone:$${junit.version}'
 	@sim/mutants/by-tests.sh '$(ROWS)'

@@ -25,12 +25,16 @@ import io.concordkv.node.journal.JournalKeys;
 import io.concordkv.node.journal.JournalRecords;
 import io.concordkv.node.standby.StandbyStatus;
 import io.concordkv.node.table.ShardKeys;
+import io.concordkv.node.transaction.CommitOutcome;
+import io.concordkv.node.transaction.CommitRequest;
+import io.concordkv.txn.Priority;
 import io.concordkv.txn.TransactionId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// One cluster as the source, and another as the sink of a restore.
@@ -127,6 +131,26 @@ class ClusterCopyTest {
                 .engine()
                 .count(JournalKeys.records(0, Long.MAX_VALUE)))
         .isZero();
+  }
+
+  @Test
+  void each_step_of_a_commit_needs_the_one_before() {
+    sites.create(east, "a");
+    sites.create(east, "b");
+    base(2);
+    base(3);
+    List<Operation> put = List.of(new Operation.Put(Bytes.of("k"), Bytes.EMPTY, 0, false, false, false));
+    var parts = Stream.of(2, 3).map(id -> new CommitRequest.Part(id, Principal.NOBODY, List.of(), List.of(), put)).toList();
+    var request = new CommitRequest(parts, Priority.NORMAL, null, Bytes.of("0123456789abcdef"), false, 5000);
+    sites.<CommitOutcome>ask(reply -> node(east).transactions().commit(request, reply));
+    sites.pass(3);
+    assertThat(needs(2)).as("prepare, resolve").containsExactly("{}", "{3=2}");
+    assertThat(needs(3)).as("decide, forget").containsExactly("{2=2}", "{2=3}");
+  }
+
+  private Stream<String> needs(long shard) {
+    JournalSource.Records read = sites.call(reply -> source.records(shard, 1, reply));
+    return read.records().stream().map(each -> each.needs().byShard().toString());
   }
 
   @Test
