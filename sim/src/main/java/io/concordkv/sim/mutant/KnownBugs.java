@@ -53,7 +53,7 @@ final class KnownBugs {
     while (digits < name.length() && Character.isDigit(name.charAt(digits))) {
       digits++;
     }
-    int order = "RSMENPADKTH".indexOf(name.charAt(0));
+    int order = "RSMENPADKJTH".indexOf(name.charAt(0));
     return "%02d%03d%s"
         .formatted(order, Integer.parseInt(name.substring(1, digits)), name.substring(digits));
   }
