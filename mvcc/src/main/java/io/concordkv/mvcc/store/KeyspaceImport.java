@@ -2,10 +2,12 @@ package io.concordkv.mvcc.store;
 
 import io.concordkv.base.Check;
 import io.concordkv.mvcc.KeyValue;
+import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.store.KeyspaceFormat.Meta;
 import io.concordkv.mvcc.store.KeyspaceFormat.Version;
 import io.concordkv.storage.engine.WriteBatch;
+import java.util.List;
 import java.util.TreeSet;
 
 /// Writes the rows of a keyspace from a copy in another format. Add all leases first, then the
@@ -21,6 +23,13 @@ public final class KeyspaceImport {
   public KeyspaceImport(MvccOptions options, long purgedRevision) {
     format = new KeyspaceFormat(options.keyspace(), options.shard());
     this.purgedRevision = purgedRevision;
+  }
+
+  /// Ends a restore or a failover: `store` jumps to a higher `revision` and compacts to it, as a
+  /// change in `batch`. So no revision that clients know stays readable.
+  public static void bump(MvccStore store, long revision, WriteBatch batch) {
+    store.keyspace.revisions.skipTo(revision);
+    var _ = store.apply(List.of(new Mutation.Compact(revision)), LoadedValues.NOTHING, batch);
   }
 
   public void lease(long id, long ttlSeconds, WriteBatch batch) {

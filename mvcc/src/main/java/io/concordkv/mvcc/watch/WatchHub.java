@@ -166,6 +166,17 @@ public final class WatchHub {
     catchUp();
   }
 
+  /// Ends all watches as compacted, so that their clients read again.
+  public void endAll() {
+    var all = new ArrayList<>(syncedByTurn.values());
+    all.addAll(lagging.values());
+    for (var watch : all) {
+      stop(watch);
+      watch.state = RegisteredWatch.State.COMPACTED;
+      watch.stream.compacted(watch, store.revision());
+    }
+  }
+
   void start(RegisteredWatch watch, long startRevision) {
     if (startRevision == 0 || startRevision > store.revision()) {
       watch.next = Math.max(startRevision, store.revision() + 1);

@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -314,13 +315,17 @@ final class CopiedKeyspaces {
   }
 
   /// Gives the complete keyspaces of the cut their names, settings and shards.
-  void publish(ShardMapDraft draft) {
+  ///
+  /// @param loaded whether a shard has its first base, and with it the users that protect it
+  void publish(ShardMapDraft draft, Predicate<SinkShard> loaded) {
     var map = draft.map();
     linked(map)
         .reversed()
         .forEach((id, shards) -> {
           var source = copies.keyspaces().get(shards.getFirst().keyspace());
-          if (source == null || !isComplete(map, shards)) {
+          if (source == null
+              || !isComplete(map, shards)
+              || !shards.stream().filter(SinkShard::isLive).allMatch(loaded)) {
             return;
           }
           var holder = draft.map().keyspace(ownName(source));

@@ -69,7 +69,7 @@ public final class SinkDriver {
     return keyspaces.incomplete();
   }
 
-  /// Whether this leader knows that the shard has replayed so many items.
+  /// Whether this leader knows that the shard has replayed its `items`.
   public boolean hasReplayed(SinkShard shard) {
     var status = replayed.get(shard.local());
     return context.map().wasDropped(shard.local())
@@ -178,15 +178,25 @@ public final class SinkDriver {
       if (sink.plan() != null || shape == publishedShape) {
         done(false);
       } else {
+        boolean complete = live.stream().allMatch(this::isLoaded);
         publish(() -> {
-          publishedShape = shape;
+          publishedShape = complete ? shape : -1;
           done(false);
         });
       }
     }
 
     private void publish(Runnable then) {
-      changeMap(keyspaces::retire, () -> changeMap(keyspaces::publish, then));
+      changeMap(
+          keyspaces::retire,
+          () -> changeMap(draft -> keyspaces.publish(draft, this::isLoaded), then));
+    }
+
+    private boolean isLoaded(SinkShard shard) {
+      var status = replayed.get(shard.local());
+      return sink.phase() == Phase.OPENING
+          || hasReplayed(shard)
+          || (status != null && status.position() > 0);
     }
 
     /// Continues if all `parts` are at the cut.

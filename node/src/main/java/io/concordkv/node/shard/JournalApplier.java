@@ -6,8 +6,8 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.store.ChangeOnly;
+import io.concordkv.mvcc.store.KeyspaceImport;
 import io.concordkv.mvcc.store.MvccStore;
-import io.concordkv.mvcc.store.RevisionBump;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Alarm;
@@ -270,7 +270,7 @@ final class JournalApplier {
     } else if (before == ShardRole.STANDBY) {
       journal.jumpTo(ShardJournal.bumped(journal.position(), set.floor()), batch);
       if (set.bumpsRevision()) {
-        RevisionBump.apply(store, ShardJournal.bumped(store.revision(), set.floor()), batch);
+        KeyspaceImport.bump(store, ShardJournal.bumped(store.revision(), set.floor()), batch);
       }
     }
   }

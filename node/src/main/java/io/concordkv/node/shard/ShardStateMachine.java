@@ -12,6 +12,7 @@ import io.concordkv.mvcc.lease.Lessor;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.mvcc.watch.WatchHub;
 import io.concordkv.mvcc.watch.WatchOptions;
+import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.auth.AuthStore;
 import io.concordkv.node.auth.OperationRules;
 import io.concordkv.node.cluster.ShardMap;
@@ -126,9 +127,11 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
 
     private void reloaded(List<Runnable> swaps, Runnable done) {
       if (!closed) {
+        var users = auth().copy();
+        long revision = store.revision();
         swaps.forEach(Runnable::run);
-        auth().sessions().closeAll();
         auth().load(engine);
+        endOutdatedAccess(users, revision);
         watches.restored();
         done.run();
       }
@@ -137,6 +140,18 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     @Override
     public void opened() {
       resume();
+    }
+  }
+
+  /// Sessions and watches were permitted by the users from before a base, and watches cannot go
+  /// back.
+  private void endOutdatedAccess(AuthCopy users, long revision) {
+    boolean otherUsers = !users.equals(auth().copy());
+    if (otherUsers) {
+      auth().sessions().closeAll();
+    }
+    if ((otherUsers && auth().enabled()) || store.revision() < revision) {
+      watches.endAll();
     }
   }
 
@@ -358,6 +373,9 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   }
 
   private void taken(SnapshotMark mark, List<Runnable> swaps, Runnable done) {
+    var users = auth().copy();
+    long revision = store.revision();
+    long stamp = journal.stamp();
     swaps.forEach(Runnable::run);
     tables.load(engine);
     if (!mark.equals(ShardKeys.applied(engine))) {
@@ -366,6 +384,10 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     applier.loaded(mark);
     installing = false;
     loadJournal();
+    if (journal.stamp() != stamp || journal.role() == ShardRole.STANDBY) {
+      // The snapshot may contain a base.
+      endOutdatedAccess(users, journal.stamp() == stamp ? 0 : revision);
+    }
     listener.restored();
     listener.membersChanged();
     listener.shardMapChanged();

@@ -74,7 +74,7 @@ record PartPlan(List<TransactionPart> parts, List<Origin> origins) {
   private static List<ShardPart> divided(
       CommitRequest.Part part, ShardMap map, ShardRouters routers) {
     var keyspace = map.keyspace(part.keyspace());
-    if (keyspace == null) {
+    if (keyspace == null || keyspace.isHidden()) {
       throw new ConcordException(ErrorCode.KEYSPACE_NOT_FOUND);
     }
     if (keyspace.closing()) {

@@ -331,7 +331,7 @@ public final class HostedKeyspaces implements MetricSource {
   public @Nullable KeyspaceShards shards(String name) {
     var current = map;
     var keyspace = current.keyspace(name);
-    return keyspace == null || keyspace.closing()
+    return keyspace == null || keyspace.closing() || keyspace.isHidden()
         ? null
         : new KeyspaceShards(
             keyspace.id(), new ShardRouter(keyspace, current.shardsOf(keyspace.id())));

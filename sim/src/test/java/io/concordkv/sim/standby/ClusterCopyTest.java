@@ -139,9 +139,14 @@ class ClusterCopyTest {
     sites.create(east, "b");
     base(2);
     base(3);
-    List<Operation> put = List.of(new Operation.Put(Bytes.of("k"), Bytes.EMPTY, 0, false, false, false));
-    var parts = Stream.of(2, 3).map(id -> new CommitRequest.Part(id, Principal.NOBODY, List.of(), List.of(), put)).toList();
-    var request = new CommitRequest(parts, Priority.NORMAL, null, Bytes.of("0123456789abcdef"), false, 5000);
+    List<Operation> put =
+        List.of(new Operation.Put(Bytes.of("k"), Bytes.EMPTY, 0, false, false, false));
+    var parts =
+        Stream.of(2, 3)
+            .map(id -> new CommitRequest.Part(id, Principal.NOBODY, List.of(), List.of(), put))
+            .toList();
+    var request =
+        new CommitRequest(parts, Priority.NORMAL, null, Bytes.of("0123456789abcdef"), false, 5000);
     sites.<CommitOutcome>ask(reply -> node(east).transactions().commit(request, reply));
     sites.pass(3);
     assertThat(needs(2)).as("prepare, resolve").containsExactly("{}", "{3=2}");

@@ -4,13 +4,24 @@ import static io.concordkv.sim.standby.TwoSites.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.base.Bytes;
+import io.concordkv.mvcc.Span;
+import io.concordkv.mvcc.watch.WatchAnswer;
+import io.concordkv.mvcc.watch.WatchRequest;
+import io.concordkv.mvcc.watch.WatchSink;
+import io.concordkv.node.api.Caller;
+import io.concordkv.node.api.Header;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.auth.AuthChange;
+import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.standby.Standby;
 import io.concordkv.node.standby.StandbyStatus;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -59,6 +70,38 @@ class PairCommandsTest {
         .hasMessageContaining("east does not answer");
     failover(true);
     assertThat(sites.keys(west, "default")).isEmpty();
+  }
+
+  @Test
+  void a_watch_on_the_empty_cluster_gets_no_keys_that_users_protect() {
+    sites.put(east, "default", "secret");
+    for (var change :
+        List.<AuthChange>of(
+            new AuthChange.AddUser("root", PasswordHash.NONE, true),
+            new AuthChange.GrantRole("root", "root"),
+            new AuthChange.Enable())) {
+      sites.<Header>ask(reply -> node(east).defaultShard().accounts().change(change, reply));
+    }
+    var answers = new ArrayList<WatchAnswer>();
+    var sink =
+        new WatchSink() {
+          @Override
+          public boolean ready() {
+            return true;
+          }
+
+          @Override
+          public void send(WatchAnswer answer) {
+            answers.add(answer);
+          }
+        };
+    node(west)
+        .defaultShard()
+        .watch(sink, Caller.NOBODY)
+        .create(
+            new WatchRequest(Span.prefix(Bytes.EMPTY), 0, 0, false, false, false, false, false));
+    follow(0, false);
+    assertThat(answers).allMatch(each -> each.events().isEmpty()).anyMatch(WatchAnswer::canceled);
   }
 
   @Test
