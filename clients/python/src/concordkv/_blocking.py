@@ -1,0 +1,220 @@
+"""The blocking client. Each class has the contract of its namesake with the prefix `Async`."""
+
+import asyncio
+import copy
+import itertools
+from collections.abc import Callable, Iterable, Iterator
+from typing import Self, Unpack
+
+from ._batch import BatchResult, Condition, Operation
+from ._client import AsyncClient, ByKeyspace
+from ._coordination import AsyncLock
+from ._errors import ConcordError, LeaseLostError
+from ._index import AsyncIndex
+from ._keys import Data, Keys
+from ._lease import AsyncLease
+from ._member import T
+from ._method import A, Method, Q
+from ._options import Options
+from ._series import MAX_POINTS, AsyncSeries, Point
+from ._store import Priority, StoreRuns
+from ._thread import Blocking, BlockingResource, blocking, iterate, iterating, wait
+from ._transaction import AsyncTransaction, Runs
+from ._watch import AsyncWatch, Event
+
+
+class Transaction(Blocking[AsyncTransaction]):
+    """The keys of one keyspace in one run of a block."""
+
+    get = blocking(AsyncTransaction.get)
+    scan = blocking(AsyncTransaction.scan)
+
+    def put(self, key: Data, value: Data, *, lease: int = 0) -> None:
+        self._inner.put(key, value, lease=lease)
+
+    def delete(self, key: Data) -> None:
+        self._inner.delete(key)
+
+
+class Lease(BlockingResource[AsyncLease]):
+    """A lease that is renewed until it is closed or lost."""
+
+    @property
+    def id(self) -> int:
+        return self._inner.id
+
+    @property
+    def alive(self) -> bool:
+        return self._inner.alive
+
+    def wait_ended(self, timeout: float | None = None) -> LeaseLostError:
+        return wait(asyncio.wait_for(self._inner.wait_ended(), timeout))
+
+
+class Lock(BlockingResource[AsyncLock]):
+    """A lock or a leadership, until it is closed or its lease is lost."""
+
+    proclaim = blocking(AsyncLock.proclaim)
+
+    def __init__(self, inner: AsyncLock) -> None:
+        super().__init__(inner)
+        self.key, self.fencing_token, self.guard = inner.key, inner.fencing_token, inner.guard
+
+    @property
+    def held(self) -> bool:
+        return self._inner.held
+
+    def wait_ended(self, timeout: float | None = None) -> LeaseLostError:
+        return wait(asyncio.wait_for(self._inner.wait_ended(), timeout))
+
+
+class Watch(BlockingResource[AsyncWatch]):
+    """Yields lists of events, for one reader. Any thread may close it."""
+
+    @property
+    def cursor(self) -> str:
+        return self._inner.cursor
+
+    @property
+    def interruption(self) -> ConcordError | None:
+        return self._inner.interruption
+
+    def poll(self, timeout: float | None) -> list[Event]:
+        """Returns the next events; none after `timeout` seconds, or if the watch is closed."""
+
+        async def read() -> list[Event]:
+            try:
+                async with asyncio.timeout(timeout):
+                    return await anext(self._inner)
+            except (TimeoutError, StopAsyncIteration):
+                return []
+
+        return wait(read())
+
+    def __iter__(self) -> Self:
+        return self
+
+    def __next__(self) -> list[Event]:
+        if events := self.poll(None):
+            return events
+        raise StopIteration
+
+
+class Index(Blocking[AsyncIndex]):
+    """A declared index."""
+
+    create = blocking(AsyncIndex.create)
+    status = blocking(AsyncIndex.status)
+    drop = blocking(AsyncIndex.drop)
+    search = blocking(AsyncIndex.search)
+    scan = iterating(AsyncIndex.scan)
+    aggregate = blocking(AsyncIndex.aggregate)
+
+
+class Series(Blocking[AsyncSeries]):
+    """The series in the keyspace of the client."""
+
+    range = iterating(AsyncSeries.range)
+    list = iterating(AsyncSeries.list)
+    delete = blocking(AsyncSeries.delete)
+
+    def append(self, points: Iterable[Point]) -> int:
+        """Stores points in any order, and returns how many were older than the retention."""
+        rest, expired = iter(points), 0
+        while some := [*itertools.islice(rest, MAX_POINTS)]:  # a generator may block, so it runs on this thread
+            expired += wait(self._inner.append(some))
+        return expired
+
+
+class Client(BlockingResource[AsyncClient]):
+    """Calls one keyspace of a cluster, from any thread. It connects with the first call.
+
+    `endpoints` lists all members. The default is the variable `CONCORD_ENDPOINTS`, or else `127.0.0.1:2379`.
+    """
+
+    get = blocking(AsyncClient.get)
+    put = blocking(AsyncClient.put)
+    delete = blocking(AsyncClient.delete)
+    count = blocking(AsyncClient.count)
+    range = blocking(AsyncClient.range)
+    scan = iterating(AsyncClient.scan)
+    leader = blocking(AsyncClient.leader)
+    observe = iterating(AsyncClient.observe, at_once=1)
+    create_keyspace = blocking(AsyncClient.create_keyspace)
+    create_series_keyspace = blocking(AsyncClient.create_series_keyspace)
+    keyspaces = blocking(AsyncClient.keyspaces)
+    drop_keyspace = blocking(AsyncClient.drop_keyspace)
+
+    def __init__(self, endpoints: str | Iterable[str] | None = None, **options: Unpack[Options]) -> None:
+        super().__init__(AsyncClient(endpoints, **options))
+
+    def with_timeout(self, seconds: float) -> Self:
+        """Returns this client with another time limit. Both share their connections, and close together."""
+        other = copy.copy(self)
+        other._inner = self._inner.with_timeout(seconds)
+        return other
+
+    def batch(
+        self, operations: Iterable[Operation], *, when: Iterable[Condition] = (), otherwise: Iterable[Operation] = ()
+    ) -> BatchResult:
+        """Executes all `operations` at once if all conditions hold, and else those in `otherwise`."""
+        return wait(self._inner.batch([*operations], when=[*when], otherwise=[*otherwise]))
+
+    def transact(self, block: Callable[[Transaction], T]) -> T:
+        """Runs `block` and commits its writes. It runs again if its reads have changed: give it no other effects."""
+        runs = wait(self._inner._runs())
+        return _run(runs, lambda: block(Transaction(runs.view(""))))
+
+    def transact_across(self, block: Callable[[ByKeyspace[Transaction]], T], *, priority: Priority = "normal") -> T:
+        """As `transact`, over all keyspaces that permit transactions."""
+        runs = StoreRuns(self._inner._calls, priority)
+        return _run(runs, lambda: block(ByKeyspace(lambda name: Transaction(runs.view(name)))))
+
+    def watch(self, keys: Keys, *, after: int | str | None = None, previous: bool = False) -> Watch:
+        """Watches the changes after a revision, after a cursor, or after this call."""
+        return Watch(wait(self._inner.watch(keys, after=after, previous=previous)))
+
+    def lease(self, ttl: float = 10) -> Lease:
+        """Grants a lease for `ttl` seconds, and renews it."""
+        return Lease(wait(self._inner.lease(ttl)))
+
+    def lock(self, name: str, *, ttl: float = 10, timeout: float | None = None) -> Lock:
+        """Waits for a lock, which is not reentrant. Raises `TimeoutError` if it is not free after `timeout` seconds."""
+        return Lock(wait(self._inner.lock(name, ttl=ttl, timeout=timeout)))
+
+    def campaign(self, name: str, value: Data, *, ttl: float = 10, timeout: float | None = None) -> Lock:
+        """Waits until this candidate leads the election. Observers see `value`."""
+        return Lock(wait(self._inner.campaign(name, value, ttl=ttl, timeout=timeout)))
+
+    def index(self, name: str) -> Index:
+        return Index(self._inner.index(name))
+
+    @property
+    def series(self) -> Series:
+        return Series(self._inner.series)
+
+    def call(self, method: Method[Q, A], request: Q, *, repeatable: bool = False) -> A:
+        """Calls any method of `concordkv.proto`. It counts as a write unless it is `repeatable`."""
+        return wait(self._inner.call(method, request, repeatable=repeatable))
+
+    def stream(self, method: Method[Q, A], request: Q) -> Iterator[A]:
+        """Calls a method that only reads and has several answers. The timeout applies to each of them."""
+        return iterate(self._inner.stream(method, request))
+
+
+def _run(runs: Runs, block: Callable[[], T]) -> T:
+    """As `Runs.run`, with the block on the thread of the caller."""
+    with BlockingResource(runs):
+        while True:
+            wait(runs.begin())
+            try:
+                result = block()
+            except Exception:
+                if not runs.outdated:
+                    raise
+            else:
+                if asyncio.iscoroutine(result):
+                    result.close()
+                    raise TypeError("the block is a coroutine function: use AsyncClient, or a plain function")
+                if not runs.outdated and wait(runs.commit()):
+                    return result

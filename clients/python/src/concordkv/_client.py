@@ -1,0 +1,183 @@
+"""The client for asyncio."""
+
+import copy
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
+from datetime import timedelta
+from typing import Generic, Self, Unpack
+
+from ._batch import BatchResult, Condition, Delete, Operation, Put, execute, to_request
+from ._calls import Calls
+from ._coordination import AsyncLock, acquire, observe, read_queue
+from ._index import AsyncIndex
+from ._keys import Data, KeyRange, Keys, KeyValue, Page, to_bytes, to_page, to_range
+from ._lease import AsyncLease, grant
+from ._member import T
+from ._method import A, Method, Q
+from ._options import Options
+from ._resource import Opening, Resource
+from ._series import AsyncSeries, to_millis
+from ._store import Priority, StoreRuns
+from ._transaction import AsyncTransaction, RevisionRuns, Runs
+from ._watch import AsyncWatch, open_watch
+from .proto.concord import keyspaces_pb2, series_pb2
+from .proto.concord.keyspaces import Keyspaces
+from .proto.concord.series import Series
+from .proto.etcd.rpc import KV
+from .proto.etcd.rpc_pb2 import RangeRequest
+
+
+class ByKeyspace(Generic[T]):
+    """The parts of a transaction, by the name of their keyspace. The empty name is the keyspace of the client."""
+
+    def __init__(self, part: Callable[[str], T]) -> None:
+        self._part = part
+
+    def __getitem__(self, keyspace: str) -> T:
+        return self._part(keyspace)
+
+
+class AsyncClient(Resource):
+    """Calls one keyspace of a cluster, from the tasks of one event loop. It connects with the first call.
+
+    `endpoints` lists all members. The default is the variable `CONCORD_ENDPOINTS`, or else `127.0.0.1:2379`.
+    """
+
+    def __init__(self, endpoints: str | Iterable[str] | None = None, **options: Unpack[Options]) -> None:
+        self._calls = Calls(endpoints, options)
+
+    def with_timeout(self, seconds: float) -> Self:
+        """Returns this client with another time limit. Both share their connections, and close together."""
+        other = copy.copy(self)
+        other._calls = self._calls.with_timeout(seconds)
+        return other
+
+    async def close(self) -> None:
+        """Ends all calls and watches. Open leases are no longer renewed."""
+        await self._calls.router.close()
+
+    async def get(self, key: Data, *, revision: int = 0, serializable: bool = False) -> KeyValue | None:
+        """Reads a key. A `serializable` read needs no leader, and may be stale."""
+        page = await self.range(to_bytes(key), revision=revision, serializable=serializable)
+        return page.pairs[0] if page.pairs else None
+
+    async def put(self, key: Data, value: Data, *, lease: int = 0) -> int:
+        """Sets a key, and returns the revision of the change."""
+        return (await self._calls.write(KV.Put, to_request(Put(key, value, lease)).request_put)).header.revision
+
+    async def delete(self, keys: Keys) -> int:
+        """Deletes a key or a range, and returns the number of keys."""
+        return (await self._calls.write(KV.DeleteRange, to_request(Delete(keys)).request_delete_range)).deleted
+
+    async def count(self, keys: Keys) -> int:
+        span = to_range(keys)
+        return (
+            await self._calls.read(KV.Range, RangeRequest(key=span.start, range_end=span.end, count_only=True))
+        ).count
+
+    async def range(
+        self,
+        keys: Keys,
+        *,
+        limit: int = 0,
+        revision: int = 0,
+        descending: bool = False,
+        keys_only: bool = False,
+        serializable: bool = False,
+    ) -> Page:
+        """Reads a range in one request."""
+        span = to_range(keys)
+        request = RangeRequest(key=span.start, range_end=span.end, limit=limit, revision=revision, keys_only=keys_only)
+        request.sort_order = RangeRequest.DESCEND if descending else RangeRequest.NONE
+        request.serializable = serializable
+        return to_page(await self._calls.read(KV.Range, request, local=serializable))
+
+    async def scan(
+        self, keys: KeyRange, *, revision: int = 0, keys_only: bool = False, page_size: int = 1000
+    ) -> AsyncGenerator[KeyValue, None]:
+        """Yields a range page by page, as of one revision. In a sharded keyspace, each page shows the latest state."""
+        while True:
+            page = await self.range(keys, limit=page_size, revision=revision, keys_only=keys_only)
+            for pair in page.pairs:
+                yield pair
+            if not page.more or not page.pairs:
+                return
+            keys = KeyRange(page.pairs[-1].key + b"\0", keys.end)
+            if not revision and not await self._calls.sharded():
+                revision = page.revision
+
+    async def batch(
+        self, operations: Iterable[Operation], *, when: Iterable[Condition] = (), otherwise: Iterable[Operation] = ()
+    ) -> BatchResult:
+        """Executes all `operations` at once if all conditions hold, and else those in `otherwise`."""
+        return await execute(self._calls, operations, when, otherwise)
+
+    async def transact(self, block: Callable[[AsyncTransaction], Awaitable[T]]) -> T:
+        """Runs `block` and commits its writes. It runs again if its reads have changed: give it no other effects."""
+        runs = await self._runs()
+        return await runs.run(lambda: block(runs.view("")))
+
+    async def transact_across(
+        self, block: Callable[[ByKeyspace[AsyncTransaction]], Awaitable[T]], *, priority: Priority = "normal"
+    ) -> T:
+        """As `transact`, over all keyspaces that permit transactions."""
+        runs = StoreRuns(self._calls, priority)
+        return await runs.run(lambda: block(ByKeyspace(runs.view)))
+
+    def watch(self, keys: Keys, *, after: int | str | None = None, previous: bool = False) -> Opening[AsyncWatch]:
+        """Watches the changes after a revision, after a cursor, or after the opening."""
+        return Opening(open_watch(self._calls, to_range(keys), after, previous))
+
+    def lease(self, ttl: float = 10) -> Opening[AsyncLease]:
+        """Grants a lease for `ttl` seconds, and renews it."""
+        return Opening(grant(self._calls, ttl))
+
+    def lock(self, name: str, *, ttl: float = 10, timeout: float | None = None) -> Opening[AsyncLock]:
+        """Waits for a lock, which is not reentrant. Raises `TimeoutError` if it is not free after `timeout` seconds."""
+        return self.campaign(name, b"", ttl=ttl, timeout=timeout)
+
+    def campaign(self, name: str, value: Data, *, ttl: float = 10, timeout: float | None = None) -> Opening[AsyncLock]:
+        """Waits until this candidate leads the election. Observers see `value`."""
+        return Opening(acquire(self._calls, name, value, ttl, timeout))
+
+    async def leader(self, name: str) -> KeyValue | None:
+        page = await read_queue(self._calls, name)
+        return page.pairs[0] if page.pairs else None
+
+    def observe(self, name: str) -> AsyncGenerator[KeyValue, None]:
+        """Yields the leader, and then each new leader or value. It omits those that were replaced meanwhile."""
+        return observe(self._calls, name)
+
+    def index(self, name: str) -> AsyncIndex:
+        return AsyncIndex(self._calls, name)
+
+    @property
+    def series(self) -> AsyncSeries:
+        return AsyncSeries(self._calls)
+
+    async def create_keyspace(self, name: str, *, shards: int = 0, transactions: bool | None = None) -> None:
+        """Only a client of `default` creates, lists and drops keyspaces."""
+        settings = keyspaces_pb2.KeyspaceSettings(transactions=transactions)
+        await self.call(
+            Keyspaces.Create, keyspaces_pb2.CreateKeyspaceRequest(name=name, settings=settings, shards=shards)
+        )
+
+    async def create_series_keyspace(self, name: str, *, retention: timedelta | None = None, shards: int = 0) -> None:
+        settings = series_pb2.SeriesSettings(retention_millis=to_millis(retention))
+        await self.call(Series.Create, series_pb2.CreateSeriesRequest(name=name, settings=settings, shards=shards))
+
+    async def keyspaces(self) -> list[keyspaces_pb2.Keyspace]:
+        return list((await self._calls.read(Keyspaces.List, keyspaces_pb2.ListKeyspacesRequest())).keyspaces)
+
+    async def drop_keyspace(self, name: str) -> None:
+        await self.call(Keyspaces.Drop, keyspaces_pb2.DropKeyspaceRequest(name=name))
+
+    async def call(self, method: Method[Q, A], request: Q, *, repeatable: bool = False) -> A:
+        """Calls any method of `concordkv.proto`. It counts as a write unless it is `repeatable`."""
+        return await (self._calls.read(method, request) if repeatable else self._calls.write(method, request))
+
+    def stream(self, method: Method[Q, A], request: Q) -> AsyncGenerator[A, None]:
+        """Calls a method that only reads and has several answers. The timeout applies to each of them."""
+        return self._calls.stream(method, request)
+
+    async def _runs(self) -> Runs:
+        return StoreRuns(self._calls, "normal") if await self._calls.sharded() else RevisionRuns(self._calls)

@@ -1,0 +1,113 @@
+"""Leases that the client renews."""
+
+import asyncio
+import math
+import secrets
+import time
+from contextlib import suppress
+
+from grpc import StatusCode
+
+from ._calls import Calls, positive
+from ._errors import ConcordError, LeaseLostError, RejectedError
+from ._resource import Resource
+from .proto.etcd.rpc import Lease
+from .proto.etcd.rpc_pb2 import LeaseGrantRequest, LeaseKeepAliveRequest, LeaseRevokeRequest
+
+_RENEWALS_PER_TTL = 3
+_MAX_OPEN_RENEWALS = 5
+
+
+class AsyncLease(Resource):
+    """A lease that is renewed until it is closed or lost.
+
+    It ends here when its time to live has passed since the last successful renewal was sent. The cluster counts from
+    the arrival of this request, so it keeps the keys for longer.
+    """
+
+    def __init__(self, calls: Calls, lease_id: int, ttl: int, sent: float) -> None:
+        self.id = lease_id
+        self._calls = calls
+        self._ttl = ttl
+        self._renewed = sent
+        self._reason = "no renewal was answered in time"
+        self._ended = asyncio.Event()
+        self._closed = False
+        self._keeper = calls.router.spawn(self._keep())
+        self._keeper.add_done_callback(lambda _: self._end("the client is closed"))
+
+    @property
+    def alive(self) -> bool:
+        """Whether the cluster is certain to keep the lease. Once false, it stays false."""
+        return not self._ended.is_set() and time.monotonic() < self._renewed + self._ttl
+
+    async def wait_ended(self) -> LeaseLostError:
+        """Waits until the lease is lost or closed, and returns the reason."""
+        await self._ended.wait()
+        return LeaseLostError(f"the lease {self.id:x} has ended: {self._reason}")
+
+    async def close(self) -> None:
+        """Revokes the lease, which deletes its keys. If no member does so, the lease expires."""
+        self._end("it was closed")
+        if not self._closed:
+            self._closed = True
+            with suppress(ConcordError):
+                await self._calls.read(Lease.LeaseRevoke, LeaseRevokeRequest(ID=self.id))
+
+    def _end(self, reason: str) -> None:
+        if not self._ended.is_set():
+            self._reason = reason
+            self._ended.set()
+            self._keeper.cancel()
+
+    async def _keep(self) -> None:
+        renewals: list[asyncio.Task[None]] = []
+        while self.alive:
+            now = time.monotonic()
+            due = self._renewed + self._ttl / _RENEWALS_PER_TTL
+            if now >= due:
+                renewals = [each for each in renewals if not each.done()]
+                if len(renewals) < _MAX_OPEN_RENEWALS:
+                    renewals.append(self._calls.router.spawn(self._renew()))
+                due = now + min(1, self._ttl / (2 * _RENEWALS_PER_TTL))
+            await asyncio.sleep(min(due, self._renewed + self._ttl) - now)
+        self._end(self._reason)
+
+    async def _renew(self) -> None:
+        sent = time.monotonic()
+        try:
+            await _renew_once(self._calls, self.id)
+        except LeaseLostError as error:
+            self._end(str(error))
+        except ConcordError as error:
+            if self.alive:
+                self._reason = str(error)
+        else:
+            if self.alive:  # otherwise the owner may already know that the lease is lost
+                self._renewed = max(self._renewed, sent)
+
+
+async def _renew_once(calls: Calls, lease_id: int) -> int:
+    try:
+        if (ttl := (await calls.read(Lease.LeaseKeepAlive, LeaseKeepAliveRequest(ID=lease_id))).TTL) > 0:
+            return ttl
+    except RejectedError as error:
+        if error.code != StatusCode.NOT_FOUND:
+            raise
+    raise LeaseLostError("the cluster no longer has the lease")
+
+
+async def grant(calls: Calls, ttl: float) -> AsyncLease:
+    # The client chooses the id, so a repeated request grants no second lease.
+    request = LeaseGrantRequest(TTL=math.ceil(positive("ttl", ttl)), ID=secrets.randbits(63) or 1)
+    lease_id, granted, sent = request.ID, 0, time.monotonic()
+    try:
+        answer = await calls.read(Lease.LeaseGrant, request)
+        lease_id, granted = answer.ID, answer.TTL
+    except RejectedError as error:
+        if error.reason != "etcdserver: lease already exists":
+            raise
+    if time.monotonic() - sent >= granted / _RENEWALS_PER_TTL:
+        sent = time.monotonic()
+        granted = await _renew_once(calls, lease_id)
+    return AsyncLease(calls, lease_id, granted, sent)

@@ -1,0 +1,105 @@
+"""The settings of a client, and the forms of endpoints."""
+
+import os
+import re
+import ssl
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TypeAlias, TypedDict
+from urllib.parse import urlsplit
+
+import grpc
+
+Password: TypeAlias = str | Callable[[], str]
+"""A password, or a function that supplies one for each login. The function may block."""
+
+DEFAULT_PORT = 2379
+
+
+@dataclass(frozen=True, kw_only=True)
+class Tls:
+    """PEM files: the authorities of the servers, and the certificate and key of the client."""
+
+    ca: str | os.PathLike[str] | None = None
+    cert: str | os.PathLike[str] | None = None
+    key: str | os.PathLike[str] | None = None
+
+
+class Options(TypedDict, total=False):
+    """The keyword arguments of a client."""
+
+    keyspace: str
+    user: str
+    password: Password
+    token: str
+    """A signed token from elsewhere, instead of a user."""
+    keyspace_users: Mapping[str, tuple[str, Password]]
+    """The user and password for each other keyspace of `transact_across`."""
+    tls: Tls
+    timeout: float
+    """The limit of a call with all its attempts, in seconds; 5 by default."""
+
+
+@dataclass(frozen=True)
+class Endpoint:
+    text: str
+    target: str
+    secure: bool
+
+
+def check_options(options: Options) -> None:
+    if unknown := sorted(options.keys() - Options.__optional_keys__):
+        raise TypeError(f"there is no option {unknown[0]}: use {', '.join(Options.__annotations__)}")
+    if bool(options.get("user")) != bool(options.get("password")):
+        raise ValueError("give both user and password, or neither of them")
+    if options.get("user") and options.get("token"):
+        raise ValueError("give either a user or a token")
+    if not re.fullmatch(r"[!-~]*", options.get("token", "").strip()):
+        raise ValueError("a token has only printable ASCII characters, without blanks")
+    for name in (options.get("keyspace") or "default", *options.get("keyspace_users", {})):
+        if not re.fullmatch(r"[a-z0-9-]{1,63}", name):
+            raise ValueError(f"{name!r} is no keyspace: a name has 1 to 63 lower-case letters, digits and hyphens")
+
+
+def parse_endpoints(endpoints: str | Iterable[str] | None, tls: bool) -> list[Endpoint]:
+    """Endpoints without a scheme use TLS if `tls` is set or another one does, so no password leaves in clear text."""
+    if endpoints is None:
+        endpoints = os.environ.get("CONCORD_ENDPOINTS") or "127.0.0.1"
+    texts = re.findall(r"[^,\s]+", endpoints if isinstance(endpoints, str) else ",".join(endpoints))
+    if not texts:
+        raise ValueError("there are no endpoints: list the members of the cluster, such as 127.0.0.1:2379")
+    tls = tls or any(text.lower().startswith("https://") for text in texts)
+    return [_parse_endpoint(text, tls) for text in dict.fromkeys(texts)]
+
+
+def _parse_endpoint(text: str, tls: bool) -> Endpoint:
+    scheme, _, place = text.rpartition("://")
+    scheme = scheme.lower()
+    if scheme in ("unix", "unixs") and place:
+        return Endpoint(text, f"unix:{place}", scheme == "unixs")
+    try:
+        url = urlsplit(f"//{place}")
+        host, port = url.hostname or "", url.port
+    except ValueError:
+        host, port = "", None
+    if scheme not in ("", "http", "https") or not re.fullmatch(r"[\w.:%-]+", host) or port == 0:
+        raise ValueError(f"endpoint {text!r} is not of the form host:port, https://host:port or unix://path")
+    host = f"[{host}]" if ":" in host else host
+    return Endpoint(text, f"dns:///{host}:{port or DEFAULT_PORT}", scheme == "https" or (tls and not scheme))
+
+
+def load_credentials(tls: Tls) -> grpc.ChannelCredentials:
+    if (tls.cert is None) != (tls.key is None):
+        raise ValueError("give Tls both cert and key, or neither of them")
+    ca, key, cert = (None if file is None else Path(file).read_bytes() for file in (tls.ca, tls.key, tls.cert))
+    # gRPC would report an unusable file only as a failed connection.
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    try:
+        if tls.ca is not None:
+            context.load_verify_locations(tls.ca)
+        if tls.cert is not None:
+            context.load_cert_chain(tls.cert, tls.key, password="")
+    except ssl.SSLError as error:
+        raise ValueError(f"{tls} needs PEM certificates and a matching key without a password: {error}") from None
+    return grpc.ssl_channel_credentials(ca, key, cert)

@@ -1,0 +1,36 @@
+"""Objects that `async with` closes."""
+
+from abc import ABC, abstractmethod
+from collections.abc import Coroutine, Generator
+from typing import Any, Generic, Self, TypeVar
+
+
+class Resource(ABC):
+    @abstractmethod
+    async def close(self) -> None: ...
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *failure: object) -> None:
+        await self.close()
+
+
+R = TypeVar("R", bound=Resource)
+
+
+class Opening(Generic[R]):
+    """A resource to enter with `async with`, or to `await` and close later."""
+
+    def __init__(self, opening: Coroutine[Any, Any, R]) -> None:
+        self._opening = opening
+
+    def __await__(self) -> Generator[Any, None, R]:
+        return self._opening.__await__()
+
+    async def __aenter__(self) -> R:
+        self._resource = await self._opening
+        return self._resource
+
+    async def __aexit__(self, *failure: object) -> None:
+        await self._resource.close()

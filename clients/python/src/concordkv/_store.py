@@ -1,0 +1,136 @@
+"""Transactions over several keyspaces or shards, with the service `Store`.
+
+Each read has the cluster check the earlier ones, so all are true at one point in time. A repeated run first locks the
+keys that earlier runs wrote, and reads their ranges in one request. So other writers cannot starve it.
+"""
+
+import asyncio
+import secrets
+import time
+from contextlib import suppress
+from typing import Literal, TypeAlias
+
+from grpc import StatusCode
+
+from ._batch import Put, to_request
+from ._calls import Calls
+from ._errors import ClosedError, ConcordError, OutcomeUnknownError, RejectedError
+from ._keys import KeyRange, KeyValue, to_pair
+from ._transaction import MAX_SCANNED_KEYS, Runs
+from .proto.concord import store_pb2 as pb
+from .proto.concord.store import Store
+
+Priority: TypeAlias = Literal["low", "normal", "high"]
+
+# Members remember the key of a commit for 15 minutes.
+_RESEND_SECONDS = 120
+_MAX_REPEATED_RANGES = 1000
+_DROPPED = ("there is no keyspace of this name", "the keyspace is being dropped")
+
+
+class StoreRuns(Runs):
+    def __init__(self, calls: Calls, priority: Priority) -> None:
+        super().__init__(calls)
+        if priority.upper() not in ("LOW", "NORMAL", "HIGH"):
+            raise ValueError(f"the priority is {priority!r}: use low, normal or high")
+        self._priority = priority.upper()
+        self._rank: pb.TransactionRank | None = None
+        self._locked = False
+        self._written: set[tuple[str, KeyRange]] = set()
+        self._asked: set[tuple[str, KeyRange]] = set()
+
+    async def prepare(self) -> None:
+        self._written |= {(name, KeyRange(key)) for name, key, _ in self.writes()}
+        self._versions: list[pb.ReadVersion] = []
+        self._stores: set[tuple[str, int]] = set()
+        self._early: dict[tuple[str, KeyRange], pb.RangeResult] = {}
+        self._exact = False
+        if len(self._written) + len(self._asked) > _MAX_REPEATED_RANGES:
+            return
+        with suppress(ConcordError):  # both steps only save runs
+            if self._written:
+                ranges = [_to_range(*each) for each in self._written]
+                lock = pb.LockRequest(ranges=ranges, exclusive=True, priority=self._priority, rank=self._rank)
+                self._rank, self._locked = (await self.calls.write(Store.Lock, lock)).rank, True
+            if self._asked:
+                ranges = [_to_range(*each) for each in self._asked]
+                request = pb.ReadRequest(ranges=ranges, limit=MAX_SCANNED_KEYS, lock=not self._written)
+                answer = await self.calls.read(Store.Read, request)
+                self._early, self._exact = dict(zip(self._asked, answer.results, strict=True)), answer.locked
+
+    async def read(self, keyspace: str, keys: KeyRange) -> tuple[list[KeyValue], int]:
+        self._asked.add((keyspace, keys))
+        span = _to_range(keyspace, keys)
+        result = self._early.get((keyspace, keys)) or await self._load(span)
+        version = pb.ReadVersion(range=span, count=result.count)
+        if keys.end:
+            version.revision = result.revision
+            version.shards.extend(result.shards)
+        elif result.pairs:
+            version.revision = result.pairs[0].mod_revision
+        self._versions.append(version)
+        self._stores |= {(keyspace, each.shard) for each in result.shards} or {(keyspace, 0)}
+        return [to_pair(kv) for kv in result.pairs], result.count
+
+    async def _load(self, span: pb.KeyRange) -> pb.RangeResult:
+        self._early, self._exact = {}, False
+        request = pb.ReadRequest(ranges=[span], limit=MAX_SCANNED_KEYS, validate=self._versions)
+        try:
+            answer = await self.calls.read(Store.Read, request)
+        except RejectedError as error:
+            raise self.conflict() if _is_conflict(error) else error from None
+        if self._versions and not answer.unchanged:
+            raise self.conflict()
+        return answer.results[0]
+
+    async def commit(self) -> bool:
+        request = pb.CommitRequest(validate=self._versions, priority=self._priority, rank=self._rank)
+        for name, _, write in self.writes():
+            if isinstance(write, Put):
+                request.writes.add(keyspace=name, put=to_request(write).request_put)
+            else:
+                request.writes.add(keyspace=name, delete_range=to_request(write).request_delete_range)
+        # A key can appear and vanish between the checks of two stores. Only the locks of a commit exclude this.
+        doubtful = len(self._stores) > 1 and any(each.range.range_end or not each.count for each in self._versions)
+        if not request.writes and (self._exact or not doubtful):
+            return True
+        try:
+            answer = await self._send(request)
+        except RejectedError as error:
+            if _is_conflict(error):
+                return False
+            raise
+        self._rank = answer.rank if answer.HasField("rank") else self._rank
+        self._locked &= not answer.committed
+        return answer.committed
+
+    async def _send(self, request: pb.CommitRequest) -> pb.CommitResponse:
+        """Sends a commit until its outcome is known. Requests with one key take effect once."""
+        request.idempotency_key = secrets.token_bytes(16)
+        try:
+            return await self.calls.write(Store.Commit, request)
+        except OutcomeUnknownError:
+            request.resent = True
+            deadline, pause = time.monotonic() + _RESEND_SECONDS, 0.02
+            while time.monotonic() < deadline:
+                try:
+                    return await self.calls.write(Store.Commit, request)
+                except ConcordError as error:  # the first request may still take effect
+                    if isinstance(error, ClosedError) or any(text in str(error) for text in _DROPPED):
+                        break
+                await asyncio.sleep(pause := min(1, 2 * pause))
+            raise
+
+    async def close(self) -> None:
+        await super().close()
+        if self._locked:
+            with suppress(ConcordError):  # the locks end by themselves
+                await self.calls.write(Store.Release, pb.ReleaseRequest(rank=self._rank))
+
+
+def _to_range(keyspace: str, keys: KeyRange) -> pb.KeyRange:
+    return pb.KeyRange(keyspace=keyspace, key=keys.start, range_end=keys.end)
+
+
+def _is_conflict(error: RejectedError) -> bool:
+    return error.code == StatusCode.ABORTED or error.reason.startswith("concordkv: other transactions held the keys")

@@ -1,0 +1,109 @@
+import asyncio
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from google.protobuf import descriptor_pool
+from servers import PATIENCE
+
+import concordkv as kv
+from concordkv import AsyncClient, AsyncTransaction, Client, Delete, Get, Put, Transaction, prefix
+from concordkv.proto.etcd import rpc, rpc_pb2
+
+
+async def test_keys_and_values_are_any_bytes(client: AsyncClient) -> None:
+    first = await client.put(b"k\xff\xff", b"\0\xfe")
+    await client.put(b"k\xff\xff", "grün")
+    old, new = await client.get(b"k\xff\xff", revision=first), await client.get(b"k\xff\xff")
+    assert (old and old.value, new and new.text) == (b"\0\xfe", "grün")
+    assert await client.delete(prefix(b"k\xff")) == 1
+    assert await client.get(b"k\xff\xff") is None
+    with pytest.raises(TypeError, match="not int"):
+        await client.put("k", 5)  # type: ignore[arg-type]
+    with pytest.raises(ValueError, match="ALL_KEYS"):
+        prefix("")
+
+
+async def test_a_scan_shows_one_revision(client: AsyncClient) -> None:
+    await client.batch(Put(f"scan/{i}", "old") for i in range(5))
+    seen = []
+    async for pair in client.scan(prefix("scan/"), page_size=2):
+        await client.put("scan/4", "new")
+        seen.append(pair.text)
+    assert seen == ["old"] * 5
+    page = await client.range(kv.between("scan/1", "scan/4"), limit=1, descending=True)
+    assert (page.pairs[0].key, page.count, page.more) == (b"scan/3", 3, True)
+
+
+async def test_a_batch_follows_its_conditions(client: AsyncClient) -> None:
+    assert await client.batch([Put("batch", "1")], when=[kv.missing("batch")])
+    refused = await client.batch([Delete("batch")], when=[kv.value_is("batch", "2")], otherwise=[Get("batch")])
+    assert not refused
+    when = [kv.exists("batch"), kv.unchanged(refused.reads[0][0])]
+    assert (await client.batch([Delete("batch")], when=when)).deleted == 1
+
+
+@pytest.mark.parametrize("change", [Put("seat/3", "x"), Put("seat/1", "y"), Delete("seat/1")])
+async def test_each_change_of_a_scanned_range_repeats_a_transaction(client: AsyncClient, change: Put | Delete) -> None:
+    await client.delete(prefix("seat/"))
+    await client.batch([Put("seat/1", "x"), Put("seat/2", "x")])
+    runs: list[AsyncTransaction] = []
+
+    async def block(tx: AsyncTransaction) -> dict[bytes, bytes]:
+        tx.put("seat/0", "own")
+        tx.delete("seat/2")
+        seen = await tx.scan(prefix("seat/"))
+        if not runs:
+            await client.batch([change])
+        runs.append(tx)
+        return seen
+
+    assert [*(await client.transact(block)).items()] == [(p.key, p.value) async for p in client.scan(prefix("seat/"))]
+    assert len(runs) == 2
+    with pytest.raises(RuntimeError, match="has ended"):
+        runs[1].put("late", "")
+
+
+def test_threads_lose_no_increment(endpoints: list[str]) -> None:
+    def increment(tx: Transaction) -> int:
+        tx.put("threads", str(number := int(tx.get("threads") or 0) + 1))
+        return number
+
+    with Client(endpoints, timeout=PATIENCE) as client, ThreadPoolExecutor(4) as pool:
+        with pytest.raises(ZeroDivisionError):
+            client.transact(lambda tx: increment(tx) / 0)
+        assert sorted(pool.map(client.transact, [increment] * 12)) == [*range(1, 13)]
+        assert client.batch(Delete(pair.key) for pair in client.scan(prefix("threads"))).deleted == 1
+
+
+async def test_a_watch_keeps_a_large_revision_together(client: AsyncClient) -> None:
+    for i in range(5):
+        await client.put(f"large/{i}", bytes(1_000_000))
+    async with client.watch(prefix("large/"), previous=True) as watch:
+        with pytest.raises(TimeoutError):
+            await asyncio.wait_for(anext(watch), 0.01)
+        await client.delete(prefix("large/"))
+        assert [event.previous and len(event.previous.value) for event in await anext(watch)] == [1_000_000] * 5
+        reader = asyncio.ensure_future(anext(watch, None))
+        await client.get("large")
+    assert await reader is None
+
+
+async def test_a_compacted_revision_has_its_own_error(client: AsyncClient) -> None:
+    revisions = [await client.put("compacted", "") for _ in range(3)]
+    await client.call(rpc.KV.Compact, rpc_pb2.CompactionRequest(revision=revisions[2]))
+    with pytest.raises(kv.CompactedError):
+        await client.get("compacted", revision=revisions[0])
+    with pytest.raises(kv.CompactedError):
+        await anext(await client.watch("compacted", after=revisions[0]))
+    with pytest.raises(ValueError, match="cursor"):
+        await client.watch("compacted", after="shards:?")
+
+
+async def test_a_stream_has_all_answers(client: AsyncClient) -> None:
+    parts = [part async for part in client.stream(rpc.Maintenance.Snapshot, rpc_pb2.SnapshotRequest())]
+    assert len(parts[-1].blob) == 32  # the checksum
+
+
+def test_the_message_names_of_etcd_stay_free() -> None:
+    with pytest.raises(KeyError):
+        descriptor_pool.Default().FindMessageTypeByName("etcdserverpb.PutRequest")

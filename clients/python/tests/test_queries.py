@@ -1,0 +1,60 @@
+import json
+from datetime import UTC, date, datetime, timedelta
+
+import pytest
+from servers import PATIENCE, only_concordkv
+
+from concordkv import AsyncClient, Client, Point, Put, RejectedError
+from concordkv import query as q
+
+pytestmark = only_concordkv
+
+
+async def test_an_index_filters_highlights_and_groups(client: AsyncClient) -> None:
+    values = [
+        {"about": "🎂🎂 cakes", "kind": "cafe", "n": 0, "at": "2024-01-05", "place": {"lat": 1, "lon": 2}},
+        {"about": "bread", "kind": True, "n": 5, "at": "2024-02-05", "place": {"lat": 20, "lon": 30}},
+        {"n": "many"},
+    ]
+    await client.batch(Put(f"doc/{i}", json.dumps(value)) for i, value in enumerate(values))
+    index = client.index("docs")
+    await index.create(
+        {"about": "text:english", "kind": "keyword", "n": "number", "at": "time", "place": "geo"}, prefix="doc/"
+    )
+    square = {"type": "Polygon", "coordinates": [[[0, 0], [3, 0], [3, 3], [0, 3], [0, 0]]]}
+    for condition, expected in [
+        (q.equals("kind", True, "cafe"), b"01"),
+        (q.in_range("n", at_most=0), b"0"),
+        (q.in_range("at", above=date(2024, 1, 5), below=datetime(2025, 1, 1, 0, 0, 0, 5)), b"1"),
+        (q.either(q.starts_with("kind", "ca"), q.invalid()), b"02"),
+        (q.not_(q.present("kind")), b"2"),
+        (q.within("place", lat=20, lon=30, meters=10), b"1"),
+        (q.in_box("place", south=19, west=29, north=21, east=31), b"1"),
+        (q.in_polygon("place", square), b"0"),
+    ]:
+        assert bytes([pair.key[-1] async for pair in index.scan(where=[condition], page_size=1)]) == expected, condition
+    passage = (await index.search("cake", highlight=True)).hits[0].passages[0]
+    assert passage.text[passage.matches[0]] == "cakes"
+    page = await index.search(order=[q.descending("n")], limit=1, count=True)
+    assert (page.hits[0].pair.key, page.count) == (b"doc/1", 3)
+    rows = await index.aggregate({"n": q.measure("count")}, by=[q.by_time("at", "year")], order_by="n")
+    assert [(row.group[0] and row.group[0][:4], row.values["n"]) for row in rows] == [(None, 1), ("2024", 2)]
+    await index.drop()
+    with pytest.raises(RejectedError, match="docs"):
+        await index.search()
+
+
+def test_many_points_return_exactly(endpoints: list[str]) -> None:
+    with Client(endpoints, timeout=PATIENCE) as client:
+        client.create_series_keyspace("weather", shards=2)
+    start, labels = datetime(1969, 12, 31, tzinfo=UTC), {"room": 'a"}'}
+    points = [Point("wind", i / 7, labels, start + i * timedelta(milliseconds=1001)) for i in range(120_000)]
+    with Client(endpoints, keyspace="weather", timeout=PATIENCE) as client:
+        assert client.series.append([*points, Point("wind", 1)]) == 0
+        assert list(client.series.range("wind", labels=labels)) == points
+        steps = client.series.range(
+            "wind", start=points[1].time, end=points[4].time, step=timedelta(1), measure="count"
+        )
+        assert list(steps) == [Point("wind", 3, labels, start)]
+        assert client.series.delete("wind", labels=labels) == 1
+        assert list(client.series.list()) == [("wind", {})]
