@@ -1,0 +1,119 @@
+import { create } from "@bufbuild/protobuf";
+import type { Calls, Input } from "./calls.js";
+import { type Data, type Keys, KeyValue, toBuffer, toRange } from "./keys.js";
+import type { CallOptions } from "./options.js";
+import {
+  type Compare,
+  CompareSchema,
+  KV,
+  type RequestOp,
+  RequestOpSchema,
+  Compare_CompareResult as Result,
+  Compare_CompareTarget as Target,
+} from "./proto/etcd/rpc_pb.js";
+
+export type Operation = { put: Data; value: Data; lease?: bigint } | { delete: Keys } | { get: Keys };
+export type Condition = Compare;
+
+export interface BatchOptions extends CallOptions {
+  when?: readonly Condition[];
+  /** The operations for the case that a condition does not hold. */
+  otherwise?: readonly Operation[];
+}
+
+export interface BatchResult {
+  /** Whether all conditions held. */
+  succeeded: boolean;
+  revision: bigint;
+  /** The pairs of each executed `get`. */
+  reads: KeyValue[][];
+  deleted: number;
+}
+
+/** The answer to one read of a range. */
+export interface Page {
+  pairs: KeyValue[];
+  /** The number of keys in the range, also beyond the limit. */
+  count: number;
+  more: boolean;
+  /** The present revision of the keyspace; 0 for pairs of several shards. */
+  revision: bigint;
+}
+
+const RELATIONS = { "=": Result.EQUAL, "!=": Result.NOT_EQUAL, "<": Result.LESS, ">": Result.GREATER };
+const TARGETS = {
+  value: Target.VALUE,
+  version: Target.VERSION,
+  createRevision: Target.CREATE,
+  modRevision: Target.MOD,
+  lease: Target.LEASE,
+};
+
+/** Returns the entry of a table, also for callers without a type checker. */
+export function choose<T>(table: Record<string, T>, name: string): T {
+  if (!Object.hasOwn(table, name)) throw new TypeError(`"${name}" is none of ${Object.keys(table).join(", ")}`);
+  return table[name] as T;
+}
+
+/** Compares a field of each key. The numbers of a missing key are 0, and no comparison of its value holds. */
+export function compare<F extends keyof typeof TARGETS>(
+  keys: Keys,
+  field: F,
+  relation: keyof typeof RELATIONS,
+  operand: F extends "value" ? Data : bigint,
+): Condition {
+  const value = field === "value" ? toBuffer(operand as Data) : BigInt(operand as bigint);
+  const targetUnion = { case: field, value } as Compare["targetUnion"];
+  return create(CompareSchema, {
+    ...toRange(keys),
+    target: choose(TARGETS, field),
+    result: choose(RELATIONS, relation),
+    targetUnion,
+  });
+}
+
+export const valueIs = (key: Data, value: Data): Condition => compare(key, "value", "=", value);
+export const exists = (key: Data): Condition => compare(key, "createRevision", ">", 0n);
+export const missing = (keys: Keys): Condition => compare(keys, "createRevision", "=", 0n);
+export const unchanged = (pair: KeyValue): Condition => compare(pair.key, "modRevision", "=", pair.modRevision);
+
+export async function readPage(
+  calls: Calls,
+  request: Input<typeof KV.method.range>,
+  options: CallOptions,
+): Promise<Page> {
+  const kind = request.serializable ? "local read" : "read";
+  const { kvs, count, more, header } = await calls.send(kind, KV.method.range, request, options);
+  return { pairs: kvs.map((kv) => new KeyValue(kv)), count: Number(count), more, revision: header?.revision ?? 0n };
+}
+
+export async function execute(
+  calls: Calls,
+  operations: readonly Operation[],
+  options: BatchOptions,
+): Promise<BatchResult> {
+  const [success, failure] = [operations.map(toRequest), options.otherwise?.map(toRequest) ?? []];
+  const kind = [...success, ...failure].every((each) => each.request.case === "requestRange") ? "read" : "write";
+  const answer = await calls.send(kind, KV.method.txn, { compare: options.when?.slice(), success, failure }, options);
+  const result: BatchResult = {
+    succeeded: answer.succeeded,
+    revision: answer.header?.revision ?? 0n,
+    reads: [],
+    deleted: 0,
+  };
+  for (const { response } of answer.responses) {
+    if (response.case === "responseRange") result.reads.push(response.value.kvs.map((kv) => new KeyValue(kv)));
+    if (response.case === "responseDeleteRange") result.deleted += Number(response.value.deleted);
+  }
+  return result;
+}
+
+function toRequest(operation: Operation): RequestOp {
+  if ("put" in operation) {
+    const value = { key: toBuffer(operation.put), value: toBuffer(operation.value), lease: operation.lease };
+    return create(RequestOpSchema, { request: { case: "requestPut", value } });
+  }
+  return "delete" in operation
+    ? create(RequestOpSchema, { request: { case: "requestDeleteRange", value: toRange(operation.delete) } })
+    : create(RequestOpSchema, { request: { case: "requestRange", value: toRange(operation.get) } });
+}

@@ -1,0 +1,29 @@
+/// <reference types="node" preserve="true" />
+/// <reference lib="esnext.disposable" preserve="true" />
+
+export { status as Code } from "@grpc/grpc-js";
+export type { BatchOptions, BatchResult, Condition, Operation, Page } from "./batch.js";
+export { compare, exists, missing, unchanged, valueIs } from "./batch.js";
+export { Client, type ReadOptions } from "./client.js";
+export type { Lock } from "./coordination.js";
+export {
+  ClosedError,
+  CompactedError,
+  ConcordError,
+  ConflictError,
+  LeaseLostError,
+  OutcomeUnknownError,
+  OverdueError,
+  RejectedError,
+  UnreachableError,
+} from "./errors.js";
+export type { Data, Entry, KeyRange, Keys, KeyValue } from "./keys.js";
+export { ALL_KEYS, between, prefix } from "./keys.js";
+export type { Lease, LeaseOptions } from "./lease.js";
+export type { CallOptions, ClientOptions, User } from "./options.js";
+export * as query from "./query.js";
+export type { Aggregation, FieldType, Hit, Index, Query, Row, Search, SearchPage } from "./search.js";
+export type { Point, Series, SeriesRange, SeriesSelection } from "./series.js";
+export type { TransactOptions } from "./store.js";
+export type { InKeyspace, Transaction } from "./transaction.js";
+export type { Watch, WatchEvent, WatchOptions } from "./watch.js";

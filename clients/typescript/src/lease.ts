@@ -1,0 +1,118 @@
+import { randomBytes } from "node:crypto";
+import { status } from "@grpc/grpc-js";
+import type { Calls } from "./calls.js";
+import { ignoreFailure, LeaseLostError, RejectedError, says } from "./errors.js";
+import type { CallOptions } from "./options.js";
+import { Lease as Leases } from "./proto/etcd/rpc_pb.js";
+import { positive, type Scope, sleep } from "./waiting.js";
+
+const RENEWALS_PER_TTL = 3;
+const MAX_OPEN_RENEWALS = 5;
+
+export interface LeaseOptions extends CallOptions {
+  /** The time after which a crashed program loses the lease; 10 by default. */
+  ttlSeconds?: number;
+}
+
+/**
+ * A lease that is renewed until it is closed or lost.
+ *
+ * It ends here when its time to live has passed since the last successful renewal was sent. The cluster counts from
+ * the arrival of this request, so it keeps the keys for longer.
+ */
+export class Lease implements AsyncDisposable {
+  readonly #calls: Calls;
+  readonly #life: Scope;
+  readonly #ttlMillis: number;
+  #renewed: number;
+  #open = 0;
+  #failure: unknown;
+  #closing?: Promise<unknown>;
+
+  constructor(
+    calls: Calls,
+    readonly id: bigint,
+    ttlMillis: number,
+    sent: number,
+  ) {
+    this.#calls = calls;
+    this.#life = calls.scope({});
+    this.#ttlMillis = ttlMillis;
+    this.#renewed = sent;
+    this.#keep().catch((reason) => this.#life.abort(reason));
+  }
+
+  /** Whether the cluster is certain to keep the lease. It reads the clock, so it is right after a blocked event loop. */
+  get alive(): boolean {
+    if (performance.now() >= this.#renewed + this.#ttlMillis) {
+      this.#life.abort(new LeaseLostError("no renewal of the lease was answered in time", { cause: this.#failure }));
+    }
+    return !this.signal.aborted;
+  }
+
+  /** It is aborted when the lease is lost or closed. */
+  get signal(): AbortSignal {
+    return this.#life.signal;
+  }
+
+  /** Revokes the lease, which deletes its keys. If no member does so, the lease expires. */
+  async close(): Promise<void> {
+    this.#life.abort(new LeaseLostError("the lease was closed"));
+    this.#closing ??= this.#calls.send("read", Leases.method.leaseRevoke, { ID: this.id }, {}).catch(ignoreFailure);
+    await this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #keep(): Promise<void> {
+    while (this.alive) {
+      const now = performance.now();
+      let due = this.#renewed + this.#ttlMillis / RENEWALS_PER_TTL;
+      if (now >= due) {
+        if (this.#open < MAX_OPEN_RENEWALS) void this.#renew(now);
+        due = now + Math.min(1000, this.#ttlMillis / (2 * RENEWALS_PER_TTL));
+      }
+      await sleep(Math.min(due, this.#renewed + this.#ttlMillis) - now, this.signal);
+    }
+  }
+
+  async #renew(sent: number): Promise<void> {
+    this.#open++;
+    try {
+      await renewOnce(this.#calls, this.id, { signal: this.signal });
+      if (this.alive) this.#renewed = Math.max(this.#renewed, sent);
+    } catch (error) {
+      this.#failure = error;
+      if (error instanceof LeaseLostError) this.#life.abort(error);
+    }
+    this.#open--;
+  }
+}
+
+async function renewOnce(calls: Calls, ID: bigint, options: CallOptions): Promise<bigint> {
+  try {
+    const { TTL } = await calls.send("read", Leases.method.leaseKeepAlive, { ID }, options);
+    if (TTL > 0) return TTL;
+  } catch (error) {
+    if (!(error instanceof RejectedError && error.code === status.NOT_FOUND)) throw error;
+  }
+  throw new LeaseLostError("the cluster no longer has the lease");
+}
+
+export async function grant(calls: Calls, options: LeaseOptions): Promise<Lease> {
+  const seconds = Math.ceil(positive("ttlSeconds", options.ttlSeconds ?? 10));
+  // The client chooses the id, so a repeated request grants no second lease.
+  const request = { ID: randomBytes(8).readBigUInt64BE() >> 1n || 1n, TTL: BigInt(seconds) };
+  let sent = performance.now();
+  let { ID, TTL } = await calls.send("read", Leases.method.leaseGrant, request, options).catch((error) => {
+    if (!says(error, "etcdserver: lease already exists")) throw error;
+    return { ID: request.ID, TTL: 0n };
+  });
+  if (performance.now() - sent >= (Number(TTL) * 1000) / RENEWALS_PER_TTL) {
+    sent = performance.now();
+    TTL = await renewOnce(calls, ID, options);
+  }
+  return new Lease(calls, ID, Number(TTL) * 1000, sent);
+}

@@ -1,0 +1,204 @@
+import type { SecureContext } from "node:tls";
+import * as grpc from "@grpc/grpc-js";
+import { isNetworkFailure, RejectedError } from "./errors.js";
+import { type Endpoint, security } from "./options.js";
+import { onAbort, settles } from "./waiting.js";
+
+export const NO_LEADER = "etcdserver: no leader";
+export const NEEDS_LEADER = { hasleader: "true" };
+
+/** The time after an answer in which a member gets requests without a check. */
+const FRESH_MILLIS = 250;
+const CHECK_MILLIS = 5000;
+const RECONNECT_MILLIS = 500;
+const CHANNEL_OPTIONS: grpc.ChannelOptions = {
+  "grpc.enable_retries": 0,
+  "grpc.enable_channelz": 0,
+  "grpc.service_config_disable_resolution": 1,
+  "grpc.max_receive_message_length": -1,
+  "grpc.use_local_subchannel_pool": 1,
+  "grpc.initial_reconnect_backoff_ms": 100,
+  "grpc.max_reconnect_backoff_ms": RECONNECT_MILLIS,
+  "grpc.dns_min_time_between_resolutions_ms": 1000,
+  "grpc.keepalive_time_ms": 30_000,
+};
+
+export type Headers = Record<string, string>;
+
+export interface Request<A> {
+  path: string;
+  body: Buffer;
+  headers: Headers;
+  decode: (answer: Buffer) => A;
+}
+
+/** The connection to one member. Calls fail with their plain status; the router decides what it means for a write. */
+export class Member {
+  /** Whether the keyspace of the client is sharded, as of the last successful check. */
+  sharded?: boolean;
+  readonly #client: grpc.Client;
+  #freshUntil = 0;
+  #check?: Promise<RejectedError | undefined>;
+
+  constructor(
+    readonly endpoint: Endpoint,
+    tls: SecureContext,
+    private readonly selection: Headers,
+    private readonly closed: AbortSignal,
+  ) {
+    const [credentials, naming] = security(endpoint, tls);
+    this.#client = new grpc.Client(endpoint.target, credentials, { ...CHANNEL_OPTIONS, ...naming });
+    onAbort(closed, () => this.#client.close());
+  }
+
+  get fresh(): boolean {
+    const state = this.#client.getChannel().getConnectivityState(false);
+    return performance.now() < this.#freshUntil && state === grpc.connectivityState.READY;
+  }
+
+  unary<A>(
+    request: Request<A>,
+    millis: number,
+    signal: AbortSignal,
+    onHeaders?: (headers: grpc.Metadata) => void,
+  ): Promise<A> {
+    return new Promise((resolve, reject) => {
+      signal.throwIfAborted();
+      const { path, decode, body, headers } = request;
+      const options = { deadline: Date.now() + millis };
+      const call = this.#client.makeUnaryRequest(
+        path,
+        () => body,
+        decode,
+        body,
+        toMetadata(headers),
+        options,
+        (error, answer) => {
+          stop();
+          if (error) return reject(this.failure(error));
+          this.#freshUntil = performance.now() + FRESH_MILLIS;
+          resolve(answer as A);
+        },
+      );
+      const stop = onAbort(signal, () => call.cancel());
+      if (onHeaders) call.on("metadata", onHeaders);
+    });
+  }
+
+  /** Sends one request, and returns when the first answer has arrived. The signal ends the whole stream. */
+  async stream<A>(
+    { path, decode, body, headers }: Request<A>,
+    millis: number,
+    signal: AbortSignal,
+  ): Promise<Stream<A>> {
+    const call = this.#client.makeServerStreamRequest(path, () => body, decode, body, toMetadata(headers));
+    call.on(
+      "status",
+      onAbort(signal, () => call.cancel()),
+    );
+    const stream = new Stream<A>(this, call);
+    try {
+      if (!(await stream.ready(millis, signal))) {
+        throw new RejectedError("no answer in time", grpc.status.DEADLINE_EXCEEDED, this.endpoint.text);
+      }
+      await stream.next;
+      return stream;
+    } catch (error) {
+      stream.close();
+      throw error;
+    }
+  }
+
+  failure(error: grpc.ServiceError): RejectedError {
+    this.#freshUntil = 0;
+    const limit = error.metadata.get("concord-limit").join();
+    return new RejectedError(error.details || error.message, error.code, this.endpoint.text, limit);
+  }
+
+  /** Returns why the member cannot serve. Concurrent callers share one check. */
+  check(): Promise<RejectedError | undefined> {
+    this.#check ??= this.#ask().finally(() => {
+      this.#check = undefined;
+    });
+    return this.#check;
+  }
+
+  async #ask(): Promise<RejectedError | undefined> {
+    if (this.#client.getChannel().getConnectivityState(true) === grpc.connectivityState.TRANSIENT_FAILURE) {
+      // Until its next attempt to connect, gRPC repeats the last failure.
+      await new Promise((done) => this.#client.waitForReady(Date.now() + 1.3 * RECONNECT_MILLIS, done));
+    }
+    const headers = { ...this.selection, ...NEEDS_LEADER };
+    const request = { path: "/grpc.health.v1.Health/Check", body: Buffer.alloc(0), headers, decode: () => true };
+    try {
+      await this.unary(request, CHECK_MILLIS, this.closed, (answer) => {
+        this.sharded = answer.get("concord-member").length > 0;
+      });
+    } catch (error) {
+      if (!(error instanceof RejectedError)) throw error;
+      // Any other refusal is an answer, such as that of a proxy without the health service.
+      if (error.reason === NO_LEADER || error.code === grpc.status.DEADLINE_EXCEEDED || isNetworkFailure(error)) {
+        return error;
+      }
+    }
+    return undefined;
+  }
+}
+
+/** The answers of a call. gRPC stops reading while the reader is behind. */
+export class Stream<A> {
+  /** The next answer; `undefined` at the end. */
+  next: Promise<A | undefined>;
+  readonly #answers: AsyncIterator<A, undefined>;
+  #arrived = false;
+  #wake = () => {};
+
+  constructor(
+    readonly member: Member,
+    private readonly call: grpc.ClientReadableStream<A>,
+  ) {
+    this.#answers = call.on("error", () => {})[Symbol.asyncIterator]();
+    this.next = this.#read();
+  }
+
+  /** Waits for `next`. It has no reaction on this promise, since those of an idle watch would pile up. */
+  ready(millis: number, signal: AbortSignal): Promise<boolean> {
+    const arrival = new Promise<void>((resolve) => {
+      this.#wake = resolve;
+      if (this.#arrived) resolve();
+    });
+    return settles(arrival, millis, signal);
+  }
+
+  async take(): Promise<A | undefined> {
+    const answer = await this.next;
+    this.next = this.#read();
+    return answer;
+  }
+
+  close(): void {
+    this.call.cancel();
+  }
+
+  #read(): Promise<A | undefined> {
+    const next = this.#answers.next().then(
+      (item) => item.value,
+      (error) => Promise.reject(this.member.failure(error)),
+    );
+    const arrive = () => {
+      this.#arrived = true;
+      this.#wake();
+    };
+    this.#arrived = false;
+    next.then(arrive, arrive);
+    return next;
+  }
+}
+
+function toMetadata(headers: Headers): grpc.Metadata {
+  const metadata = new grpc.Metadata();
+  for (const [name, value] of Object.entries(headers)) {
+    if (value) metadata.set(name, value);
+  }
+  return metadata;
+}

@@ -1,0 +1,143 @@
+import { randomBytes } from "node:crypto";
+import { setTimeout } from "node:timers/promises";
+import { create } from "@bufbuild/protobuf";
+import { status } from "@grpc/grpc-js";
+import { choose } from "./batch.js";
+import type { Calls } from "./calls.js";
+import { ClosedError, ignoreFailure, OutcomeUnknownError, RejectedError, says } from "./errors.js";
+import { identify, type KeyRange, KeyValue, toRange } from "./keys.js";
+import type { CallOptions } from "./options.js";
+import * as pb from "./proto/concord/store_pb.js";
+import { type Found, MAX_SCANNED_KEYS, type Protocol, type Write } from "./transaction.js";
+
+/** Members remember the key of a commit for 15 minutes. */
+const RESEND_MILLIS = 120_000;
+const MAX_REPEATED_RANGES = 1000;
+const DROPPED = /there is no keyspace of this name|the keyspace is being dropped/;
+const PRIORITIES = { low: pb.Priority.LOW, normal: pb.Priority.NORMAL, high: pb.Priority.HIGH };
+const { read, commit, lock, release } = pb.Store.method;
+
+export interface TransactOptions extends CallOptions {
+  priority?: keyof typeof PRIORITIES;
+}
+
+type Span = KeyRange & { keyspace: string };
+
+/**
+ * A transaction over several keyspaces or shards, with the service `Store`.
+ *
+ * Each read has the cluster check the earlier ones, so all are true at one point in time. A repeated run first locks
+ * the keys that earlier runs wrote, and reads their ranges in one request. So other writers cannot starve it.
+ */
+export class StoreProtocol implements Protocol {
+  readonly #written = new Map<string, Span>();
+  readonly #asked = new Map<string, Span>();
+  readonly #early = new Map<string, pb.RangeResult | undefined>();
+  readonly #stores = new Set<string>();
+  readonly #place: { priority: pb.Priority; rank?: pb.TransactionRank };
+  #versions: pb.ReadVersion[] = [];
+  #locked = false;
+  #exact = false;
+
+  constructor(
+    private readonly calls: Calls,
+    private readonly options: TransactOptions,
+  ) {
+    this.#place = { priority: choose(PRIORITIES, options.priority ?? "normal") };
+  }
+
+  async prepare(written: Write[]): Promise<void> {
+    for (const { keyspace, key } of written) {
+      this.#written.set(identify(toRange(key), keyspace), { keyspace, ...toRange(key) });
+    }
+    this.#versions = [];
+    this.#stores.clear();
+    this.#early.clear();
+    this.#exact = false;
+    if (this.#written.size + this.#asked.size <= MAX_REPEATED_RANGES) await this.#repeat().catch(ignoreFailure);
+  }
+
+  async read(keyspace: string, keys: KeyRange): Promise<Found | undefined> {
+    const [id, range] = [identify(keys, keyspace), { keyspace, ...keys }];
+    this.#asked.set(id, range);
+    const result = this.#early.get(id) ?? (await this.#load(range));
+    if (!result) return undefined;
+    const { pairs, count, revision, shards } = result;
+    const version = keys.rangeEnd.length > 0 ? { revision, shards } : { revision: pairs[0]?.modRevision };
+    this.#versions.push(create(pb.ReadVersionSchema, { range, count, ...version }));
+    for (const { shard } of shards.length > 0 ? shards : [{ shard: 0n }]) this.#stores.add(`${keyspace} ${shard}`);
+    return { pairs: pairs.map((kv) => new KeyValue(kv)), count: Number(count) };
+  }
+
+  async commit(writes: Write[]): Promise<boolean> {
+    // A key can appear and vanish between the checks of two stores. Only the locks of a commit exclude this.
+    const doubtful = this.#stores.size > 1 && this.#versions.some((each) => !each.count || each.range?.rangeEnd.length);
+    if (writes.length === 0 && (this.#exact || !doubtful)) return true;
+    const fields = { validate: this.#versions, writes: writes.map(toWrite), idempotencyKey: randomBytes(16) };
+    const answer = await this.#send(create(pb.CommitRequestSchema, { ...this.#place, ...fields })).catch(
+      ignoreConflict,
+    );
+    this.#place.rank = answer?.rank ?? this.#place.rank;
+    this.#locked &&= !answer?.committed;
+    return Boolean(answer?.committed);
+  }
+
+  async end(): Promise<void> {
+    if (this.#locked) await this.calls.send("write", release, { rank: this.#place.rank }, {}).catch(ignoreFailure);
+  }
+
+  /** Both steps only save runs. */
+  async #repeat(): Promise<void> {
+    if (this.#written.size > 0) {
+      const request = { ...this.#place, ranges: [...this.#written.values()], exclusive: true };
+      this.#place.rank = (await this.calls.send("write", lock, request, this.options)).rank;
+      this.#locked = true;
+    }
+    if (this.#asked.size > 0) {
+      const request = { ranges: [...this.#asked.values()], limit: MAX_SCANNED_KEYS, lock: this.#written.size === 0 };
+      const { results, locked } = await this.calls.send("read", read, request, this.options);
+      for (const id of this.#asked.keys()) this.#early.set(id, results.shift());
+      this.#exact = locked;
+    }
+  }
+
+  async #load(range: Span): Promise<pb.RangeResult | undefined> {
+    this.#early.clear();
+    this.#exact = false;
+    const request = { ranges: [range], limit: MAX_SCANNED_KEYS, validate: this.#versions };
+    const answer = await this.calls.send("read", read, request, this.options).catch(ignoreConflict);
+    return this.#versions.length === 0 || answer?.unchanged ? answer?.results[0] : undefined;
+  }
+
+  /** Sends a commit until its outcome is known. Requests with one key take effect once. */
+  async #send(request: pb.CommitRequest): Promise<pb.CommitResponse> {
+    try {
+      return await this.calls.send("write", commit, request, this.options);
+    } catch (unknown) {
+      if (!(unknown instanceof OutcomeUnknownError)) throw unknown;
+      const deadline = performance.now() + RESEND_MILLIS;
+      for (let pause = 20; performance.now() < deadline; pause = Math.min(1000, 2 * pause)) {
+        try {
+          return await this.calls.send("write", commit, { ...request, resent: true }, this.options);
+        } catch (error) {
+          // The first request may still take effect.
+          if (error instanceof ClosedError || this.options.signal?.aborted || DROPPED.test(String(error))) break;
+        }
+        await setTimeout(pause);
+      }
+      throw unknown;
+    }
+  }
+}
+
+function toWrite({ keyspace, key, value, lease }: Write): pb.Write {
+  return create(pb.WriteSchema, {
+    keyspace,
+    change: value ? { case: "put", value: { key, value, lease } } : { case: "deleteRange", value: { key } },
+  });
+}
+
+function ignoreConflict(error: unknown): undefined {
+  const aborted = error instanceof RejectedError && error.code === status.ABORTED;
+  if (!aborted && !says(error, "concordkv: other transactions held the keys")) throw error;
+}

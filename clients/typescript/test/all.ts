@@ -1,0 +1,8 @@
+// All tests run in one process, so they share their servers.
+import "./keys.js";
+import "./coordination.js";
+import "./options.js";
+import "./keyspaces.js";
+import "./queries.js";
+import "./readme.js";
+import "./outages.js";

@@ -1,0 +1,73 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { test } from "node:test";
+import { LeaseLostError, prefix } from "@concordkv/client";
+import { Lease } from "@concordkv/client/proto/etcd/rpc";
+import { Lock } from "@concordkv/client/proto/etcd/v3lock";
+import { client } from "./servers.js";
+
+test("a lease is renewed until the cluster no longer has it", async () => {
+  await using lease = await client.lease({ ttlSeconds: 5 });
+  const after = await client.put("expiring", "", {
+    lease: (await client.call(Lease.method.leaseGrant, { TTL: 6n })).ID,
+  });
+  using watch = await client.watch("expiring", { after });
+  await watch.read();
+  assert(lease.alive);
+  await Promise.all([once(lease.signal, "abort"), client.call(Lease.method.leaseRevoke, { ID: lease.id })]);
+  assert.match(lease.signal.reason.message, /no longer has/);
+});
+
+test("a blocked event loop notices the loss of its lock", async () => {
+  await using lock = await client.lock("blocked", { ttlSeconds: 3 });
+  for (let i = 0; i < 600 && lock.held; i++) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
+  assert(lock.signal.reason instanceof LeaseLostError);
+});
+
+test("a lock has one holder at a time", async () => {
+  let last = 0n;
+  const hold = async () => {
+    const lock = await client.lock("turns", { ttlSeconds: 60 });
+    assert(lock.fencingToken > last);
+    last = lock.fencingToken;
+    assert((await client.batch([], { when: [lock.guard] })).succeeded);
+    assert.equal(last, lock.fencingToken);
+    await lock.close();
+    assert(!lock.held && !(await client.batch([], { when: [lock.guard] })).succeeded);
+  };
+  await Promise.all(Array.from({ length: 5 }, hold));
+});
+
+test("a candidate that gives up leaves the queue, and a deleted one never wins", async () => {
+  await using lease = await client.lease({ ttlSeconds: 60 });
+  await client.call(Lock.method.lock, { name: Buffer.from("busy"), lease: lease.id });
+  assert.equal(await client.tryLock("busy"), undefined);
+  using queue = await client.watch(prefix("busy/"));
+  const patience = new AbortController();
+  const impatient = client.lock("busy", { signal: patience.signal });
+  await queue.read();
+  patience.abort();
+  await assert.rejects(impatient, { name: "AbortError" });
+  assert.equal(await client.count(prefix("busy/")), 1);
+  await queue.read();
+
+  const refused = assert.rejects(client.lock("busy"), /was deleted/);
+  await client.delete((await queue.read())[0]?.pair.key ?? "");
+  await lease.close();
+  await refused;
+});
+
+test("an observer sees leaders and values", async () => {
+  assert.equal(await client.leader("vote"), undefined);
+  const leaders = client.observe("vote");
+  const seen = leaders.next();
+  await using first = await client.campaign("vote", "a");
+  assert.equal((await seen).value.text, "a");
+  const waiting = client.campaign("vote", "c");
+  await first.proclaim("b");
+  assert.equal((await leaders.next()).value.text, "b");
+  await first.close();
+  await using _second = await waiting;
+  assert.equal((await leaders.next()).value.text, "c");
+  await assert.rejects(first.proclaim("late"), LeaseLostError);
+});

@@ -1,0 +1,101 @@
+import assert from "node:assert/strict";
+import { getEventListeners } from "node:events";
+import { test } from "node:test";
+import {
+  between,
+  CompactedError,
+  exists,
+  missing,
+  prefix,
+  type Transaction,
+  unchanged,
+  valueIs,
+} from "@concordkv/client";
+import { KV, Maintenance } from "@concordkv/client/proto/etcd/rpc";
+import { client, collect } from "./servers.js";
+
+test("keys and values are any bytes", async () => {
+  const key = Uint8Array.of(7, 255, 255);
+  const revision = await client.put(key, key.subarray(1));
+  await client.put(key, "grün");
+  assert.deepEqual((await client.get(key, { revision }))?.value, Buffer.of(255, 255));
+  assert.equal((await client.get(key))?.text, "grün");
+  assert.equal(await client.delete(prefix(key.subarray(0, 2))), 1);
+  assert.equal(await client.get(key), undefined);
+  // @ts-expect-error
+  await assert.rejects(client.put("k", 5), /not number/);
+  assert.throws(() => prefix(""), /ALL_KEYS/);
+});
+
+test("a scan shows one revision, and leaves no listener behind", async () => {
+  await client.batch([0, 1, 2, 3, 4].map((i) => ({ put: `scan/${i}`, value: "o" })));
+  const { signal } = new AbortController();
+  let seen = "";
+  for await (const pair of client.scan(prefix("scan/"), { pageSize: 2, signal })) {
+    await client.put("scan/4", "n");
+    seen += pair.text;
+  }
+  assert.equal(seen, "ooooo");
+  assert.deepEqual(getEventListeners(signal, "abort"), []);
+  const page = await client.range(between("scan/1", "scan/4"), { limit: 1, descending: true });
+  assert.deepEqual([String(page.pairs[0]?.key), page.count, page.more], ["scan/3", 3, true]);
+});
+
+test("a batch follows its conditions", async () => {
+  await client.batch([{ put: "batch", value: "1" }], { when: [missing("batch")] });
+  const { reads } = await client.batch([], { when: [valueIs("batch", "2")], otherwise: [{ get: "batch" }] });
+  assert(reads[0]?.[0]);
+  const when = [exists("batch"), unchanged(reads[0][0])];
+  assert.equal((await client.batch([{ delete: "batch" }], { when })).deleted, 1);
+});
+
+test("each change of a scanned range repeats a transaction", async () => {
+  for (const change of [{ put: "seat/3", value: "" }, { put: "seat/1", value: "y" }, { delete: "seat/1" }]) {
+    await client.batch(["seat/1", "seat/2"].map((put) => ({ put, value: "x" })));
+    const runs: Transaction[] = [];
+    const seen = await client.transact(async (tx) => {
+      tx.put("seat/0", "");
+      tx.delete("seat/2");
+      const entries = await tx.scan(prefix("seat/"));
+      if (runs.push(tx) === 1) await client.batch([change]);
+      return entries.map(({ key, value }) => [key, value]);
+    });
+    const stored = (await client.range(prefix("seat/"))).pairs.map(({ key, value }) => [key, value]);
+    assert.deepEqual([runs.length, seen], [2, stored]);
+    assert.throws(() => runs[1]?.put("late", ""), /has ended/);
+  }
+});
+
+test("concurrent transactions lose no increment, and a failed one writes nothing", async () => {
+  const increment = async (tx: Transaction) => tx.put("tally", `${(await tx.get("tally"))?.text ?? ""}|`);
+  await assert.rejects(
+    client.transact((tx) => increment(tx).then(() => assert.fail("own"))),
+    /own/,
+  );
+  await Promise.all(Array.from({ length: 8 }, () => client.transact(increment)));
+  assert.equal((await client.get("tally"))?.text.length, 8);
+});
+
+test("a watch keeps a large revision together", async () => {
+  for (let i = 0; i < 5; i++) await client.put(`large/${i}`, Buffer.alloc(1e6));
+  using watch = await client.watch(prefix("large/"), { previous: true });
+  await client.delete(prefix("large/"));
+  const sizes = (await watch.read()).map((event) => event.previous?.value.length);
+  assert.deepEqual(sizes, Array(5).fill(1e6));
+  const rest = collect(watch);
+  watch.close();
+  assert.deepEqual(await rest, []);
+});
+
+test("a compacted revision has its own error", async () => {
+  const old = await client.put("compacted", "");
+  await client.put("compacted", "");
+  await client.call(KV.method.compact, { revision: await client.put("compacted", "") });
+  await assert.rejects(client.get("compacted", { revision: old }), CompactedError);
+  await assert.rejects(client.watch("compacted", { after: old }).then(collect), CompactedError);
+  await assert.rejects(client.watch("compacted", { after: "shards:?" }), /cursor/);
+});
+
+test("a stream has all answers, up to the checksum", async () => {
+  assert.equal((await collect(client.stream(Maintenance.method.snapshot, {}))).at(-1)?.blob.length, 32);
+});

@@ -1,0 +1,67 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ALL_KEYS, type InKeyspace } from "@concordkv/client";
+import { Keyspaces } from "@concordkv/client/proto/concord/keyspaces";
+import { client, collect, onlyConcordKv, open, relayTo, secure } from "./servers.js";
+
+test("readers see no half of a transaction", onlyConcordKv, async () => {
+  const names = ["left", "right"];
+  for (const name of names) await client.createKeyspace(name, { transactions: true });
+  const audit = async (keyspace: InKeyspace) => {
+    const [left = [], right] = await Promise.all(names.map((name) => keyspace(name).scan(ALL_KEYS)));
+    assert.equal(left.length, right?.length);
+    return left.length;
+  };
+  const append = async (keyspace: InKeyspace) => {
+    const count = await audit(keyspace);
+    for (const name of names) keyspace(name).put(String(count), "");
+    return count;
+  };
+  await Promise.all(Array.from({ length: 12 }, (_, i) => client.transactAcross(i % 2 ? audit : append)));
+  assert.equal(await client.transactAcross(audit), 6);
+  await client.dropKeyspace("left");
+  assert(!(await client.keyspaces()).some((each) => each.name === "left"));
+  await assert.rejects(client.transactAcross(audit), /no keyspace/);
+});
+
+test("a commit without an answer takes effect once", onlyConcordKv, async () => {
+  await client.createKeyspace("resent", { transactions: true });
+  using relay = await relayTo(0);
+  using writer = open({ endpoints: relay.endpoint });
+  using reader = open({ keyspace: "resent" });
+  using watch = await reader.watch("log");
+  relay.silenceAt = "the-commit";
+  const commit = writer.transactAcross((keyspace) => keyspace("resent").put("log", "the-commit"));
+  await watch.read();
+  relay.cut();
+  await commit;
+  assert.equal((await reader.get("log"))?.version, 1n);
+});
+
+test("scans, watches and transactions span shards", onlyConcordKv, async () => {
+  await client.createKeyspace("wide", { shards: 3 });
+  const keys = Array.from({ length: 20 }, (_, i) => `key/${10 + i}`);
+  using wide = open({ keyspace: "wide" });
+  using watch = await wide.watch(ALL_KEYS);
+  await wide.transact(async (tx) => {
+    assert.deepEqual(await tx.scan(ALL_KEYS), []);
+    for (const key of keys) tx.put(key, key);
+  });
+  const events = await watch.read();
+  using resumed = await wide.watch(ALL_KEYS, { after: watch.cursor });
+  while (events.length < keys.length) events.push(...(await resumed.read()));
+  assert.deepEqual(events.map((event) => event.pair.text).sort(), keys);
+  const scanned = (await collect(wide.scan(ALL_KEYS, { pageSize: 7 }))).map((pair) => pair.text);
+  assert.deepEqual(scanned, keys);
+  await assert.rejects(wide.lock("jobs"), /no locks/);
+});
+
+test("each keyspace checks its own user", onlyConcordKv, async () => {
+  using client = open({ ...secure, keyspaceUsers: { tenant: { user: "root", password: "other" } } });
+  const endTokens = () => client.call(Keyspaces.method.resetRoot, { name: "tenant", password: "other" });
+  await client.createKeyspace("tenant", { transactions: true });
+  await endTokens();
+  await client.transactAcross((keyspace) => keyspace("tenant").put("key", "1"));
+  await endTokens();
+  assert.equal((await client.transactAcross((keyspace) => keyspace("tenant").get("key")))?.text, "1");
+});
