@@ -24,7 +24,7 @@ endif()
 set(proto_dir "${CMAKE_CURRENT_SOURCE_DIR}/../../proto/src/main/protobuf")
 set(proto_out "${CMAKE_CURRENT_BINARY_DIR}/proto")
 set(proto_sources "")
-foreach(name etcd/kv etcd/auth etcd/rpc grpc/health)
+foreach(name etcd/kv etcd/auth etcd/rpc grpc/health concord/store)
   add_custom_command(
     OUTPUT "${proto_out}/${name}.pb.cc" "${proto_out}/${name}.pb.h"
     COMMAND ${CMAKE_COMMAND} -E make_directory "${proto_out}"
@@ -48,6 +48,7 @@ add_library(concordkv
   src/login.cpp
   src/member_search.cpp
   src/messages.cpp
+  src/store_run.cpp
   src/tls_files.cpp
   src/transaction.cpp
   src/transport.cpp

@@ -18,14 +18,16 @@ bool contains(const std::vector<Member*>& members, const Member* member) {
 }  // namespace
 
 CallRoute::CallRoute(Core& core, const Method& method, const MessageLite& request, const MessageLite& answer,
-                     std::string token, TimePoint deadline)
+                     Headers headers, TimePoint deadline)
     : core_(core),
       method_(method),
       request_(request),
       answer_(answer),
-      headers_{.needs_leader = method.kind.needs_leader, .token = std::move(token)},
+      headers_(std::move(headers)),
       deadline_(deadline),
-      members_(core.members()) {}
+      members_(core.members()) {
+  headers_.needs_leader = method.kind.needs_leader;
+}
 
 Result<std::unique_ptr<MessageLite>> CallRoute::run() {
   if (members_.front()->fresh()) {
@@ -107,6 +109,9 @@ std::optional<Result<std::unique_ptr<MessageLite>>> CallRoute::finish(Copy& copy
   const Status& status = copy.call->status();
   if (status.code == Code::ok) {
     copy.member->served();
+    if (headers_.keyspace == core_.options().keyspace) {
+      core_.note_answer(status.sharded);
+    }
     return copy.call->take_answer();
   }
   const bool repeatable = method_.kind.repeatable;
@@ -115,7 +120,8 @@ std::optional<Result<std::unique_ptr<MessageLite>>> CallRoute::finish(Copy& copy
     return unexpected(repeatable ? overdue(method_.name(), *copy.member, status)
                                  : outcome_unknown(method_.name(), *copy.member, status));
   }
-  const bool not_executed = status.unsent || says_no_leader(status) || says_wrong_member(status);
+  const bool not_executed = status.unsent || says_no_leader(status) || says_wrong_member(status) ||
+                            status.text.starts_with("concordkv: this member has no replica");
   const bool failed_member = !status.answered || status.code == Code::unavailable;
   if (not_executed || (repeatable && failed_member)) {
     search_after(*copy.member, status);

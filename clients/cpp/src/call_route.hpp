@@ -22,7 +22,7 @@ namespace concordkv::detail {
 class CallRoute {
  public:
   /// @param answer an empty message of the type of the answer
-  CallRoute(Core& core, const Method& method, const MessageLite& request, const MessageLite& answer, std::string token,
+  CallRoute(Core& core, const Method& method, const MessageLite& request, const MessageLite& answer, Headers headers,
             TimePoint deadline);
 
   Result<std::unique_ptr<MessageLite>> run();

@@ -19,6 +19,11 @@ unexpected<Error> invalid(const std::string& cause, const std::string& next_step
   return unexpected(Error{.kind = ErrorKind::invalid, .call = "open", .cause = cause, .next_step = next_step});
 }
 
+/// gRPC ends the program at a header with other characters.
+bool is_keyspace_name(const std::string& name) {
+  return name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
+}
+
 }  // namespace
 
 Result<Client> Client::open(Options options) {
@@ -30,6 +35,14 @@ Result<Client> Client::open(Options options) {
   }
   if (options.call_timeout.count() <= 0 || options.dial_timeout.count() <= 0) {
     return invalid("a time limit is not positive", "correct Options::call_timeout and Options::dial_timeout");
+  }
+  if (!is_keyspace_name(options.keyspace)) {
+    return invalid("the name of a keyspace has lower-case letters, digits and hyphens", "correct Options::keyspace");
+  }
+  for (const auto& [keyspace, user] : options.keyspace_users) {
+    if (keyspace.empty() || !is_keyspace_name(keyspace) || user.user.empty()) {
+      return invalid("\"" + keyspace + "\" is no keyspace, or has no user", "correct Options::keyspace_users");
+    }
   }
   const auto pollers = detail::start_pollers(options.connections);
   std::optional<detail::TlsFiles> files;
@@ -112,7 +125,9 @@ Result<std::vector<KeyValue>> Pages::next() {
   if (!page) {
     return unexpected(std::move(page).error());
   }
-  options_.revision = options_.revision == 0 ? page->revision : options_.revision;
+  if (options_.revision == 0 && !core_->sharded(Clock::now()).value()) {  // the answer has told it
+    options_.revision = page->revision;
+  }
   done_ = !page->more || page->kvs.empty();
   if (!done_) {
     const std::string next = page->kvs.back().key + '\0';

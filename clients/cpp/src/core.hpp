@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -30,6 +31,8 @@ inline constexpr CallKind change{.repeatable = false, .needs_leader = true};
 struct Method {
   const char* path;
   CallKind kind;
+  /// Whether the call carries the tokens of all keyspaces.
+  bool across = false;
 
   /// The last part of the path.
   [[nodiscard]] std::string name() const;
@@ -71,6 +74,10 @@ class Core {
   /// Prefers the member after `member`, if that one is still preferred.
   void move_on_from(const Member& member) noexcept;
 
+  /// Whether the keyspace is sharded. It asks a member unless one has answered before.
+  Result<bool> sharded(TimePoint deadline);
+  void note_answer(bool from_shards) noexcept;
+
   /// Sends a request to a member that can serve it, with the token of the user.
   template <class Answer>
   Result<Answer> call(const Method& method, const MessageLite& request, TimePoint deadline) {
@@ -85,10 +92,17 @@ class Core {
   Result<std::unique_ptr<MessageLite>> exchange(const Method& method, const MessageLite& request,
                                                 const MessageLite& answer, TimePoint deadline);
 
+  Result<Headers> log_in(const Method& method, TimePoint deadline);
+  /// As `Login::renews`, for the keyspace that `reason` names.
+  bool renews(const Headers& sent, const std::string& reason);
+
   Options options_;
   std::vector<std::unique_ptr<Member>> members_;
   std::atomic<std::size_t> preferred_ = 0;
+  std::atomic<bool> sharded_ = false;
+  std::atomic<bool> answered_ = false;
   Login login_;
+  std::map<std::string, Login> other_logins_;
 };
 
 }  // namespace concordkv::detail

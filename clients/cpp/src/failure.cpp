@@ -101,7 +101,9 @@ bool says_not_executed(const Status& status) {
     case Code::deadline_exceeded:
     case Code::internal:
     case Code::unavailable:
-      return status.text == "etcdserver: too many requests" || status.text == "etcdserver: unhealthy cluster";
+      return status.text == "etcdserver: too many requests" || status.text == "etcdserver: unhealthy cluster" ||
+             status.text.starts_with("concordkv: validator ") ||
+             (status.text.starts_with("keyspace ") && status.text.find(": concordkv: validator ") != std::string::npos);
     default:
       return true;
   }

@@ -11,9 +11,8 @@ constexpr Method authenticate{"/etcdserverpb.Auth/Authenticate", repeatable_call
 }
 
 Result<std::string> Login::token(TimePoint deadline) {
-  const Options& options = core_.options();
-  if (options.user.empty()) {
-    return options.token;
+  if (user_.user.empty()) {
+    return core_.options().token;
   }
   {
     std::unique_lock lock(mutex_);
@@ -30,28 +29,39 @@ Result<std::string> Login::token(TimePoint deadline) {
     }
     pending_ = true;
   }
-  etcdserverpb::AuthenticateRequest request;
-  request.set_name(options.user);
-  request.set_password(options.password);
-  auto answer =
-      CallRoute(core_, authenticate, request, etcdserverpb::AuthenticateResponse::default_instance(), "", deadline)
-          .run();
+  auto fetched = fetch(deadline);
   const std::lock_guard lock(mutex_);
   pending_ = false;
   changed_.notify_all();
+  if (fetched) {
+    token_ = *fetched;
+  }
+  return fetched;
+}
+
+Result<std::string> Login::fetch(TimePoint deadline) {
+  etcdserverpb::AuthenticateRequest request;
+  request.set_name(user_.user);
+  try {
+    request.set_password(user_.password_supplier ? user_.password_supplier() : user_.password);
+  } catch (const std::exception& failure) {
+    return unexpected(
+        Error{.call = authenticate.name(), .cause = failure.what(), .next_step = "check the password_supplier"});
+  }
+  auto answer = CallRoute(core_, authenticate, request, etcdserverpb::AuthenticateResponse::default_instance(),
+                          {.keyspace = keyspace_}, deadline)
+                    .run();
   if (answer) {
-    token_ = static_cast<const etcdserverpb::AuthenticateResponse&>(**answer).token();
-    return *token_;
+    return static_cast<const etcdserverpb::AuthenticateResponse&>(**answer).token();
   }
   if (answer.error().cause == "etcdserver: authentication is not enabled") {
-    token_ = "";
-    return *token_;
+    return std::string();
   }
   return unexpected(std::move(answer).error());
 }
 
 bool Login::renews(const std::string& old, std::string_view reason) {
-  if (core_.options().user.empty()) {
+  if (user_.user.empty()) {
     return false;
   }
   // A watch gets the reason inside a longer text.

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "concordkv/error.hpp"
+#include "concordkv/options.hpp"
 #include "signal.hpp"
 
 namespace concordkv::detail {
@@ -22,7 +23,8 @@ class Login {
   /// Maximum number of logins for one call.
   static constexpr int max_logins = 3;
 
-  explicit Login(Core& core) : core_(core) {}
+  Login(Core& core, std::string keyspace, User user)
+      : core_(core), keyspace_(std::move(keyspace)), user_(std::move(user)) {}
 
   /// Returns the token. It is empty without a user, and while the cluster has no authentication.
   Result<std::string> token(TimePoint deadline);
@@ -31,7 +33,11 @@ class Login {
   bool renews(const std::string& old, std::string_view reason);
 
  private:
+  Result<std::string> fetch(TimePoint deadline);
+
   Core& core_;
+  std::string keyspace_;
+  User user_;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::optional<std::string> token_;

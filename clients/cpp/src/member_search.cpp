@@ -23,9 +23,10 @@ void MemberSearch::begin(Check& check) {
   check.begun = true;
   check.member->connections().retry_now();
   const auto deadline = after(Clock::now(), core_.options().dial_timeout);
-  check.call = check.member->connections().call(health_check, grpc::health::v1::HealthCheckRequest::default_instance(),
-                                                grpc::health::v1::HealthCheckResponse::default_instance(),
-                                                {.needs_leader = true}, deadline, signal_);
+  check.call =
+      check.member->connections().call(health_check, grpc::health::v1::HealthCheckRequest::default_instance(),
+                                       grpc::health::v1::HealthCheckResponse::default_instance(),
+                                       {.needs_leader = true, .keyspace = core_.options().keyspace}, deadline, signal_);
 }
 
 void MemberSearch::collect(Check& check, TimePoint now) {

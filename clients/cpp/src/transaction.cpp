@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "messages.hpp"
+#include "store_run.hpp"
 
 namespace concordkv {
 
@@ -28,6 +29,8 @@ struct Transaction::State {
 
   std::shared_ptr<detail::Core> core;
   detail::TimePoint deadline;
+  std::shared_ptr<detail::StoreRun> store;
+  std::string keyspace;
   /// Revision of all reads; 0 before the first one.
   std::int64_t revision = 0;
   /// The keys that were read. Missing keys have the revision 0.
@@ -37,11 +40,11 @@ struct Transaction::State {
   bool outdated = false;
 
   Result<RangeResult> read(const KeyRange& range) {
-    auto result = detail::read(*core, range, {.revision = revision}, deadline);
+    auto result = store ? store->read(keyspace, range) : detail::read(*core, range, {.revision = revision}, deadline);
     if (result && revision == 0) {
       revision = result->revision;
     }
-    outdated = outdated || (!result && result.error().kind == ErrorKind::compacted);
+    outdated = outdated || (!result && result.error().kind == (store ? ErrorKind::conflict : ErrorKind::compacted));
     return result;
   }
 
@@ -122,26 +125,65 @@ void Transaction::put(std::string_view key, std::string_view value, std::int64_t
 
 void Transaction::remove(std::string_view key) { state_->writes.insert_or_assign(std::string(key), State::Write{}); }
 
+Transaction& Keyspaces::in(std::string_view keyspace) { return loop_->part(keyspace); }
+
 namespace detail {
 
-TransactLoop::TransactLoop(std::shared_ptr<Core> core, std::chrono::milliseconds timeout)
-    : core_(std::move(core)), deadline_(after(Clock::now(), timeout)) {}
+TransactLoop::TransactLoop(std::shared_ptr<Core> core, std::chrono::milliseconds timeout, bool across)
+    : core_(std::move(core)), deadline_(after(Clock::now(), timeout)), across_(across) {}
 
-Transaction TransactLoop::begin() {
+std::optional<Error> TransactLoop::begin() {
   attempts_++;
-  auto state = std::make_unique<Transaction::State>();
-  state->core = core_;
-  state->deadline = deadline_;
-  return Transaction(std::move(state));
+  parts_.clear();
+  if (store_) {
+    store_->restart();
+    return std::nullopt;
+  }
+  const auto several = across_ ? Result<bool>(true) : core_->sharded(deadline_);
+  if (!several) {
+    return several.error();
+  }
+  if (*several) {
+    store_ = std::make_shared<StoreRun>(*core_, deadline_);
+  }
+  return std::nullopt;
 }
 
-bool TransactLoop::outdated(const Transaction& transaction) const { return transaction.state_->outdated; }
+Transaction& TransactLoop::part(std::string_view keyspace) {
+  const std::string name = keyspace.empty() ? core_->options().keyspace : std::string(keyspace);
+  if (!parts_.contains(name)) {
+    auto state = std::make_unique<Transaction::State>();
+    state->core = core_;
+    state->deadline = deadline_;
+    state->store = store_;
+    state->keyspace = name;
+    parts_.emplace(name, Transaction(std::move(state)));
+  }
+  return parts_.at(name);
+}
 
-Result<bool> TransactLoop::commit(Transaction& transaction) {
-  const auto& state = *transaction.state_;
-  if (state.outdated) {
+bool TransactLoop::outdated() const {
+  return std::any_of(parts_.begin(), parts_.end(), [](const auto& each) { return each.second.state_->outdated; });
+}
+
+Result<bool> TransactLoop::commit_across() {
+  for (const auto& [keyspace, transaction] : parts_) {
+    for (const auto& [key, write] : transaction.state_->writes) {
+      store_->write(keyspace, key, write.value, write.lease);
+    }
+  }
+  const auto committed = store_->commit();
+  return committed && !*committed ? pause() : committed;
+}
+
+Result<bool> TransactLoop::commit() {
+  if (outdated()) {
     return pause();
   }
+  if (store_) {
+    return commit_across();
+  }
+  const auto& state = *part("").state_;
   if (state.writes.empty()) {
     return true;  // all reads had the same revision
   }

@@ -36,6 +36,14 @@ void set_headers(grpc::ClientContext& context, const Headers& headers) {
   if (!headers.token.empty()) {
     context.AddMetadata("token", headers.token);
   }
+  if (!headers.keyspace.empty()) {
+    context.AddMetadata("concord-keyspace", headers.keyspace);
+  }
+  for (const auto& [keyspace, token] : headers.other_tokens) {
+    if (!token.empty()) {
+      context.AddMetadata("concord-token-" + keyspace, token);
+    }
+  }
 }
 
 /// Whether the server sent the status. gRPC reports a lost connection in the same form, so this is known only
@@ -47,7 +55,7 @@ bool sent_by_server(const grpc::Status& status) {
     case grpc::DEADLINE_EXCEEDED:
     case grpc::INTERNAL:
     case grpc::UNAVAILABLE:
-      return text.starts_with("etcdserver: ") || text.starts_with("concordkv: ");
+      return text.starts_with("etcdserver: ") || text.starts_with("concordkv: ") || text.starts_with("keyspace ");
     case grpc::UNKNOWN:
       return !text.empty() && text != "Stream removed";
     default:
@@ -169,6 +177,7 @@ class Exchange {
   void finish() {
     const auto self = std::move(self_);
     status_ = convert(grpc_status_);
+    status_.sharded = grpc_status_.ok() && context_.GetServerInitialMetadata().contains("concord-member");
     done_.store(true, std::memory_order_release);
     signal_->notify();
     poller_.end_call();

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -28,6 +29,7 @@ enum Code : int {
   permission_denied = 7,
   resource_exhausted = 8,
   failed_precondition = 9,
+  aborted = 10,
   out_of_range = 11,
   unimplemented = 12,
   internal = 13,
@@ -42,6 +44,8 @@ struct Status {
   bool answered = false;
   /// Whether the request certainly never left this machine.
   bool unsent = false;
+  /// Whether a successful answer comes from a sharded keyspace.
+  bool sharded = false;
 };
 
 struct Headers {
@@ -49,6 +53,10 @@ struct Headers {
   bool needs_leader = false;
   /// Identifies the user; empty: none.
   std::string token = {};
+  /// Empty: none.
+  std::string keyspace = {};
+  /// The tokens for other keyspaces, by their names.
+  std::map<std::string, std::string> other_tokens = {};
 };
 
 /// One request and its answer. The destructor cancels the call.

@@ -173,7 +173,7 @@ std::optional<Result<std::vector<Event>>> WatchState::connect(Member& member) {
   etcdserverpb::WatchRequest request;
   *request.mutable_create_request() = request_;
   stream_ = member.connections().stream(watch_method.path, request, etcdserverpb::WatchResponse::default_instance(),
-                                        {.token = token_}, signal_);
+                                        {.token = token_, .keyspace = core_->options().keyspace}, signal_);
   member_ = &member;
   registered_ = false;
   heard_ = Clock::now();

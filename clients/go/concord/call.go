@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/stats"
 	"google.golang.org/grpc/status"
 
@@ -79,21 +81,30 @@ type trace struct {
 
 type traceKey struct{}
 
-// traceHandler fills the trace in the context of a request.
-type traceHandler struct{}
+// traceHandler fills the trace in the context of a request, and notes the answers of a sharded keyspace.
+type traceHandler struct{ sharded *atomic.Bool }
 
 func (traceHandler) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context { return ctx }
 
-func (traceHandler) HandleRPC(ctx context.Context, event stats.RPCStats) {
+func (h traceHandler) HandleRPC(ctx context.Context, event stats.RPCStats) {
 	t, _ := ctx.Value(traceKey{}).(*trace)
 	if t == nil {
 		return
 	}
-	switch event.(type) {
+	switch event := event.(type) {
 	case *stats.OutPayload:
 		t.sent.Store(true)
-	case *stats.InHeader, *stats.InTrailer:
-		t.answered.Store(true)
+	case *stats.InHeader:
+		h.answered(t, event.Header)
+	case *stats.InTrailer:
+		h.answered(t, event.Trailer)
+	}
+}
+
+func (h traceHandler) answered(t *trace, headers metadata.MD) {
+	t.answered.Store(true)
+	if headers["concord-member"] != nil {
+		h.sharded.Store(true)
 	}
 }
 
@@ -282,6 +293,8 @@ func try[T any](
 	return result
 }
 
+var failedValidator = regexp.MustCompile(`^(keyspace \S+: )?concordkv: validator `)
+
 // judge decides what follows from the result of a request.
 func judge(r request, t *trace, err error) verdict {
 	answered := t.answered.Load()
@@ -292,6 +305,8 @@ func judge(r request, t *trace, err error) verdict {
 	case answered && asksForLogin(err):
 		return relogin
 	case answered && (errors.Is(err, rpctypes.ErrNoLeader) || errors.Is(err, rpctypes.ErrTooManyRequests) || wrongRole(err)):
+		return moveOn
+	case answered && strings.HasPrefix(plain(err), "concordkv: this member has no replica"):
 		return moveOn
 	case !t.sent.Load():
 		// Other codes are failures of this process, such as an invalid message.
@@ -304,7 +319,7 @@ func judge(r request, t *trace, err error) verdict {
 			return refused
 		}
 		return repeat
-	case answered && refusal(code):
+	case answered && (refusal(code) || conflict(err) || failedValidator.MatchString(plain(err))):
 		return refused
 	}
 	return unclear

@@ -18,6 +18,12 @@ type Client struct {
 	preferred atomic.Int32
 	login     *login
 
+	// others has the logins of Config.KeyspaceUsers.
+	others []*login
+
+	// sharded tells whether the answers come from a sharded keyspace. Open gets the first one.
+	sharded atomic.Bool
+
 	// ctx ends when the client is closed.
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -36,10 +42,13 @@ func Open(ctx context.Context, cfg Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{cfg: cfg, login: newLogin(cfg)}
+	c := &Client{cfg: cfg, login: newLogin(cfg.Keyspace, User{cfg.Username, cfg.Password, cfg.PasswordFunc})}
+	for keyspace, user := range cfg.KeyspaceUsers {
+		c.others = append(c.others, newLogin(keyspace, user))
+	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	for _, endpoint := range cfg.Endpoints {
-		m, err := newMember(endpoint, cfg, c.login)
+		m, err := newMember(endpoint, cfg, c.login, traceHandler{&c.sharded})
 		if err != nil {
 			_ = c.Close()
 			return nil, &Error{Op: "open", Endpoint: endpoint, Err: err, Next: "correct the endpoint or the TLS settings"}

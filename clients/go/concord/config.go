@@ -1,11 +1,15 @@
 package concord
 
 import (
+	"cmp"
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -49,7 +53,25 @@ type Config struct {
 	// DialOptions are added to those of each connection, for example to trace requests. Use the chained
 	// forms of interceptors.
 	DialOptions []grpc.DialOption
+
+	// Keyspace selects the keyspace of all requests. Only ConcordKV has keyspaces.
+	Keyspace string
+
+	// KeyspaceUsers has the user for each other keyspace of [Client.TransactAcross].
+	KeyspaceUsers map[string]User
+
+	// PasswordFunc replaces Password, and is called for each login. Use it for passwords that expire.
+	PasswordFunc func(context.Context) (string, error)
 }
+
+// User is a user of a keyspace, with the fields of [Config].
+type User struct {
+	Username     string
+	Password     string
+	PasswordFunc func(context.Context) (string, error)
+}
+
+var keyspaceName = regexp.MustCompile(`^[a-z0-9-]{1,63}$`)
 
 // withDefaults returns the settings with all defaults, or an error that names the unusable one.
 func (cfg Config) withDefaults() (Config, error) {
@@ -65,7 +87,12 @@ func (cfg Config) withDefaults() (Config, error) {
 			return cfg, fmt.Errorf("concord: Config.Endpoints has %q twice: remove one", endpoint)
 		}
 	}
-	if (cfg.Username == "") != (cfg.Password == "") {
+	for _, name := range append(slices.Collect(maps.Keys(cfg.KeyspaceUsers)), cmp.Or(cfg.Keyspace, "default")) {
+		if !keyspaceName.MatchString(name) {
+			return cfg, fmt.Errorf("concord: %q is no keyspace: a name has 1 to 63 lower-case letters, digits and hyphens", name)
+		}
+	}
+	if (cfg.Username == "") != (cfg.Password == "" && cfg.PasswordFunc == nil) {
 		return cfg, errors.New("concord: Config needs both Username and Password, or neither of them")
 	}
 	if cfg.RequestTimeout < 0 || cfg.DialTimeout < 0 {

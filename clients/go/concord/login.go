@@ -1,8 +1,10 @@
 package concord
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"sync/atomic"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -11,8 +13,8 @@ import (
 
 // login keeps the token that identifies the user. All members accept a token of any of them.
 type login struct {
-	username string
-	password string
+	keyspace string
+	user     User
 	session  atomic.Pointer[session]
 
 	// turn lets one request log in at a time. The others wait for its token.
@@ -22,20 +24,24 @@ type login struct {
 // session is the result of a login. The token is empty if the cluster has no users.
 type session struct{ token string }
 
-// anonymousKey marks the context of the login itself, which must not have a token.
+// anonymousKey marks the context of the login itself, which must not have a token. Its value is the keyspace.
 type anonymousKey struct{}
 
-func newLogin(cfg Config) *login {
-	return &login{username: cfg.Username, password: cfg.Password, turn: make(chan struct{}, 1)}
+func newLogin(keyspace string, user User) *login {
+	return &login{keyspace: keyspace, user: user, turn: make(chan struct{}, 1)}
 }
 
-// GetRequestMetadata adds the token to each request. It implements credentials.PerRPCCredentials.
+// GetRequestMetadata adds the keyspace and the token to each request. It implements credentials.PerRPCCredentials.
 func (l *login) GetRequestMetadata(ctx context.Context, _ ...string) (map[string]string, error) {
-	s := l.session.Load()
-	if s == nil || s.token == "" || ctx.Value(anonymousKey{}) != nil {
-		return nil, nil
+	headers := map[string]string{}
+	keyspace, anonymous := ctx.Value(anonymousKey{}).(string)
+	if keyspace = cmp.Or(keyspace, l.keyspace); keyspace != "" {
+		headers["concord-keyspace"] = keyspace
 	}
-	return map[string]string{rpctypes.TokenFieldNameGRPC: s.token}, nil
+	if s := l.session.Load(); s != nil && s.token != "" && !anonymous {
+		headers[rpctypes.TokenFieldNameGRPC] = s.token
+	}
+	return headers, nil
 }
 
 // RequireTransportSecurity allows users on clusters without TLS, as etcd does.
@@ -44,7 +50,7 @@ func (l *login) RequireTransportSecurity() bool { return false }
 // ensure logs in at a member, unless there is a session other than the refused one. It returns the
 // session to use.
 func (l *login) ensure(ctx context.Context, etcd *clientv3.Client, refused *session) (*session, error) {
-	if l.username == "" {
+	if l.user.Username == "" {
 		return nil, nil
 	}
 	if s := l.session.Load(); s != nil && s != refused {
@@ -59,7 +65,14 @@ func (l *login) ensure(ctx context.Context, etcd *clientv3.Client, refused *sess
 	if s := l.session.Load(); s != nil && s != refused {
 		return s, nil
 	}
-	answer, err := etcd.Authenticate(context.WithValue(ctx, anonymousKey{}, true), l.username, l.password)
+	password := l.user.Password
+	if l.user.PasswordFunc != nil {
+		var err error
+		if password, err = l.user.PasswordFunc(ctx); err != nil {
+			return nil, fmt.Errorf("PasswordFunc has failed: %w", err)
+		}
+	}
+	answer, err := etcd.Authenticate(context.WithValue(ctx, anonymousKey{}, l.keyspace), l.user.Username, password)
 	s := &session{}
 	switch {
 	case err == nil:

@@ -89,7 +89,7 @@ type stream struct {
 	cancel context.CancelCauseFunc
 }
 
-func newMember(endpoint string, cfg Config, login *login) (*member, error) {
+func newMember(endpoint string, cfg Config, login *login, traces traceHandler) (*member, error) {
 	m := &member{endpoint: endpoint, streams: map[*stream]struct{}{}}
 	for range cfg.Connections {
 		etcd, err := clientv3.New(clientv3.Config{
@@ -102,7 +102,7 @@ func newMember(endpoint string, cfg Config, login *login) (*member, error) {
 			MaxCallSendMsgSize:   math.MaxInt32, // the server has a limit and a clear answer
 			MaxCallRecvMsgSize:   math.MaxInt32,
 			DialOptions: append(slices.Clone(cfg.DialOptions),
-				grpc.WithStatsHandler(traceHandler{}),
+				grpc.WithStatsHandler(traces),
 				grpc.WithChainUnaryInterceptor(failFast),
 				grpc.WithPerRPCCredentials(login),
 				grpc.WithConnectParams(grpc.ConnectParams{

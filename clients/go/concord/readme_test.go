@@ -50,7 +50,7 @@ func TestExamplesOfTheReadme(t *testing.T) {
 	must(t, err)
 	words := func(code string) string { return strings.Join(strings.Fields(code), " ") }
 	examples := strings.Split(string(readme), "```go\n")[2:]
-	equal(t, "number of examples", len(examples), 2)
+	equal(t, "number of examples", len(examples), 3)
 	for _, example := range examples {
 		code, _, _ := strings.Cut(example, "```")
 		code = strings.ReplaceAll(code, `[]string{"https://10.0.0.1:2379"}`, "endpoints")
@@ -73,6 +73,17 @@ func openSecure(ctx context.Context, endpoints []string, password string) (*conc
 		Password:  password,
 	})
 	return client, err
+}
+
+func ship(ctx context.Context, client *concord.Client) error {
+	err := client.TransactAcross(ctx, func(tx *concord.Keyspaces) error {
+		order, err := tx.In("orders").Get("open/17")
+		if err != nil {
+			return err
+		}
+		return errors.Join(tx.In("orders").Delete("open/17"), tx.In("shipping").Put("parcel/17", order.Value))
+	})
+	return err
 }
 
 func TestErrorsOfTheReadme(t *testing.T) {

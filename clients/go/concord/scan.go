@@ -97,7 +97,8 @@ func (r KeyRange) etcd() []clientv3.OpOption {
 }
 
 // Scan returns the keys of a range in order. It reads them page by page while the loop runs, all from
-// the revision of the first page: later changes do not show. An error ends the loop.
+// the revision of the first page: later changes do not show. An error ends the loop. In a sharded
+// keyspace, each page shows the latest state.
 //
 //	for kv, err := range client.Scan(ctx, concord.Prefix("jobs/")) {
 //		if err != nil {
@@ -140,7 +141,7 @@ func (c *Client) Scan(ctx context.Context, keys KeyRange, options ...ScanOption)
 			if adapt {
 				s.pageSize = int64(min(max(pageBytes*len(answer.Kvs)/size, 1), maxPageSize))
 			}
-			if s.revision == 0 {
+			if s.revision == 0 && !c.sharded.Load() {
 				s.revision = answer.Header.Revision
 			}
 			last := string(answer.Kvs[len(answer.Kvs)-1].Key)

@@ -22,6 +22,10 @@ type Tx struct {
 	ctx    context.Context
 	client *Client
 
+	// across is set if this is the part of a transaction in one of its keyspaces.
+	across   *Keyspaces
+	keyspace string
+
 	// revision is the state that all reads see. The first read selects it.
 	revision int64
 	reads    map[string]KeyValue // a missing key has ModRevision 0
@@ -55,22 +59,37 @@ type write struct {
 //		return tx.Put("stock", decrement(stock.Value))
 //	})
 func (c *Client) Transact(ctx context.Context, f func(tx *Tx) error) error {
+	if c.sharded.Load() {
+		return c.TransactAcross(ctx, func(all *Keyspaces) error { return f(all.In("")) })
+	}
+	return c.untilCommitted(ctx, func(ctx context.Context) (bool, error) {
+		tx := c.newTx(ctx)
+		err := f(tx)
+		switch {
+		case err == nil:
+			return tx.commit()
+		case errors.Is(err, rpctypes.ErrCompacted) && tx.revision != 0:
+			return false, nil // another client has compacted the state that f still reads
+		}
+		return false, err
+	})
+}
+
+func (c *Client) newTx(ctx context.Context) *Tx {
+	return &Tx{ctx: ctx, client: c, reads: map[string]KeyValue{}, writes: map[string]write{}}
+}
+
+// untilCommitted repeats the run of a transaction while it returns neither true nor an error.
+func (c *Client) untilCommitted(ctx context.Context, once func(context.Context) (bool, error)) error {
 	ctx, cancel := c.withDeadline(ctx)
 	defer cancel()
 	for run, pause := 1, minConflictPause; ; run, pause = run+1, min(2*pause, maxConflictPause) {
-		tx := &Tx{ctx: ctx, client: c, reads: map[string]KeyValue{}, writes: map[string]write{}}
-		done := false
-		err := f(tx)
-		if err == nil {
-			done, err = tx.commit()
-		}
+		done, err := once(ctx)
 		late := run > 1 && ctx.Err() != nil && errors.Is(err, ctx.Err()) && !errors.Is(err, ErrOutcomeUnknown)
 		switch {
 		case done:
 			return nil
 		case err == nil, late:
-		case errors.Is(err, rpctypes.ErrCompacted) && tx.revision != 0:
-			// Another client has compacted the state that f still reads.
 		default:
 			return err
 		}
@@ -156,6 +175,9 @@ func (tx *Tx) Delete(key string) error {
 
 // read returns the keys of a range from the state that this transaction sees.
 func (tx *Tx) read(op string, keys KeyRange) ([]KeyValue, error) {
+	if tx.across != nil {
+		return tx.across.read(op, tx.keyspace, keys)
+	}
 	s := readSettings{revision: tx.revision}
 	answer, err := tx.client.do(tx.ctx, request{op: op, repeatable: true}, getOp(keys, &s))
 	if err != nil {

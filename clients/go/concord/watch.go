@@ -312,7 +312,8 @@ func (w *Watcher) stream(ctx context.Context, m *member, etcd *clientv3.Client, 
 			next.events = append(next.events, eventFromWire(event))
 			next.upTo = event.Kv.ModRevision
 		}
-		if next.upTo < w.request.StartRevision {
+		// Each shard has its own revisions.
+		if next.upTo < w.request.StartRevision && (len(next.events) == 0 || !w.client.sharded.Load()) {
 			continue
 		}
 		select {

@@ -19,7 +19,7 @@
 
 namespace concordkv {
 
-/// The keys of a range in pages. All pages show the same revision.
+/// The keys of a range in pages. All pages show the same revision; in a sharded keyspace, each its own.
 class Pages {
  public:
   /// Returns the next page. An empty one is the end.
@@ -74,21 +74,14 @@ class Client {
   /// `Result`. Its error ends the transaction without a change.
   template <class Block>
   auto transact(Block&& block) const -> std::invoke_result_t<Block&, Transaction&> {
-    detail::TransactLoop loop(core_, timeout_);
-    while (true) {
-      Transaction transaction = loop.begin();
-      auto result = block(transaction);
-      if (!result && !loop.outdated(transaction)) {
-        return result;
-      }
-      Result<bool> committed = loop.commit(transaction);
-      if (!committed) {
-        return unexpected(std::move(committed).error());
-      }
-      if (*committed) {
-        return result;
-      }
-    }
+    return detail::TransactLoop(core_, timeout_).run([&block](Keyspaces& all) { return block(all.in("")); });
+  }
+
+  /// As `transact`, with a `Keyspaces&`, over all keyspaces that permit transactions. It needs ConcordKV.
+  /// A commit without an answer is sent again until the time is over, and takes effect once.
+  template <class Block>
+  auto transact_across(Block&& block) const -> std::invoke_result_t<Block&, Keyspaces&> {
+    return detail::TransactLoop(core_, timeout_, true).run(block);
   }
 
   /// Grants a lease and renews it until the result is destroyed.

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,6 +18,13 @@ struct Tls {
   std::string key_file = {};
   /// Name in the certificate of the servers, if it differs from the host of the endpoint.
   std::string server_name = {};
+};
+
+/// A user of a keyspace, with the fields of `Options`.
+struct User {
+  std::string user = {};
+  std::string password = {};
+  std::function<std::string()> password_supplier = {};
 };
 
 struct Options {
@@ -34,6 +43,12 @@ struct Options {
   std::chrono::milliseconds dial_timeout{5000};
   /// Number of connections to each member, 1 to 64. Several carry more calls of many threads.
   int connections = 1;
+  /// The keyspace of all calls. Only ConcordKV has keyspaces.
+  std::string keyspace = {};
+  /// The user for each other keyspace of `transact_across`.
+  std::map<std::string, User> keyspace_users = {};
+  /// Replaces `password`, and is called for each login, by any thread of the client.
+  std::function<std::string()> password_supplier = {};
 };
 
 }  // namespace concordkv

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <vector>
 
 #include "concordkv/error.hpp"
@@ -109,6 +110,7 @@ struct TxnResult {
 
 namespace detail {
 class Core;
+class StoreRun;
 class TransactLoop;
 }  // namespace detail
 
@@ -136,24 +138,65 @@ class Transaction {
   std::unique_ptr<State> state_;
 };
 
-namespace detail {
-
-/// Runs a `transact` block until no other client interferes.
-class TransactLoop {
+/// One run of a `transact_across` block. All its reads see one point in time.
+class Keyspaces {
  public:
-  TransactLoop(std::shared_ptr<Core> core, std::chrono::milliseconds timeout);
-
-  Transaction begin();
-  /// Whether the run failed because its revision was compacted, so that the block must run again.
-  [[nodiscard]] bool outdated(const Transaction& transaction) const;
-  /// Returns false if the block must run again.
-  Result<bool> commit(Transaction& transaction);
+  /// Returns the part of the transaction in a keyspace. The empty name is the keyspace of the client.
+  Transaction& in(std::string_view keyspace);
 
  private:
+  friend class detail::TransactLoop;
+  explicit Keyspaces(detail::TransactLoop& loop) : loop_(&loop) {}
+
+  detail::TransactLoop* loop_;
+};
+
+namespace detail {
+
+/// Runs a block until no other client interferes.
+class TransactLoop {
+ public:
+  /// @param across whether the block may use several keyspaces
+  TransactLoop(std::shared_ptr<Core> core, std::chrono::milliseconds timeout, bool across = false);
+
+  template <class Block>
+  auto run(Block&& block) -> std::invoke_result_t<Block&, Keyspaces&> {
+    Keyspaces all(*this);
+    while (true) {
+      if (auto failure = begin()) {
+        return unexpected(std::move(*failure));
+      }
+      auto result = block(all);
+      if (!result && !outdated()) {
+        return result;
+      }
+      Result<bool> committed = commit();
+      if (!committed) {
+        return unexpected(std::move(committed).error());
+      }
+      if (*committed) {
+        return result;
+      }
+    }
+  }
+
+  Transaction& part(std::string_view keyspace);
+
+ private:
+  std::optional<Error> begin();
+  /// Whether the run cannot succeed, because its reads have changed or their revision was compacted.
+  [[nodiscard]] bool outdated() const;
+  /// Returns false if the block must run again.
+  Result<bool> commit();
+  Result<bool> commit_across();
   Result<bool> pause();
 
   std::shared_ptr<Core> core_;
   std::chrono::steady_clock::time_point deadline_;
+  bool across_;
+  /// Only for several keyspaces or shards.
+  std::shared_ptr<StoreRun> store_;
+  std::map<std::string, Transaction> parts_;
   int attempts_ = 0;
 };
 

@@ -1,0 +1,134 @@
+#include "store_run.hpp"
+
+#include <algorithm>
+#include <random>
+#include <thread>
+
+#include "messages.hpp"
+
+namespace concordkv::detail {
+
+namespace {
+
+constexpr Method store_read{"/concordkv.v1.Store/Read", repeatable_call, true};
+constexpr Method store_commit{"/concordkv.v1.Store/Commit", change, true};
+constexpr std::int64_t max_scanned_keys = 10'000;
+/// Members remember the key of a commit for 15 minutes.
+constexpr std::chrono::minutes resend_limit{2};
+constexpr std::chrono::milliseconds resend_pause{100};
+
+std::string new_commit_key() {
+  std::random_device random;
+  std::string key(16, '\0');
+  std::generate(key.begin(), key.end(), [&random] { return static_cast<char>(random()); });
+  return key;
+}
+
+bool says_dropped(const Error& error) {
+  return error.cause.find("there is no keyspace of this name") != std::string::npos ||
+         error.cause.find("the keyspace is being dropped") != std::string::npos;
+}
+
+}  // namespace
+
+void StoreRun::restart() {
+  commit_.clear_validate();
+  commit_.clear_writes();
+  shards_.clear();
+}
+
+Result<RangeResult> StoreRun::read(const std::string& keyspace, const KeyRange& range) {
+  v1::ReadRequest request;
+  auto& span = *request.add_ranges();
+  span.set_keyspace(keyspace);
+  span.set_key(range.key());
+  span.set_range_end(range.end());
+  request.set_limit(max_scanned_keys);
+  *request.mutable_validate() = commit_.validate();
+  auto answer = core_.call<v1::ReadResponse>(store_read, request, deadline_);
+  if (!answer && answer.error().code != Code::aborted) {
+    return unexpected(std::move(answer).error());
+  }
+  if (!answer || (request.validate_size() > 0 && !answer->unchanged())) {
+    return unexpected(Error{.kind = ErrorKind::conflict, .call = "Read", .cause = "an earlier read has changed"});
+  }
+  auto& result = *answer->mutable_results(0);
+  if (result.count() > max_scanned_keys) {
+    return unexpected(Error{.call = "Read",
+                            .cause = "the range has more than " + std::to_string(max_scanned_keys) + " keys",
+                            .next_step = "read smaller ranges"});
+  }
+  note(span, result);
+  return RangeResult{.kvs = to_key_values(std::move(*result.mutable_pairs()))};
+}
+
+void StoreRun::note(const v1::KeyRange& range, const v1::RangeResult& result) {
+  auto& version = *commit_.add_validate();
+  *version.mutable_range() = range;
+  version.set_count(result.count());
+  if (!range.range_end().empty()) {
+    version.set_revision(result.revision());
+    *version.mutable_shards() = result.shards();
+  } else if (!result.pairs().empty()) {
+    version.set_revision(result.pairs(0).mod_revision());
+  }
+  if (result.shards().empty()) {
+    shards_.emplace(range.keyspace(), 0);
+  }
+  for (const auto& each : result.shards()) {
+    shards_.emplace(range.keyspace(), each.shard());
+  }
+}
+
+void StoreRun::write(const std::string& keyspace, const std::string& key, const std::optional<std::string>& value,
+                     std::int64_t lease) {
+  auto& next = *commit_.add_writes();
+  next.set_keyspace(keyspace);
+  if (value) {
+    *next.mutable_put() = to_message(key, *value, {.lease = lease});
+  } else {
+    next.mutable_delete_range()->set_key(key);
+  }
+}
+
+Result<bool> StoreRun::commit() {
+  // A key can appear and vanish between the checks of two shards. Only the locks of a commit exclude this.
+  const auto& reads = commit_.validate();
+  const auto doubtful = [](const auto& each) { return each.count() == 0 || !each.range().range_end().empty(); };
+  if (commit_.writes().empty() && (shards_.size() < 2 || std::none_of(reads.begin(), reads.end(), doubtful))) {
+    return true;
+  }
+  auto answer = send();
+  if (!answer) {
+    return answer.error().code == Code::aborted ? Result<bool>(false) : Result<bool>(unexpected(answer.error()));
+  }
+  if (answer->has_rank()) {
+    *commit_.mutable_rank() = answer->rank();
+  }
+  return answer->committed();
+}
+
+Result<v1::CommitResponse> StoreRun::send() {
+  const auto limit = std::min(deadline_, after(Clock::now(), resend_limit));
+  const auto attempt = [&](bool resent) {
+    commit_.set_resent(resent);
+    const auto patience = after(Clock::now(), core_.options().call_timeout);  // the member may be frozen
+    return core_.call<v1::CommitResponse>(store_commit, commit_, std::min(limit, patience));
+  };
+  commit_.set_idempotency_key(new_commit_key());
+  auto first = attempt(false);
+  // Whatever happens to a copy, the first request may still take effect.
+  while (!first && first.error().may_be_applied() && Clock::now() + resend_pause < limit) {
+    std::this_thread::sleep_for(resend_pause);
+    auto copy = attempt(true);
+    if (copy) {
+      return copy;
+    }
+    if (says_dropped(copy.error())) {
+      break;
+    }
+  }
+  return first;
+}
+
+}  // namespace concordkv::detail

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "concord/store.pb.h"
+#include "concordkv/key_value.hpp"
+#include "core.hpp"
+
+namespace concordkv::detail {
+
+/// The requests of a transaction over several keyspaces or shards. Each read has the cluster check the
+/// earlier ones, so all are true at one point in time.
+class StoreRun {
+ public:
+  StoreRun(Core& core, TimePoint deadline) : core_(core), deadline_(deadline) {}
+
+  /// Forgets the last run. The transaction keeps its place in the queues for locks.
+  void restart();
+  /// Fails with a conflict if an earlier read is no longer true.
+  Result<RangeResult> read(const std::string& keyspace, const KeyRange& range);
+  /// Without a value, it deletes the key.
+  void write(const std::string& keyspace, const std::string& key, const std::optional<std::string>& value,
+             std::int64_t lease);
+  /// Returns false after a conflict.
+  Result<bool> commit();
+
+ private:
+  void note(const v1::KeyRange& range, const v1::RangeResult& result);
+  /// Sends the commit until its outcome is known. Requests with one key take effect once.
+  Result<v1::CommitResponse> send();
+
+  Core& core_;
+  TimePoint deadline_;
+  v1::CommitRequest commit_;
+  /// The keyspaces and shards of the reads.
+  std::set<std::pair<std::string, std::uint64_t>> shards_;
+};
+
+}  // namespace concordkv::detail

@@ -1,0 +1,83 @@
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <set>
+
+#include "cluster.hpp"
+
+namespace concordkv::test {
+
+namespace {
+
+class Keyspace : public testing::Test {
+ protected:
+  void SetUp() override {
+    const char* server = std::getenv("CONCORDKV_TEST_SERVER");
+    program_ = std::filesystem::path(server == nullptr ? "" : server).replace_filename("concord");
+    if (!std::filesystem::exists(program_)) {
+      GTEST_SKIP() << "etcd has no keyspaces";
+    }
+  }
+
+  /// Runs `concord keyspace`. Its input is the password "secret".
+  void manage(const std::string& arguments) const {
+    const std::string line = "echo secret | \"$0\" --dial-timeout=1m --command-timeout=1m --endpoints=$1 keyspace $2";
+    ASSERT_EQ(run({"sh", "-c", line, program_.string(), Cluster::shared().endpoints().front(), arguments}), 0);
+  }
+
+ private:
+  std::filesystem::path program_;
+};
+
+TEST_F(Keyspace, a_transaction_spans_keyspaces_with_their_users) {
+  manage("create orders --transactions");
+  manage("create shipping --transactions --root-password=-");
+  const User root{.user = "root", .password_supplier = [] { return "secret"; }};
+  const auto client = Cluster::shared().client({.keyspace = "orders", .keyspace_users = {{"shipping", root}}});
+  ASSERT_TRUE(succeeded(client.put("open/17", "apples")));
+  EXPECT_FALSE(Cluster::shared().client().get("open/17").value());
+#include "readme_keyspaces.inc"
+  ASSERT_TRUE(succeeded(shipped));
+
+  manage("alter shipping --root-password=-");  // ends its tokens
+  std::vector<bool> consistent;
+  const auto parcel = client.transact_across([&](Keyspaces& transaction) {
+    if (transaction.in("").range(KeyRange::all()).value().empty()) {
+      EXPECT_TRUE(succeeded(client.put("open/18", "")));
+    }
+    auto found = transaction.in("shipping").get("parcel/17");
+    consistent.push_back(found.has_value());
+    return found;
+  });
+  ASSERT_TRUE(succeeded(parcel));
+  EXPECT_EQ(*parcel, "apples");
+  EXPECT_EQ(consistent, (std::vector{false, true}));
+  EXPECT_FALSE(Client::open({.endpoints = Cluster::shared().endpoints(), .keyspace = "Team A"}));
+}
+
+TEST_F(Keyspace, pages_watches_and_transactions_span_shards) {
+  manage("create wide --shards=3");
+  const auto client = Cluster::shared().client({.keyspace = "wide"});
+  auto watch = client.watch(KeyRange::all());
+  ASSERT_TRUE(succeeded(watch));
+  constexpr std::size_t count = 20;
+  ASSERT_TRUE(succeeded(client.transact([](Transaction& transaction) {
+    for (std::size_t i = 0; i < count; i++) {
+      transaction.put(std::to_string(i), "");
+    }
+    return transaction.range(KeyRange::all());
+  })));
+  std::set<std::string> seen;
+  while (seen.size() < count) {
+    const auto events = watch->next(long_ttl);
+    for (const auto& event : events.value()) {
+      EXPECT_TRUE(seen.insert(event.kv.key).second);
+    }
+  }
+  auto pages = client.pages(KeyRange::all(), count - 1);
+  EXPECT_EQ(pages.next().value().size(), count - 1);
+  EXPECT_EQ(pages.next().value().at(0).key, *seen.rbegin());
+}
+
+}  // namespace
+}  // namespace concordkv::test

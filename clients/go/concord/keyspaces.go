@@ -1,0 +1,215 @@
+package concord
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"concordkv.invalid/concordkv.git/clients/go/internal/storepb"
+)
+
+const (
+	maxScannedKeys = 10_000
+
+	// resendLimit ends the copies of a commit. Members remember its key for 15 minutes.
+	resendLimit = 2 * time.Minute
+)
+
+var (
+	refusedToken = regexp.MustCompile(`etcdserver: (invalid auth token|revision of auth store is old|user name is empty)$`)
+	dropped      = regexp.MustCompile(`there is no keyspace of this name|the keyspace is being dropped`)
+)
+
+// Keyspaces is one run of the function of [Client.TransactAcross]. It is not safe for concurrent use.
+type Keyspaces struct {
+	ctx    context.Context
+	client *Client
+	parts  map[string]*Tx
+
+	// versions has the reads so far. Each further read has the cluster check them.
+	versions []*storepb.ReadVersion
+	shards   map[shardID]bool
+	outdated bool
+}
+
+type shardID struct {
+	keyspace string
+	shard    uint64
+}
+
+// TransactAcross is [Client.Transact] over all keyspaces that permit transactions. It needs ConcordKV.
+// A commit without an answer is sent again until the time is over, and takes effect once.
+func (c *Client) TransactAcross(ctx context.Context, f func(tx *Keyspaces) error) error {
+	var rank []byte // keeps the place of the transaction in the queues for locks
+	return c.untilCommitted(ctx, func(ctx context.Context) (bool, error) {
+		k := &Keyspaces{ctx: ctx, client: c, parts: map[string]*Tx{}, shards: map[shardID]bool{}}
+		if err := f(k); k.outdated {
+			return false, nil
+		} else if err != nil {
+			return false, err
+		}
+		commit := &storepb.CommitRequest{Validate: k.versions, Writes: k.writes(), Rank: rank}
+		if len(commit.Writes) == 0 && !k.doubtful() {
+			return true, nil
+		}
+		answer, err := k.commit(commit)
+		if conflict(err) {
+			return false, nil
+		} else if err != nil {
+			return false, err
+		}
+		rank = answer.Rank
+		return answer.Committed, nil
+	})
+}
+
+// In returns the part of the transaction in a keyspace. The empty name is the keyspace of the client.
+func (k *Keyspaces) In(keyspace string) *Tx {
+	keyspace = cmp.Or(keyspace, k.client.cfg.Keyspace)
+	if k.parts[keyspace] == nil {
+		tx := k.client.newTx(k.ctx)
+		tx.across, tx.keyspace = k, keyspace
+		k.parts[keyspace] = tx
+	}
+	return k.parts[keyspace]
+}
+
+func (k *Keyspaces) read(op, keyspace string, keys KeyRange) ([]KeyValue, error) {
+	span := &storepb.KeyRange{Keyspace: keyspace, Key: []byte(keys.from), RangeEnd: []byte(keys.to)}
+	read := &storepb.ReadRequest{Ranges: []*storepb.KeyRange{span}, Limit: maxScannedKeys, Validate: k.versions}
+	answer, err := callStore[storepb.ReadResponse](k.ctx, k.client, request{op: op, repeatable: true}, "Read", read)
+	if err != nil && !conflict(err) {
+		return nil, err
+	}
+	if err != nil || len(k.versions) > 0 && !answer.Unchanged {
+		k.outdated = true
+		return nil, &Error{Op: op, Err: ErrConflict}
+	}
+	result := answer.Results[0]
+	if result.Count > maxScannedKeys {
+		cause := fmt.Errorf("a transaction scans at most %d keys at once, not %d", maxScannedKeys, result.Count)
+		return nil, &Error{Op: op, Err: cause, Next: "scan smaller ranges"}
+	}
+	version := &storepb.ReadVersion{Range: span, Count: result.Count}
+	if keys.to != "" {
+		version.Revision, version.Shards = result.Revision, result.Shards
+	} else if len(result.Pairs) > 0 {
+		version.Revision = result.Pairs[0].ModRevision
+	}
+	k.versions = append(k.versions, version)
+	if len(result.Shards) == 0 {
+		k.shards[shardID{keyspace, 0}] = true
+	}
+	for _, each := range result.Shards {
+		k.shards[shardID{keyspace, each.Shard}] = true
+	}
+	return allFromWire(result.Pairs), nil
+}
+
+// doubtful tells whether a key may have appeared and vanished between the checks of two shards. Only
+// the locks of a commit exclude this.
+func (k *Keyspaces) doubtful() bool {
+	return len(k.shards) > 1 && slices.ContainsFunc(k.versions, func(v *storepb.ReadVersion) bool {
+		return v.Count == 0 || len(v.Range.RangeEnd) > 0
+	})
+}
+
+func (k *Keyspaces) writes() []*storepb.Write {
+	var all []*storepb.Write
+	for keyspace, tx := range k.parts {
+		for key, w := range tx.writes {
+			var s putSettings
+			for _, option := range w.options {
+				option.applyPut(&s)
+			}
+			change := &storepb.Write{Keyspace: keyspace}
+			if w.deleted {
+				change.DeleteRange = &pb.DeleteRangeRequest{Key: []byte(key)}
+			} else {
+				change.Put = &pb.PutRequest{Key: []byte(key), Value: w.value, Lease: int64(s.lease), IgnoreLease: s.keepLease}
+			}
+			all = append(all, change)
+		}
+	}
+	return all
+}
+
+// commit sends a commit until its outcome is known. Requests with one key take effect once.
+func (k *Keyspaces) commit(commit *storepb.CommitRequest) (*storepb.CommitResponse, error) {
+	ctx, cancel := context.WithTimeout(k.ctx, resendLimit)
+	defer cancel()
+	send := func() (*storepb.CommitResponse, error) {
+		ctx, cancel := context.WithTimeout(ctx, k.client.cfg.RequestTimeout) // the member may be frozen
+		defer cancel()
+		return callStore[storepb.CommitResponse](ctx, k.client, request{op: "transaction", change: true}, "Commit", commit)
+	}
+	commit.IdempotencyKey = make([]byte, 16)
+	_, _ = rand.Read(commit.IdempotencyKey)
+	answer, first := send()
+	if !errors.Is(first, ErrOutcomeUnknown) || codeOf(first) == codes.ResourceExhausted {
+		return answer, first
+	}
+	commit.Resent = true
+	for pause := retryPause; ctx.Err() == nil; pause = min(2*pause, time.Second) {
+		// Whatever happens to a copy, the first request may still take effect.
+		if answer, err := send(); err == nil {
+			return answer, nil
+		} else if dropped.MatchString(err.Error()) {
+			break
+		}
+		sleep(ctx, pause)
+	}
+	return nil, first
+}
+
+// callStore calls a method of Store with the tokens of all keyspaces, and renews a refused one.
+func callStore[A any](ctx context.Context, c *Client, r request, method string, message any) (*A, error) {
+	for logins := 0; ; logins++ {
+		var headers []string
+		for _, l := range c.others {
+			s, err := call(ctx, c, request{op: "log in to " + l.keyspace, repeatable: true},
+				func(ctx context.Context, etcd *clientv3.Client) (*session, error) { return l.ensure(ctx, etcd, nil) })
+			if err != nil {
+				return nil, err
+			}
+			if s != nil && s.token != "" {
+				headers = append(headers, "concord-token-"+l.keyspace, s.token)
+			}
+		}
+		answer, err := call(ctx, c, r, func(ctx context.Context, etcd *clientv3.Client) (*A, error) {
+			answer := new(A)
+			return answer, etcd.ActiveConnection().Invoke(metadata.AppendToOutgoingContext(ctx, headers...),
+				"/concordkv.v1.Store/"+method, message, answer, grpc.MaxCallRecvMsgSize(math.MaxInt32))
+		})
+		var e *Error
+		if !errors.As(err, &e) || e.MayHaveApplied || !refusedToken.MatchString(plain(e.Err)) || logins > len(c.others) {
+			return answer, err
+		}
+		refused := c.login
+		for _, l := range c.others {
+			if strings.HasPrefix(plain(e.Err), "keyspace "+l.keyspace+": ") {
+				refused = l
+			}
+		}
+		refused.session.Store(nil)
+	}
+}
+
+// conflict tells whether a member has refused a request because of other transactions.
+func conflict(err error) bool {
+	return err != nil && !errors.Is(err, ErrOutcomeUnknown) && codeOf(err) == codes.Aborted
+}

@@ -1,0 +1,89 @@
+// Package storepb has the fields of concord/store.proto that the client uses. The generator of Go cannot
+// write them, since the embedded messages of etcd 3.6 come from another generator.
+package storepb
+
+import (
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+)
+
+// tagged lets gRPC encode a struct by its tags. Use each value for one call.
+type tagged struct{}
+
+func (tagged) Reset()         {}
+func (tagged) String() string { return "a message of Store" }
+func (tagged) ProtoMessage()  {}
+
+// KeyRange is a key or a range of a keyspace.
+type KeyRange struct {
+	tagged
+	Keyspace string `protobuf:"bytes,1,opt,name=keyspace,proto3"`
+	Key      []byte `protobuf:"bytes,2,opt,name=key,proto3"`
+	RangeEnd []byte `protobuf:"bytes,3,opt,name=range_end,proto3"`
+}
+
+// ShardVersion is the state of a range in one shard.
+type ShardVersion struct {
+	tagged
+	Shard    uint64 `protobuf:"varint,1,opt,name=shard,proto3"`
+	Revision int64  `protobuf:"varint,2,opt,name=revision,proto3"`
+	Count    int64  `protobuf:"varint,3,opt,name=count,proto3"`
+}
+
+// ReadVersion is an earlier read that must still be true.
+type ReadVersion struct {
+	tagged
+	Range    *KeyRange       `protobuf:"bytes,1,opt,name=range,proto3"`
+	Revision int64           `protobuf:"varint,2,opt,name=revision,proto3"`
+	Count    int64           `protobuf:"varint,3,opt,name=count,proto3"`
+	Shards   []*ShardVersion `protobuf:"bytes,4,rep,name=shards,proto3"`
+}
+
+// ReadRequest is the request of Store/Read.
+type ReadRequest struct {
+	tagged
+	Ranges   []*KeyRange    `protobuf:"bytes,1,rep,name=ranges,proto3"`
+	Limit    int64          `protobuf:"varint,2,opt,name=limit,proto3"`
+	Validate []*ReadVersion `protobuf:"bytes,3,rep,name=validate,proto3"`
+}
+
+// ReadResponse is the answer of Store/Read.
+type ReadResponse struct {
+	tagged
+	Results   []*RangeResult `protobuf:"bytes,1,rep,name=results,proto3"`
+	Unchanged bool           `protobuf:"varint,2,opt,name=unchanged,proto3"`
+}
+
+// RangeResult is the content of a range.
+type RangeResult struct {
+	tagged
+	Pairs    []*mvccpb.KeyValue `protobuf:"bytes,1,rep,name=pairs,proto3"`
+	Revision int64              `protobuf:"varint,2,opt,name=revision,proto3"`
+	Count    int64              `protobuf:"varint,3,opt,name=count,proto3"`
+	Shards   []*ShardVersion    `protobuf:"bytes,4,rep,name=shards,proto3"`
+}
+
+// Write is either a put or a deletion.
+type Write struct {
+	tagged
+	Keyspace    string                 `protobuf:"bytes,1,opt,name=keyspace,proto3"`
+	Put         *pb.PutRequest         `protobuf:"bytes,2,opt,name=put,proto3"`
+	DeleteRange *pb.DeleteRangeRequest `protobuf:"bytes,3,opt,name=delete_range,proto3"`
+}
+
+// CommitRequest is the request of Store/Commit.
+type CommitRequest struct {
+	tagged
+	Validate       []*ReadVersion `protobuf:"bytes,1,rep,name=validate,proto3"`
+	Writes         []*Write       `protobuf:"bytes,3,rep,name=writes,proto3"`
+	Rank           []byte         `protobuf:"bytes,5,opt,name=rank,proto3"`
+	IdempotencyKey []byte         `protobuf:"bytes,6,opt,name=idempotency_key,proto3"`
+	Resent         bool           `protobuf:"varint,7,opt,name=resent,proto3"`
+}
+
+// CommitResponse is the answer of Store/Commit. The rank stays encoded.
+type CommitResponse struct {
+	tagged
+	Committed bool   `protobuf:"varint,1,opt,name=committed,proto3"`
+	Rank      []byte `protobuf:"bytes,3,opt,name=rank,proto3"`
+}
