@@ -38,6 +38,7 @@
     <module>sim</module>
     <module>cli</module>
     <module>junit</module>
+    <module>spring</module>
     <module>bench</module>
     <module>stress</module>
   </modules>

@@ -15,7 +15,7 @@ import java.util.function.Predicate;
 final class ImportRules {
   /// Packages that may use gRPC. `bench` acts as a client.
   private static final List<String> GRPC =
-      List.of("transport.grpc", "proto", "server", "client", "bench");
+      List.of("transport.grpc", "proto", "server", "client", "spring", "bench");
 
   private static final List<String> PLATFORM =
       List.of("java.", "javax.crypto.", "org.jspecify.annotations.");

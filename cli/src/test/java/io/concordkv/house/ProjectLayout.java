@@ -87,6 +87,7 @@ record ProjectLayout(String root) {
     SEES.put(
         "bench",
         List.of("proto", "client", "base", "raft", "storage", "transport", "replica", "embedded"));
+    SEES.put("spring", List.of("client", "proto", "tls"));
     SEES.put("junit", List.of("client", "proto", "cli", "node"));
     // Contains only tests, each in the package that it tests.
     SEES.put("stress", List.of());

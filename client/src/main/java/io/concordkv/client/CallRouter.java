@@ -13,6 +13,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
@@ -29,6 +30,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /// The connections of a client, and the routing of its calls.
@@ -66,6 +68,10 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   private final AtomicBoolean closed;
 
   CallRouter(ClientOptions options) {
+    this(options, unchanged -> {});
+  }
+
+  CallRouter(ClientOptions options, Consumer<NettyChannelBuilder> channels) {
     this.options = options;
     this.shards = new ShardDiscovery(this);
     this.network = networkThread();
@@ -73,7 +79,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     this.members =
         options.endpoints().stream()
             .map(each ->
-                new MemberConnection(each, channel(each), secure(each), dialTimeout(), generations))
+                new MemberConnection(each, channel(each, channels), secure(each), dialTimeout(), generations))
             .toList();
     this.login =
         new LoginToken(
@@ -135,7 +141,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     return options.protect(endpoint).secure(options.tls() != null);
   }
 
-  private ManagedChannel channel(Endpoint endpoint) {
+  private ManagedChannel channel(Endpoint endpoint, Consumer<NettyChannelBuilder> channels) {
     var connectMillis = Math.min(MAX_CONNECT_MILLIS, dialTimeout().toMillis());
     var builder = HostResolver.channel(endpoint);
     if (secure(endpoint)) {
@@ -146,6 +152,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     if (!options.keyspace().isEmpty()) {
       builder.intercept(KeyspaceClient.selecting(options.keyspace()), shards.observing(endpoint));
     }
+    channels.accept(builder);
     return builder
         .eventLoopGroup(network)
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) connectMillis)

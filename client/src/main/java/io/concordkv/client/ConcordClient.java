@@ -20,6 +20,8 @@ import io.concordkv.proto.v1.JournalsGrpc;
 import io.concordkv.proto.v1.ListIndexesRequest;
 import io.grpc.MethodDescriptor;
 import java.util.List;
+import io.grpc.netty.NettyChannelBuilder;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -39,8 +41,8 @@ public final class ConcordClient implements AutoCloseable {
   private final PlacementClient placement;
   private final InspectionClient inspection;
 
-  private ConcordClient(ClientOptions options) {
-    this.calls = new CallRouter(options);
+  private ConcordClient(ClientOptions options, Consumer<NettyChannelBuilder> channels) {
+    this.calls = new CallRouter(options, channels);
     this.kv = new KvClient(calls);
     this.lease = new LeaseClient(calls);
     this.watch = new WatchClient(calls);
@@ -58,7 +60,15 @@ public final class ConcordClient implements AutoCloseable {
   ///
   /// @throws io.concordkv.tls.TlsException if a certificate or key is unusable
   public static ConcordClient open(ClientOptions options) {
-    return new ConcordClient(options);
+    return open(options, unchanged -> {});
+  }
+
+  /// As [#open(ClientOptions)], for frameworks.
+  ///
+  /// @param channels changes the connection to each endpoint: it may add interceptors, or replace
+  ///   the TLS context
+  public static ConcordClient open(ClientOptions options, Consumer<NettyChannelBuilder> channels) {
+    return new ConcordClient(options, channels);
   }
 
   public static ConcordClient open(String... endpoints) {

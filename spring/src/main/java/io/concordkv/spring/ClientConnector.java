@@ -1,0 +1,89 @@
+package io.concordkv.spring;
+
+import io.concordkv.client.ClientOptions;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.client.Credentials;
+import io.concordkv.client.Endpoint;
+import io.concordkv.tls.TlsSettings;
+import io.grpc.netty.GrpcSslContexts;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.util.StringUtils;
+
+
+/// Opens clients as the properties describe them.
+
+public final class ClientConnector {
+  private final ClientOptions options;
+  private final @Nullable SslContext tls;
+
+  public ClientConnector(ConcordProperties properties, Supplier<SslBundles> bundles) {
+    var bundle = properties.sslBundle().strip();
+    var endpoints =
+        properties.endpoints().stream().filter(StringUtils::hasText).map(Endpoint::parse).toList();
+    tls = bundle.isEmpty() ? null : context(bundles.get().getBundle(bundle));
+    options =
+        new ClientOptions(
+                endpoints, properties.timeout(), properties.timeout(), credentials(properties))
+            .withKeyspace(properties.keyspace().strip())
+            .withTls(tls == null ? null : TlsSettings.DEFAULT);
+  }
+
+  public ConcordClient open(List<ConcordChannelCustomizer> customizers) {
+    return ConcordClient.open(
+        options,
+        channel -> {
+          if (tls != null) {
+            channel.sslContext(tls);
+          }
+          customizers.forEach(each -> each.customize(channel));
+        });
+  }
+
+  private static Credentials credentials(ConcordProperties properties) {
+    var user = properties.user().strip();
+    var file = properties.passwordFile().strip();
+    int passwords = (file.isEmpty() ? 0 : 1) + (properties.password().isEmpty() ? 0 : 1);
+    if (passwords != (user.isEmpty() ? 0 : 1)) {
+      throw new IllegalArgumentException(
+          "set concord.user together with either concord.password or concord.password-file");
+    }
+    return user.isEmpty()
+        ? Credentials.none()
+        : new Credentials.Supplied(
+            user, file.isEmpty() ? properties::password : () -> firstLine(file));
+  }
+
+  private static String firstLine(String file) {
+    try {
+      return Files.readString(Path.of(file)).lines().findFirst().orElse("");
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot read concord.password-file: " + e, e);
+    }
+  }
+
+  private static SslContext context(SslBundle bundle) {
+    var builder =
+        GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+            .keyManager(bundle.getManagers().getKeyManagerFactory())
+            .trustManager(bundle.getManagers().getTrustManagerFactory())
+            .protocols(bundle.getOptions().getEnabledProtocols());
+    var ciphers = bundle.getOptions().getCiphers();
+    try {
+      return (ciphers == null ? builder : builder.ciphers(List.of(ciphers))).build();
+    } catch (SSLException e) {
+      throw new IllegalArgumentException("concord.ssl-bundle is unusable: " + e.getMessage(), e);
+    }
+  }
+}

@@ -1,0 +1,64 @@
+package io.concordkv.spring;
+
+import io.concordkv.client.ConcordClient;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+
+
+/// The client, with its health and metrics.
+
+@AutoConfiguration
+@ConditionalOnBooleanProperty(name = "concord.enabled", matchIfMissing = true)
+@EnableConfigurationProperties(ConcordProperties.class)
+public final class ConcordAutoConfiguration {
+  @Bean
+  @ConditionalOnMissingBean
+  ConcordClient concordClient(
+      ConcordProperties properties,
+      ObjectProvider<SslBundles> bundles,
+      ObjectProvider<ConcordChannelCustomizer> customizers) {
+    return new ClientConnector(properties, bundles::getObject)
+        .open(customizers.orderedStream().toList());
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(HealthIndicator.class)
+  @ConditionalOnEnabledHealthIndicator("concord")
+  static final class WithHealth {
+    @Bean
+    @ConditionalOnMissingBean(name = "concordHealthIndicator")
+    HealthIndicator concordHealthIndicator(ConcordClient client) {
+      return () -> {
+        try {
+          var unused = client.kv().get("health");
+        } catch (RuntimeException failure) {
+          // A member checks the permission against the state that it reads, so it has a quorum.
+          if (!"etcdserver: permission denied".equals(failure.getMessage())) {
+            return Health.down(failure).build();
+          }
+        }
+        return Health.up().build();
+      };
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(MeterBinder.class)
+  static final class WithMetrics {
+    @Bean
+    ClientRequestTimers concordRequestTimers() {
+      return new ClientRequestTimers();
+    }
+  }
+}

@@ -1,0 +1,76 @@
+package io.concordkv.spring.cache;
+
+import io.concordkv.client.ConcordClient;
+import io.concordkv.spring.ConcordAutoConfiguration;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.convert.DurationStyle;
+import org.springframework.boot.convert.DurationUnit;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.context.annotation.Bean;
+
+
+/// The caches. They need a switch, since they would replace the local ones of an application.
+
+@AutoConfiguration(
+    after = ConcordAutoConfiguration.class,
+    beforeName = "org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration")
+@ConditionalOnBean(ConcordClient.class)
+@ConditionalOnBooleanProperty("concord.cache.enabled")
+@EnableConfigurationProperties(ConcordCacheAutoConfiguration.CacheProperties.class)
+public final class ConcordCacheAutoConfiguration {
+  /// @param ttl the life of an entry; 0: no end
+  /// @param ttls the same for single caches
+  /// @param trustedPackages the packages of values, beside that of the application
+  @ConfigurationProperties("concord.cache")
+  record CacheProperties(
+      @DefaultValue("cache/") String prefix,
+      @DefaultValue("10m") @DurationUnit(ChronoUnit.SECONDS) Duration ttl,
+      @DefaultValue Map<String, String> ttls,
+      @DefaultValue List<String> trustedPackages) {}
+
+  @Bean
+  @ConditionalOnMissingBean
+  CacheManager cacheManager(ConcordClient client, CacheProperties properties, BeanFactory beans) {
+    var trusted = new ArrayList<>(properties.trustedPackages());
+    if (AutoConfigurationPackages.has(beans)) {
+      trusted.addAll(AutoConfigurationPackages.get(beans));
+    }
+    var codec = new CacheCodec(trusted);
+    var caches = new ConcurrentHashMap<String, Cache>();
+    properties
+        .ttls()
+        .forEach((name, text) -> {
+          var ttl = DurationStyle.detectAndParse(text.strip(), ChronoUnit.SECONDS);
+          caches.put(name, new ConcordCache(client, properties.prefix(), name, codec, ttl));
+        });
+    return new CacheManager() {
+      @Override
+      public Cache getCache(String name) {
+        return caches.computeIfAbsent(
+            name,
+            absent -> new ConcordCache(client, properties.prefix(), name, codec, properties.ttl()));
+      }
+
+      @Override
+      public Collection<String> getCacheNames() {
+        return List.copyOf(caches.keySet());
+      }
+    };
+  }
+}

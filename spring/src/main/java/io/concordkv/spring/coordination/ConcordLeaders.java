@@ -1,0 +1,83 @@
+package io.concordkv.spring.coordination;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.client.coordination.Elections;
+import io.concordkv.spring.support.KeyNames;
+import io.concordkv.spring.support.RepeatedTask;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.integration.leader.Candidate;
+import org.springframework.integration.leader.event.DefaultLeaderEventPublisher;
+import org.springframework.integration.leader.event.LeaderEventPublisher;
+
+
+
+/// Lets candidates take part in the elections of their roles, again after each revocation.
+
+public final class ConcordLeaders implements SmartLifecycle {
+  private final Elections elections;
+  private final String prefix;
+  private final Duration timeToLive;
+  private final Supplier<Stream<Candidate>> candidates;
+  private final LeaderEventPublisher events;
+  private final List<LeaderTerm> terms = new CopyOnWriteArrayList<>();
+  private volatile List<RepeatedTask> campaigns = List.of();
+
+  ConcordLeaders(
+      ConcordClient client,
+      String prefix,
+      Duration timeToLive,
+      Supplier<Stream<Candidate>> candidates,
+      ApplicationEventPublisher events) {
+    this.elections = new Elections(client);
+    this.prefix = KeyNames.folder(prefix);
+    this.timeToLive = timeToLive;
+    this.candidates = candidates;
+    this.events = new DefaultLeaderEventPublisher(events);
+  }
+
+  /// Whether this instance certainly leads. It becomes false before the lease can expire.
+  public boolean isLeader(String role) {
+    return terms.stream().anyMatch(term -> term.getRole().equals(role) && term.isLeader());
+  }
+
+  @Override
+  public void start() {
+    if (!isRunning()) {
+      campaigns =
+          candidates
+              .get()
+              .map(each -> new RepeatedTask("election of " + each.getRole(), () -> lead(each)))
+              .toList();
+    }
+  }
+
+  private void lead(Candidate candidate) throws InterruptedException {
+    var name = prefix + KeyNames.escape(candidate.getRole());
+    var won = elections.campaign(name, ByteString.copyFromUtf8(candidate.getId()), timeToLive);
+    var term = new LeaderTerm(candidate, won, events);
+    terms.add(term);
+    try {
+      term.run();
+    } finally {
+      terms.remove(term);
+    }
+  }
+
+  @Override
+  public void stop() {
+    campaigns.forEach(RepeatedTask::close);
+    campaigns = List.of();
+  }
+
+  @Override
+  public boolean isRunning() {
+    return !campaigns.isEmpty();
+  }
+}

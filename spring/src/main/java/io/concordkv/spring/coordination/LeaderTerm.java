@@ -1,0 +1,92 @@
+package io.concordkv.spring.coordination;
+
+import io.concordkv.client.coordination.Leadership;
+import io.concordkv.spring.support.RepeatedTask;
+import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
+import org.springframework.integration.leader.Candidate;
+import org.springframework.integration.leader.Context;
+import org.springframework.integration.leader.event.LeaderEventPublisher;
+
+
+
+/// The time from a won election to its revocation.
+
+final class LeaderTerm implements Context {
+  /// The time for `onGranted` to follow its interrupt, before `onRevoked` begins.
+  private static final long GRACE_MILLIS = 1000;
+
+  private final Candidate candidate;
+  private final Leadership leadership;
+  private final LeaderEventPublisher events;
+  private final CountDownLatch ended = new CountDownLatch(1);
+  private volatile @Nullable RuntimeException failure;
+
+  LeaderTerm(Candidate candidate, Leadership leadership, LeaderEventPublisher events) {
+    this.candidate = candidate;
+    this.leadership = leadership;
+    this.events = events;
+  }
+
+  @Override
+  public boolean isLeader() {
+    return ended.getCount() > 0 && leadership.held();
+  }
+
+  @Override
+  public void yield() {
+    ended.countDown();
+  }
+
+  @Override
+  public String getRole() {
+    return candidate.getRole();
+  }
+
+  /// Leads until a loss, a yield or an interrupt. It resigns after the application has stopped.
+  void run() throws InterruptedException {
+    var unused = leadership.lost().thenRun(ended::countDown);
+    var work = new Thread(this::grant, "concord leader " + getRole());
+    work.start();
+    try {
+      ended.await();
+    } finally {
+      ended.countDown();
+      try {
+        revoke(work);
+      } finally {
+        RepeatedTask.release(leadership::close);
+      }
+    }
+    var thrown = failure;
+    if (thrown != null) {
+      throw thrown;
+    }
+  }
+
+  private void grant() {
+    try {
+      events.publishOnGranted(this, this, getRole());
+      candidate.onGranted(this);
+    } catch (InterruptedException revoked) {
+      ended.countDown();
+    } catch (RuntimeException e) {
+      failure = isLeader() ? e : null;
+      ended.countDown();
+    }
+  }
+
+  private void revoke(Thread work) throws InterruptedException {
+    work.interrupt();
+    try {
+      work.join(GRACE_MILLIS);
+    } finally {
+      try {
+        candidate.onRevoked(this);
+      } finally {
+        events.publishOnRevoked(this, this, getRole());
+      }
+    }
+    work.join();
+  }
+}

@@ -1,0 +1,16 @@
+package io.concordkv.spring.discovery;
+
+import java.util.Map;
+import org.springframework.cloud.client.DefaultServiceInstance;
+import org.springframework.cloud.client.serviceregistry.Registration;
+
+
+
+/// An instance of a service, for [ConcordServiceRegistry].
+
+public final class ConcordRegistration extends DefaultServiceInstance implements Registration {
+  public ConcordRegistration(
+      String service, String host, int port, boolean secure, Map<String, String> metadata) {
+    super(host + ":" + port, service, host, port, secure, metadata);
+  }
+}

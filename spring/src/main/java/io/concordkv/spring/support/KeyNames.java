@@ -1,0 +1,19 @@
+package io.concordkv.spring.support;
+
+
+
+/// Builds keys from the names of an application.
+public final class KeyNames {
+  private KeyNames() {}
+
+  /// Returns a name without slashes, so that the keys of `a/b` do not lie below those of `a`.
+  public static String escape(String name) {
+    return name.replace("%", "%25").replace("/", "%2F");
+  }
+
+  /// Returns the prefix with a slash at its end.
+  public static String folder(String prefix) {
+    var text = prefix.strip();
+    return text.endsWith("/") ? text : text + "/";
+  }
+}
