@@ -47,12 +47,12 @@ only-its = -Dtest=NoUnitTest -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.
 help: ## list the targets
 	@awk -F ':.*## ' '/^##@ / {print substr($$0, 5)} /^[a-z0-9-]+:.*## / {printf "  make %-19s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-build: $(jar) ## compile and package all modules without tests
+build: $(jar) ## compile and package the programs without tests
 	@bin/start-up-cache once
 
 $(jar): $(sources)
 	@echo "building ConcordKV ..."
-	@$(maven) -q -Dmaven.test.skip=true package
+	@$(maven) -q -Dmaven.test.skip=true -pl '!spring' package
 	@touch $@
 
 # The JVM uses the start-up cache only with the jars and the JDK of its creation. Creating it takes longer
@@ -74,7 +74,7 @@ deb: $(jar) ## make a Debian package with a systemd service
 	@packaging/deb.sh
 
 install: ## install the Java modules in the local Maven repository, with sources and Javadoc
-	@$(maven) -q -Pdocumented -Dmaven.test.skip=true -pl client,embedded,junit -am install
+	@$(maven) -q -Pdocumented -Dmaven.test.skip=true -pl client,embedded,junit,spring -am install
 
 deps: ## download all dependencies
 	@$(maven) -q dependency:go-offline -DexcludeGroupIds=io.concordkv
@@ -155,9 +155,19 @@ test-console: build ## check types and lint of the web console, and test it in C
 test-cpp: build ## lint and test the C++ client with this build, and with ETCD=path or the etcd in the PATH
 	@clients/cpp/check.sh '$(ETCD)'
 
-test-clients: test-go test-cpp ## run the tests of the clients in Go and C++
+test-python: build ## the same for the Python client
+	@clients/python/check.sh '$(ETCD)'
 
-test-package: dist ## build programs in Java, Go and C++ from the archive and from a Git URL, and kill their leader
+test-typescript: build ## the same for the TypeScript client
+	@clients/typescript/check.sh '$(ETCD)'
+
+test-spring: build ## install the Spring Boot starter, and run two instances of its example while members are killed
+	@$(maven) -q -Dmaven.test.skip=true -pl spring -am install
+	@examples/spring/check.sh
+
+test-clients: test-go test-cpp test-python test-typescript test-spring ## run the tests of all these
+
+test-package: dist ## build programs in five languages from the archive and from a Git URL, and kill their leader
 	@packaging/check.sh
 
 test-benchmark: ROUNDS = 1

@@ -1,49 +1,20 @@
 #!/bin/sh
 # Tries the programs of examples/failover as a new user does, in an empty directory: first with nothing but the archive
 # of `make dist`, then with nothing but the Git URL of the last commit. $1 may be `archive` or `repository` for one
-# of the two. The nodes use six ports from CONCORD_TEST_PORT (26000) on.
+# of the two.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P)
 java=$("$root/bin/find-jdk")/bin/java
-port=${CONCORD_TEST_PORT:-26000}
-endpoints="127.0.0.1:$port 127.0.0.1:$((port + 1)) 127.0.0.1:$((port + 2))"
-members=n0=http://127.0.0.1:$((port + 3)),n1=http://127.0.0.1:$((port + 4)),n2=http://127.0.0.1:$((port + 5))
 module=concordkv.invalid/concordkv.git/clients/go
+languages='java go cpp python typescript'
+trial=test-package
+. "$root/packaging/trial.sh"
 
-work=$(mktemp -d)
-end_processes() {
-  for file in "$work"/*/*.pid; do
-    [ ! -r "$file" ] || kill -9 "$(cat "$file")" 2>/dev/null || true
-    rm -f "$file"
-  done
-}
-trap 'end_processes; rm -rf "$work"' EXIT
-trap 'exit 1' HUP INT TERM
-
-fail() {
-  echo "test-package: $*" >&2
-  tail -n 5 ./*.log ./*.numbers >&2
-  exit 1
-}
-
-quietly() { "$@" >build.out 2>&1 || { cat build.out >&2; exit 1; }; }
-
-# Runs the command $2 ... until it succeeds, for at most two minutes. $1 says what is awaited.
-await() {
-  what=$1 deadline=$(($(date +%s) + 120))
-  shift
-  until "$@" >/dev/null 2>&1; do
-    [ "$(date +%s)" -lt "$deadline" ] || fail "two minutes have passed before $what"
-    sleep 0.2
-  done
-}
-
-concord() { "$home/bin/concord" --endpoints="$(echo "$endpoints" | tr ' ' ,)" "$@"; }
 has_ended() { ! kill -0 "$1"; }
 has_lines() { [ "$(wc -l <"$1")" -ge "$2" ]; }
 
 await_rounds() {
-  for name in java go cpp; do
+  for name in $languages; do
     await "the $name program has counted $1" has_lines "$name.numbers" $(($(wc -l <"$name.numbers") + 20))
   done
 }
@@ -57,45 +28,57 @@ start_program() { # NAME COMMAND...
   echo $! >"$name.pid"
 }
 
-# Runs the three programs, with the servers in $home and the Java libraries $libraries.
+# Runs the programs, with the servers in $home and the Java libraries $libraries.
 try_programs() {
-  for node in 0 1 2; do
-    "$home/bin/concord" server --name="n$node" --data-dir="n$node" --initial-cluster="$members" \
-      --listen-client-urls="http://127.0.0.1:$((port + node))" \
-      --listen-peer-urls="http://127.0.0.1:$((port + node + 3))" >"n$node.log" 2>&1 &
-    echo $! >"$((port + node)).pid"
-  done
-  await "the cluster is healthy" concord endpoint health
+  start_members
   start_program java "$java" --enable-native-access=ALL-UNNAMED -cp "$libraries" Counter.java
   start_program go go/counter
   start_program cpp build/counter
+  start_program python python/bin/python counter.py
+  start_program typescript node typescript/counter.mjs
   await_rounds "with three nodes"
-
-  leader=$(concord endpoint status | awk -F '[:,]' '{ for (i = 3; i <= NF; i++) if ($i == " true") print $2 }')
-  [ -r "$leader.pid" ] || fail "there is no single leader: $leader"
-  kill -9 "$(cat "$leader.pid")"
-  rm "$leader.pid"
+  kill_leader
   await_rounds "after the loss of the leader"
 
   concord put stop now >/dev/null
-  for name in java go cpp; do
+  for name in $languages; do
     await "the $name program has ended" has_ended "$(cat "$name.pid")"
     wait "$(cat "$name.pid")" || fail "the $name program failed"
     rm "$name.pid"
     echo "test-package: $name counted $(wc -l <"$name.numbers") times, and repeated $(grep -c repeated "$name.log") rounds"
   done
   [ -z "$(sort ./*.numbers | uniq -d)" ] || fail "two holders of the lock have written the same number"
+  writes=$(concord get counter -w json | sed 's/.*"version": *\([0-9]*\).*/\1/')
+  [ "$(concord get counter --print-value-only)" = "$writes" ] || fail "the counter is not $writes, the number of its writes"
   end_processes
 }
 
 enter() {
   echo "test-package: with $2"
-  mkdir -p "$work/$1/go"
+  mkdir -p "$work/$1/go" "$work/$1/typescript"
   cd "$work/$1"
   cp "$root"/examples/failover/Counter.java "$root"/examples/failover/counter.cpp "$root"/examples/failover/CMakeLists.txt .
   cp "$root/examples/failover/counter.go" go/
   quietly go -C go mod init counter
 }
+
+install_python() { # SOURCE
+  cp "$root/examples/failover/counter.py" .
+  quietly python3 -m venv python
+  quietly python/bin/pip install "$1"
+}
+
+# npm installs no folder of a repository, so both ways pack the client.
+build_typescript() (
+  cd "$home/clients/typescript"
+  quietly npm ci --no-audit
+  quietly npm pack
+  cd "$home/../typescript"
+  cp "$root/examples/failover/counter.mts" .
+  echo '{}' >package.json
+  quietly npm install --no-audit "$home"/clients/typescript/concordkv-client-*.tgz typescript@7.0.2
+  quietly node_modules/.bin/tsc --strict --module nodenext --target es2023 counter.mts
+)
 
 build_cpp() { # SOURCES DIRECTORY OPTION...
   sources=$1 directory=$2
@@ -109,6 +92,8 @@ with_archive() {
   tar xzf "$root"/target/concordkv-*.tar.gz
   home=$(echo "$PWD"/concordkv-*)
   libraries=$(find "$home/lib" -name '*.jar' ! -name '*slf4j*' ! -name '*logback*' | tr '\n' :)
+  install_python "$home/clients/python"
+  build_typescript
   quietly go -C go mod edit -replace="$module=$home/clients/go"
   quietly go -C go mod tidy
   quietly go -C go build
@@ -125,6 +110,8 @@ with_repository() {
   home=$PWD/concordkv
   quietly make -C "$home" build
   libraries=$(find "$home/cli/target/lib" -name '*.jar' ! -name '*slf4j*' ! -name '*logback*' | tr '\n' :)
+  install_python "git+file://$root@$commit#subdirectory=clients/python"
+  build_typescript
   # These variables stand for the global settings in the README of the Go client.
   export GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0="url.file://$root.insteadOf" GIT_CONFIG_VALUE_0=https://concordkv.invalid/concordkv
   export GOPRIVATE=concordkv.invalid

@@ -33,10 +33,11 @@ cp LICENSE CHANGELOG.md packaging/README.md config.example.env "$tree/"
 mkdir "$tree/conf"
 cp conf/config.yaml "$tree/conf/"
 
-# The client libraries for Go and C++ are sources. The messages serve for stubs in other languages, too.
+# The client libraries for other languages are sources, which need the definitions of the messages.
 mkdir -p "$tree/proto/src/main"
 cp -R proto/src/main/protobuf "$tree/proto/src/main/"
-cp -R clients "$tree/"
+tar --create --exclude=node_modules --exclude=__pycache__ --exclude=dist --exclude=build --exclude=proto \
+  --exclude='*.tgz' clients | tar --extract --directory="$tree"
 rm -f "$tree"/clients/*/check.sh "$tree/deploy/check.sh"
 
 # Pages about tests need the sources.
