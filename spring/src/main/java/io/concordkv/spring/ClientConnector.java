@@ -21,7 +21,6 @@ import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.util.StringUtils;
 
-
 /// Opens clients as the properties describe them.
 
 public final class ClientConnector {

@@ -14,8 +14,6 @@ import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 
-
-
 /// Times each request to a member, by method and status. Watches have no meaningful duration.
 
 final class ClientRequestTimers implements MeterBinder, ConcordChannelCustomizer {

@@ -15,7 +15,6 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-
 /// The client, with its health and metrics.
 
 @AutoConfiguration

@@ -4,6 +4,7 @@ import static io.concordkv.spring.TestApplication.eventually;
 import static io.concordkv.spring.TestApplication.start;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.cli.process.RunningServer;
@@ -28,9 +29,6 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.health.contributor.Status;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.cloud.context.refresh.ContextRefresher;
-
-
-
 
 class SecureOutageIT {
   @Test

@@ -4,6 +4,7 @@ import static io.concordkv.spring.TestApplication.eventually;
 import static io.concordkv.spring.TestApplication.start;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.KvBatch;
@@ -13,6 +14,7 @@ import io.concordkv.spring.coordination.ConcordLeaders;
 import io.concordkv.spring.coordination.ConcordLockRegistry;
 import java.math.BigDecimal;
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZonedDateTime;
@@ -39,9 +41,6 @@ import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;
 import org.springframework.integration.leader.event.OnGrantedEvent;
 import org.springframework.integration.leader.event.OnRevokedEvent;
-
-
-
 
 @ConcordTest
 @Timeout(180)
@@ -174,7 +173,8 @@ class StarterIT {
         assertThat(cache.<Object>get(key, () -> "miss")).isEqualTo(values.get(key));
       }
       assertThat(cache.putIfAbsent(1, 6L)).isEqualTo(new SimpleValueWrapper(5L));
-      assertThat(cache.retrieve(1).join()).isEqualTo(new SimpleValueWrapper(5L));
+      assertThat(Objects.requireNonNull(cache.retrieve(1)).join())
+          .isEqualTo(new SimpleValueWrapper(5L));
       assertThat(revoke(client, "cache/prices/")).isEqualTo(3600);
       assertThat(cache.get(new SimpleKey("a, b", "c"), () -> 1)).isEqualTo(1);
       assertThat(cache.get(new SimpleKey("a", "b, c"), () -> 2)).isEqualTo(2);
@@ -182,7 +182,7 @@ class StarterIT {
 
       client.kv().put("cache/prices/1", "{\"value\": [\"java.io.File\", \"a\"]}");
       assertThat(cache.get(1)).isNull();
-      assertThatThrownBy(() -> cache.put(1, new StringBuilder()))
+      assertThatThrownBy(() -> cache.put(1, Path.of("a").toFile()))
           .hasMessageContaining("trusted-packages");
       assertThatThrownBy(() -> cache.put(1, price.shops())).hasMessageContaining("text keys");
       cache.clear();

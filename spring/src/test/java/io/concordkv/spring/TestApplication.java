@@ -17,8 +17,6 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.EventListener;
 import org.springframework.integration.leader.event.AbstractLeaderEvent;
 
-
-
 /// An application with all features, which keeps its events.
 @EnableAutoConfiguration
 final class TestApplication {
@@ -43,7 +41,8 @@ final class TestApplication {
             "concord.timeout=60",
             "concord.discovery.host=127.0.0.1",
             "spring.main.banner-mode=off",
-            "logging.level.root=warn");
+            "logging.level.root=warn",
+            "logging.level.org.springframework.boot.SpringApplication=off");
     return SpringApplication.run(
         TestApplication.class,
         Stream.concat(common, Stream.of(properties)).map("--"::concat).toArray(String[]::new));

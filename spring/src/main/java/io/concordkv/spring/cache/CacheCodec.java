@@ -19,9 +19,8 @@ import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
 
-
-/// Keys and values of caches as JSON. A value names its classes. The writer of a key chooses
-/// them, so only plain classes of the JDK and those of trusted packages are read.
+/// Keys and values of caches as JSON. A value names its classes. The writer of a key chooses them,
+/// so only plain classes of the JDK and those of trusted packages are read.
 
 final class CacheCodec {
   private static final Log LOG = LogFactory.getLog(CacheCodec.class);

@@ -17,8 +17,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.support.SimpleValueWrapper;
 
-
-
 /// A cache without a local copy: each read sees all earlier writes and evictions of all instances.
 
 final class ConcordCache implements Cache {

@@ -24,7 +24,6 @@ import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.context.annotation.Bean;
 
-
 /// The caches. They need a switch, since they would replace the local ones of an application.
 
 @AutoConfiguration(

@@ -7,7 +7,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-
 /// The leases of a cache. All entries of one tenth of the time to live share a lease, so each one
 /// lives for at least nine tenths.
 

@@ -19,7 +19,6 @@ import org.springframework.boot.logging.DeferredLogFactory;
 import org.springframework.boot.ssl.DefaultSslBundleRegistry;
 import org.springframework.boot.ssl.SslBundles;
 
-
 /// Resolves and loads the locations `concord:PREFIX`.
 
 final class ConcordConfigImport

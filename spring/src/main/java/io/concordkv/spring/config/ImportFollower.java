@@ -7,7 +7,6 @@ import java.util.List;
 import org.springframework.cloud.endpoint.event.RefreshEvent;
 import org.springframework.context.ConfigurableApplicationContext;
 
-
 /// Refreshes the application when the keys of an import differ from its properties. It compares
 /// states, so deletions, compactions and outages need no further care.
 

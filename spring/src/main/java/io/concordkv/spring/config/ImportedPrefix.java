@@ -7,8 +7,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.config.ConfigDataLocation;
 import org.springframework.boot.context.config.ConfigDataResource;
 
-
-
 /// One import, with the active profiles and the way to its cluster.
 
 final class ImportedPrefix extends ConfigDataResource {

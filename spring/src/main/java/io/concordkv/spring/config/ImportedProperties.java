@@ -1,6 +1,7 @@
 package io.concordkv.spring.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.concordkv.proto.mvccpb.KeyValue;
 import java.io.IOException;
 import java.io.StringReader;
@@ -19,9 +20,6 @@ import org.springframework.core.env.Profiles;
 import org.springframework.core.env.PropertiesPropertySource;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.util.StringUtils;
-
-
-
 
 /// The properties below a prefix.
 ///

@@ -23,7 +23,6 @@ import org.springframework.integration.leader.DefaultCandidate;
 import org.springframework.integration.support.locks.LockRegistry;
 import org.springframework.util.StringUtils;
 
-
 /// The registry of locks, and the elections of all `Candidate` beans.
 
 @AutoConfiguration(after = ConcordAutoConfiguration.class)

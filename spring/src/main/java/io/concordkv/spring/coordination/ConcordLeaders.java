@@ -16,8 +16,6 @@ import org.springframework.integration.leader.Candidate;
 import org.springframework.integration.leader.event.DefaultLeaderEventPublisher;
 import org.springframework.integration.leader.event.LeaderEventPublisher;
 
-
-
 /// Lets candidates take part in the elections of their roles, again after each revocation.
 
 public final class ConcordLeaders implements SmartLifecycle {

@@ -15,8 +15,6 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 import org.springframework.integration.support.locks.LockRegistry;
 
-
-
 /// Reentrant locks that exclude all threads of all instances, first in, first out.
 ///
 /// Each holder has a lease of its own. So a lock whose release fails ends with this lease.

@@ -8,8 +8,6 @@ import org.springframework.integration.leader.Candidate;
 import org.springframework.integration.leader.Context;
 import org.springframework.integration.leader.event.LeaderEventPublisher;
 
-
-
 /// The time from a won election to its revocation.
 
 final class LeaderTerm implements Context {

@@ -19,7 +19,6 @@ import org.springframework.context.annotation.Configuration;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Schedulers;
 
-
 /// The registration of this instance, and the discovery of others.
 
 @AutoConfiguration(

@@ -14,8 +14,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 
-
-
 /// Answers from a local list that a watch updates. During an outage, the list stays as it is.
 
 final class ConcordDiscoveryClient implements DiscoveryClient, AutoCloseable {

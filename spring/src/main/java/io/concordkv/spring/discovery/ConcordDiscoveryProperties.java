@@ -7,7 +7,6 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.convert.DurationUnit;
 
-
 /// The keys of services, and the registration of this instance.
 ///
 /// @param host by default `server.address`, or else the first address that is not loopback

@@ -4,8 +4,6 @@ import java.util.Map;
 import org.springframework.cloud.client.DefaultServiceInstance;
 import org.springframework.cloud.client.serviceregistry.Registration;
 
-
-
 /// An instance of a service, for [ConcordServiceRegistry].
 
 public final class ConcordRegistration extends DefaultServiceInstance implements Registration {

@@ -9,10 +9,10 @@ import io.concordkv.spring.support.RepeatedTask;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.serviceregistry.Registration;
 import org.springframework.cloud.client.serviceregistry.ServiceRegistry;
-
-
 
 /// Keeps a key with a lease for each instance, and writes it again after its loss. This happens in
 /// the background, so an application also starts during an outage.
@@ -32,8 +32,8 @@ public final class ConcordServiceRegistry implements ServiceRegistry<Registratio
   }
 
   @Override
-  public synchronized void register(Registration instance) {
-    var key = key(instance);
+  public synchronized void register(@Nullable Registration instance) {
+    var key = key(Objects.requireNonNull(instance));
     var value = StoredInstance.encode(instance);
     deregister(instance);
     keepers.put(key, new RepeatedTask("registration of " + key, () -> keep(key, value)));
@@ -57,8 +57,8 @@ public final class ConcordServiceRegistry implements ServiceRegistry<Registratio
   }
 
   @Override
-  public synchronized void deregister(Registration instance) {
-    var keeper = keepers.remove(key(instance));
+  public synchronized void deregister(@Nullable Registration instance) {
+    var keeper = instance == null ? null : keepers.remove(key(instance));
     if (keeper != null) {
       keeper.close();
     }

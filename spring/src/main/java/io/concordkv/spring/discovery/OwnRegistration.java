@@ -10,7 +10,6 @@ import org.springframework.cloud.commons.util.InetUtils;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.event.EventListener;
 
-
 /// Registers this instance while it accepts traffic.
 
 final class OwnRegistration {

@@ -14,7 +14,6 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
-
 /// The value of the key of an instance. Programs in other languages may write it, too.
 
 record StoredInstance(

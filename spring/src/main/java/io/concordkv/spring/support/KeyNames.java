@@ -1,7 +1,5 @@
 package io.concordkv.spring.support;
 
-
-
 /// Builds keys from the names of an application.
 public final class KeyNames {
   private KeyNames() {}

@@ -5,7 +5,6 @@ import java.util.concurrent.CancellationException;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 
-
 /// Repeats a step on a thread of its own until it is closed. After a failure, it pauses.
 
 public final class RepeatedTask implements AutoCloseable {
