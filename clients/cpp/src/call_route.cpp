@@ -121,7 +121,8 @@ std::optional<Result<std::unique_ptr<MessageLite>>> CallRoute::finish(Copy& copy
                                  : outcome_unknown(method_.name(), *copy.member, status));
   }
   const bool not_executed = status.unsent || says_no_leader(status) || says_wrong_member(status) ||
-                            status.text.starts_with("concordkv: this member has no replica");
+                            status.text.starts_with("concordkv: this member has no replica") ||
+                            status.text.starts_with("concordkv: not the primary");
   const bool failed_member = !status.answered || status.code == Code::unavailable;
   if (not_executed || (repeatable && failed_member)) {
     search_after(*copy.member, status);

@@ -55,14 +55,20 @@ Result<std::shared_ptr<LeaseState>> LeaseState::grant(std::shared_ptr<Core> core
                                                       std::chrono::milliseconds timeout) {
   etcdserverpb::LeaseGrantRequest request;
   request.set_ttl(std::max<std::int64_t>(1, ttl.count()));
-  // With an id of the client, a second execution only finds the lease of the first one.
-  request.set_id(random_id());
   const auto sent = Clock::now();
   const auto deadline = after(sent, timeout);
+  const auto sharded = core->sharded(deadline);
+  if (!sharded) {
+    return unexpected(sharded.error());
+  }
+  // With an id of the client, a second execution only finds the lease of the first one. A sharded keyspace
+  // chooses the id; an unused lease just expires.
+  request.set_id(*sharded ? 0 : random_id());
   auto answer = core->call<etcdserverpb::LeaseGrantResponse>(grant_method, request, deadline);
   if (!answer && answer.error().cause != "etcdserver: lease already exists") {
     return unexpected(std::move(answer).error());
   }
+  request.set_id(answer ? answer->id() : request.id());
   if (answer && Clock::now() - sent < std::chrono::milliseconds(1000 * answer->ttl() / renewals)) {
     return std::make_shared<LeaseState>(std::move(core), request.id(), std::chrono::seconds(answer->ttl()), sent,
                                         timeout);

@@ -29,7 +29,6 @@ WatchState::WatchState(std::shared_ptr<Core> core, const KeyRange& range, const 
   request_.set_key(range.key());
   request_.set_range_end(range.end());
   request_.set_prev_kv(options.previous);
-  request_.set_progress_notify(true);
   if (options.ignore_puts) {
     request_.add_filters(etcdserverpb::WatchCreateRequest::NOPUT);
   }
@@ -40,7 +39,12 @@ WatchState::WatchState(std::shared_ptr<Core> core, const KeyRange& range, const 
 
 Result<std::shared_ptr<WatchState>> WatchState::open(std::shared_ptr<Core> core, const KeyRange& range,
                                                      const WatchOptions& options, TimePoint deadline) {
+  const auto sharded = core->sharded(deadline);
+  if (!sharded) {
+    return unexpected(sharded.error());
+  }
   auto state = std::make_shared<WatchState>(std::move(core), range, options);
+  state->request_.set_progress_notify(!*sharded);  // several shards have no common revision
   while (true) {
     const auto now = Clock::now();
     if (auto result = state->step(now); result && !*result) {
@@ -122,7 +126,9 @@ void WatchState::check_silence(TimePoint now) {
     etcdserverpb::WatchRequest request;
     request.mutable_progress_request();
     asked_ = now;
-    stream_->send(request);
+    if (request_.progress_notify()) {
+      stream_->send(request);
+    }
   }
   if (!search_ && now - heard_ >= check_after && now >= search_at_) {
     search(now);

@@ -19,9 +19,9 @@ class Keyspace : public testing::Test {
     }
   }
 
-  /// Runs `concord keyspace`. Its input is the password "secret".
+  /// Runs `concord`. Its input is the password "secret".
   void manage(const std::string& arguments) const {
-    const std::string line = "echo secret | \"$0\" --dial-timeout=1m --command-timeout=1m --endpoints=$1 keyspace $2";
+    const std::string line = "echo secret | \"$0\" --dial-timeout=1m --command-timeout=1m --endpoints=$1 $2";
     ASSERT_EQ(run({"sh", "-c", line, program_.string(), Cluster::shared().endpoints().front(), arguments}), 0);
   }
 
@@ -30,8 +30,8 @@ class Keyspace : public testing::Test {
 };
 
 TEST_F(Keyspace, a_transaction_spans_keyspaces_with_their_users) {
-  manage("create orders --transactions");
-  manage("create shipping --transactions --root-password=-");
+  manage("keyspace create orders --transactions");
+  manage("keyspace create shipping --transactions --root-password=-");
   const User root{.user = "root", .password_supplier = [] { return "secret"; }};
   const auto client = Cluster::shared().client({.keyspace = "orders", .keyspace_users = {{"shipping", root}}});
   ASSERT_TRUE(succeeded(client.put("open/17", "apples")));
@@ -39,7 +39,7 @@ TEST_F(Keyspace, a_transaction_spans_keyspaces_with_their_users) {
 #include "readme_keyspaces.inc"
   ASSERT_TRUE(succeeded(shipped));
 
-  manage("alter shipping --root-password=-");  // ends its tokens
+  manage("--keyspace=shipping --user=root:secret user passwd root --interactive=false");  // ends its tokens
   std::vector<bool> consistent;
   const auto parcel = client.transact_across([&](Keyspaces& transaction) {
     if (transaction.in("").range(KeyRange::all()).value().empty()) {
@@ -56,14 +56,16 @@ TEST_F(Keyspace, a_transaction_spans_keyspaces_with_their_users) {
 }
 
 TEST_F(Keyspace, pages_watches_and_transactions_span_shards) {
-  manage("create wide --shards=3");
+  manage("keyspace create wide --shards=3");
   const auto client = Cluster::shared().client({.keyspace = "wide"});
   auto watch = client.watch(KeyRange::all());
   ASSERT_TRUE(succeeded(watch));
+  const auto lease = client.grant_lease(long_ttl);
+  ASSERT_TRUE(succeeded(lease));
   constexpr std::size_t count = 20;
-  ASSERT_TRUE(succeeded(client.transact([](Transaction& transaction) {
+  ASSERT_TRUE(succeeded(client.transact([&lease](Transaction& transaction) {
     for (std::size_t i = 0; i < count; i++) {
-      transaction.put(std::to_string(i), "");
+      transaction.put(std::to_string(i), "", lease->id());
     }
     return transaction.range(KeyRange::all());
   })));

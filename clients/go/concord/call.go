@@ -293,7 +293,10 @@ func try[T any](
 	return result
 }
 
-var failedValidator = regexp.MustCompile(`^(keyspace \S+: )?concordkv: validator `)
+var (
+	servedElsewhere = regexp.MustCompile(`^concordkv: (this member has no replica|not the primary)`)
+	failedValidator = regexp.MustCompile(`^(keyspace \S+: )?concordkv: validator `)
+)
 
 // judge decides what follows from the result of a request.
 func judge(r request, t *trace, err error) verdict {
@@ -306,7 +309,7 @@ func judge(r request, t *trace, err error) verdict {
 		return relogin
 	case answered && (errors.Is(err, rpctypes.ErrNoLeader) || errors.Is(err, rpctypes.ErrTooManyRequests) || wrongRole(err)):
 		return moveOn
-	case answered && strings.HasPrefix(plain(err), "concordkv: this member has no replica"):
+	case answered && servedElsewhere.MatchString(plain(err)):
 		return moveOn
 	case !t.sent.Load():
 		// Other codes are failures of this process, such as an invalid message.

@@ -19,14 +19,14 @@ import (
 	"concordkv.invalid/concordkv.git/clients/go/internal/testcluster"
 )
 
-// keyspace runs the command of this name. Its input is the password "secret".
-func keyspace(t *testing.T, arguments string) {
+// manage runs the program concord. Its input is the password "secret".
+func manage(t *testing.T, arguments string) {
 	t.Helper()
 	if os.Getenv(testcluster.ServerVariable) != "" {
 		t.Skip("etcd has no keyspaces")
 	}
 	line := "--dial-timeout=1m --command-timeout=1m --endpoints=" + strings.Join(cluster.Endpoints(), ",")
-	command := exec.Command("../../../bin/concord", strings.Fields(line+" keyspace "+arguments)...)
+	command := exec.Command("../../../bin/concord", strings.Fields(line+" "+arguments)...)
 	command.Stdin = strings.NewReader("secret\n")
 	if output, err := command.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, output)
@@ -43,8 +43,8 @@ func openWith(t *testing.T, cfg concord.Config) *concord.Client {
 }
 
 func TestTransactionOverKeyspaces(t *testing.T) {
-	keyspace(t, "create orders --transactions")
-	keyspace(t, "create shipping --transactions --root-password=-")
+	manage(t, "keyspace create orders --transactions")
+	manage(t, "keyspace create shipping --transactions --root-password=-")
 	ctx, commits := limited(t), 0
 	loseFirstAnswer := grpc.WithChainUnaryInterceptor(func(
 		ctx context.Context, method string, in, out any, to *grpc.ClientConn, send grpc.UnaryInvoker, more ...grpc.CallOption,
@@ -70,7 +70,7 @@ func TestTransactionOverKeyspaces(t *testing.T) {
 	equal(t, "commits", commits, 2)
 	equal(t, "shipped once", errors.Is(ship(ctx, orders), concord.ErrKeyNotFound), true)
 
-	keyspace(t, "alter shipping --root-password=-") // ends its tokens
+	manage(t, "--keyspace=shipping --user=root:secret user passwd root --interactive=false") // ends its tokens
 	runs := 0
 	must(t, orders.TransactAcross(ctx, func(tx *concord.Keyspaces) error {
 		waiting, err := tx.In("").Scan(concord.AllKeys())
@@ -90,16 +90,18 @@ func TestTransactionOverKeyspaces(t *testing.T) {
 }
 
 func TestShardedKeyspace(t *testing.T) {
-	keyspace(t, "create wide --shards=3")
+	manage(t, "keyspace create wide --shards=3")
 	ctx, client := limited(t), openWith(t, concord.Config{Keyspace: "wide"})
 	watcher, err := client.Watch(ctx, concord.AllKeys())
 	must(t, err)
 	defer watcher.Close()
+	lease, err := client.Grant(ctx, testTimeout)
+	must(t, err)
 	const count = 20
 	must(t, client.Transact(ctx, func(tx *concord.Tx) error {
 		_, err := tx.Scan(concord.AllKeys())
 		for i := range count {
-			must(t, tx.Put(strconv.Itoa(i), nil))
+			must(t, tx.Put(strconv.Itoa(i), nil, concord.WithLease(lease.ID())))
 		}
 		return err
 	}))

@@ -39,21 +39,21 @@ func (c *Client) Grant(ctx context.Context, ttl time.Duration) (*Lease, error) {
 	seconds := int64((ttl + time.Second - 1) / time.Second)
 	// With an id of its own, a repeated request cannot create a second lease.
 	id := rand.Int64N(1<<63-1) + 1
+	if c.sharded.Load() {
+		id = 0 // such a keyspace chooses it; an unused lease just expires
+	}
 	begun := time.Now()
-	granted, err := call(ctx, c, r, func(ctx context.Context, etcd *clientv3.Client) (int64, error) {
+	granted, err := call(ctx, c, r, func(ctx context.Context, etcd *clientv3.Client) (*pb.LeaseGrantResponse, error) {
 		answer, err := pb.NewLeaseClient(etcd.ActiveConnection()).LeaseGrant(ctx, &pb.LeaseGrantRequest{ID: id, TTL: seconds})
-		switch {
-		case errors.Is(rpctypes.Error(err), rpctypes.ErrLeaseExist):
-			return seconds, nil // an earlier attempt succeeded
-		case err != nil:
-			return 0, err
+		if errors.Is(rpctypes.Error(err), rpctypes.ErrLeaseExist) {
+			return &pb.LeaseGrantResponse{ID: id, TTL: seconds}, nil // an earlier attempt succeeded
 		}
-		return answer.TTL, nil
+		return answer, err
 	})
 	if err != nil {
 		return nil, err
 	}
-	l := &Lease{client: c, id: LeaseID(id), ttl: time.Duration(granted) * time.Second}
+	l := &Lease{client: c, id: LeaseID(granted.ID), ttl: time.Duration(granted.TTL) * time.Second}
 	l.ctx, l.end = context.WithCancelCause(context.Background())
 	renewal, stop := context.WithCancel(c.ctx)
 	l.stop = stop

@@ -90,7 +90,7 @@ type batch struct {
 // request. After a disconnect, it continues at any member with the next event; none is missing or
 // repeated.
 func (c *Client) Watch(ctx context.Context, keys KeyRange, options ...WatchOption) (*Watcher, error) {
-	request := &pb.WatchCreateRequest{Key: []byte(keys.from), RangeEnd: []byte(keys.to), ProgressNotify: true}
+	request := &pb.WatchCreateRequest{Key: []byte(keys.from), RangeEnd: []byte(keys.to), ProgressNotify: !c.sharded.Load()}
 	for _, option := range options {
 		option.apply(request)
 	}

@@ -105,6 +105,7 @@ export async function grant(calls: Calls, options: LeaseOptions): Promise<Lease>
   const seconds = Math.ceil(positive("ttlSeconds", options.ttlSeconds ?? 10));
   // The client chooses the id, so a repeated request grants no second lease.
   const request = { ID: randomBytes(8).readBigUInt64BE() >> 1n || 1n, TTL: BigInt(seconds) };
+  if (await calls.sharded(options)) request.ID = 0n; // such a keyspace chooses it; an unused lease just expires
   let sent = performance.now();
   let { ID, TTL } = await calls.send("read", Leases.method.leaseGrant, request, options).catch((error) => {
     if (!says(error, "etcdserver: lease already exists")) throw error;

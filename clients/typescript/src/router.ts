@@ -22,7 +22,12 @@ const PAUSE_MILLIS = 50;
 export const COMPACTED = "etcdserver: mvcc: required revision has been compacted";
 const WRONG_ROLE = ["etcdserver: rpc not supported for learner", "concordkv: this member is a witness"];
 /** The last text is that of gRPC for a request that has not left this process. */
-const ASK_ANOTHER = [NO_LEADER, "concordkv: this member has no replica", "No connection established"];
+const ASK_ANOTHER = [
+  NO_LEADER,
+  "concordkv: this member has no replica",
+  "concordkv: not the primary",
+  "No connection established",
+];
 const NOT_EXECUTED = [
   TOO_MANY_REQUESTS,
   "etcdserver: unhealthy cluster",

@@ -43,9 +43,10 @@ test("scans, watches and transactions span shards", onlyConcordKv, async () => {
   const keys = Array.from({ length: 20 }, (_, i) => `key/${10 + i}`);
   using wide = open({ keyspace: "wide" });
   using watch = await wide.watch(ALL_KEYS);
+  await using lease = await wide.lease({ ttlSeconds: 60 });
   await wide.transact(async (tx) => {
     assert.deepEqual(await tx.scan(ALL_KEYS), []);
-    for (const key of keys) tx.put(key, key);
+    for (const key of keys) tx.put(key, key, { lease: lease.id });
   });
   const events = await watch.read();
   using resumed = await wide.watch(ALL_KEYS, { after: watch.cursor });

@@ -100,6 +100,8 @@ async def _renew_once(calls: Calls, lease_id: int) -> int:
 async def grant(calls: Calls, ttl: float) -> AsyncLease:
     # The client chooses the id, so a repeated request grants no second lease.
     request = LeaseGrantRequest(TTL=math.ceil(positive("ttl", ttl)), ID=secrets.randbits(63) or 1)
+    if await calls.sharded():
+        request.ID = 0  # such a keyspace chooses it; an unused lease just expires
     lease_id, granted, sent = request.ID, 0, time.monotonic()
     try:
         answer = await calls.read(Lease.LeaseGrant, request)

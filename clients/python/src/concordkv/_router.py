@@ -36,7 +36,12 @@ _PAUSE_SECONDS = 0.05
 COMPACTED = "etcdserver: mvcc: required revision has been compacted"
 _WRONG_ROLE = ("etcdserver: rpc not supported for learner", "concordkv: this member is a witness")
 # The last text is that of gRPC for a request that has not left this process.
-_ASK_ANOTHER = (NO_LEADER, "concordkv: this member has no replica", "failed to connect to all addresses")
+_ASK_ANOTHER = (
+    NO_LEADER,
+    "concordkv: this member has no replica",
+    "concordkv: not the primary",
+    "failed to connect to all addresses",
+)
 _NOT_EXECUTED = (
     TOO_MANY_REQUESTS,
     "etcdserver: unhealthy cluster",

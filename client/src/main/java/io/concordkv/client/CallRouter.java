@@ -79,7 +79,8 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     this.members =
         options.endpoints().stream()
             .map(each ->
-                new MemberConnection(each, channel(each, channels), secure(each), dialTimeout(), generations))
+                new MemberConnection(
+                    each, channel(each, channels), secure(each), dialTimeout(), generations))
             .toList();
     this.login =
         new LoginToken(

@@ -31,9 +31,15 @@ public final class LeaseClient {
   ///
   /// @param timeToLive rounded up to seconds; the cluster may grant more
   public Lease open(Duration timeToLive) {
+    return open(
+        timeToLive,
+        calls.shards().sharded() ? 0 : ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE));
+  }
+
+  /// @param id 0 in a sharded keyspace, which chooses it. An unused second lease just expires
+  private Lease open(Duration timeToLive, long id) {
     long sentNanos = System.nanoTime();
     long seconds = Math.max(1, timeToLive.plusSeconds(1).minusNanos(1).toSeconds());
-    long id = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
     long granted = seconds;
     try {
       var request = LeaseGrantRequest.newBuilder().setTTL(seconds).setID(id).build();
@@ -41,6 +47,9 @@ public final class LeaseClient {
       id = answer.getID();
       granted = answer.getTTL();
     } catch (ClientException.Rejected e) {
+      if (id != 0 && calls.shards().sharded()) {
+        return open(timeToLive, 0); // this was the first answer of the keyspace
+      }
       if (!EXISTS.equals(e.getMessage())) {
         throw e;
       }

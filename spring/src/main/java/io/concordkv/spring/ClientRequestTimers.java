@@ -10,14 +10,15 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.MeterBinder;
-import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /// Times each request to a member, by method and status. Watches have no meaningful duration.
 
 final class ClientRequestTimers implements MeterBinder, ConcordChannelCustomizer {
-  private final CompositeMeterRegistry registries = new CompositeMeterRegistry();
+  private final List<MeterRegistry> registries = new CopyOnWriteArrayList<>();
 
   @Override
   public void bindTo(MeterRegistry registry) {
@@ -41,7 +42,7 @@ final class ClientRequestTimers implements MeterBinder, ConcordChannelCustomizer
 
   private ClientStreamTracer.Factory timing(String fullName) {
     var method = fullName.substring(fullName.lastIndexOf('.') + 1);
-    var sample = Timer.start(registries);
+    long startNanos = System.nanoTime();
     return new ClientStreamTracer.Factory() {
       @Override
       public ClientStreamTracer newClientStreamTracer(
@@ -50,8 +51,12 @@ final class ClientRequestTimers implements MeterBinder, ConcordChannelCustomizer
           @Override
           public void streamClosed(Status status) {
             var outcome = status.getCode().name();
-            sample.stop(
-                registries.timer("concord.client.requests", "method", method, "outcome", outcome));
+            var took = Duration.ofNanos(System.nanoTime() - startNanos);
+            for (var registry : registries) {
+              registry
+                  .timer("concord.client.requests", "method", method, "outcome", outcome)
+                  .record(took);
+            }
           }
         };
       }

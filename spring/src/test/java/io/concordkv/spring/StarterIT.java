@@ -122,7 +122,9 @@ class StarterIT {
   }
 
   @Test
+  @ConcordTest(shards = 2)
   void an_instance_is_registered_while_it_is_ready(ClientOptions options, ConcordClient client) {
+    client.lease().open(Duration.ofMinutes(1)).close(); // before the client knows of shards
     client.kv().put("services/broken", "{}");
     try (var application =
         start(

@@ -24,7 +24,7 @@ public final class ConcordLeaders implements SmartLifecycle {
   private final Duration timeToLive;
   private final Supplier<Stream<Candidate>> candidates;
   private final LeaderEventPublisher events;
-  private final List<LeaderTerm> terms = new CopyOnWriteArrayList<>();
+  private final List<GrantedLeadership> terms = new CopyOnWriteArrayList<>();
   private volatile List<RepeatedTask> campaigns = List.of();
 
   ConcordLeaders(
@@ -59,7 +59,7 @@ public final class ConcordLeaders implements SmartLifecycle {
   private void lead(Candidate candidate) throws InterruptedException {
     var name = prefix + KeyNames.escape(candidate.getRole());
     var won = elections.campaign(name, ByteString.copyFromUtf8(candidate.getId()), timeToLive);
-    var term = new LeaderTerm(candidate, won, events);
+    var term = new GrantedLeadership(candidate, won, events);
     terms.add(term);
     try {
       term.run();

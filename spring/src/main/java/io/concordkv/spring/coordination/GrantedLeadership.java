@@ -10,7 +10,7 @@ import org.springframework.integration.leader.event.LeaderEventPublisher;
 
 /// The time from a won election to its revocation.
 
-final class LeaderTerm implements Context {
+final class GrantedLeadership implements Context {
   /// The time for `onGranted` to follow its interrupt, before `onRevoked` begins.
   private static final long GRACE_MILLIS = 1000;
 
@@ -20,7 +20,7 @@ final class LeaderTerm implements Context {
   private final CountDownLatch ended = new CountDownLatch(1);
   private volatile @Nullable RuntimeException failure;
 
-  LeaderTerm(Candidate candidate, Leadership leadership, LeaderEventPublisher events) {
+  GrantedLeadership(Candidate candidate, Leadership leadership, LeaderEventPublisher events) {
     this.candidate = candidate;
     this.leadership = leadership;
     this.events = events;
