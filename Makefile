@@ -149,6 +149,12 @@ test-go: build ## lint and test the Go client with this build, and with ETCD=pat
 test-java: install build ## try the Java client on Java 17 with the libraries of Spring Boot, the example plugin, and an OIDC login
 	@packaging/java/check.sh
 
+test-kafka: ## kill members and sinks, and compare a real Kafka broker with a scan
+	@$(maven) -q -f plugins/kafka/broker.xml dependency:copy-dependencies
+	@$(maven) -pl cli -am verify -Dit.test=SinkFailoverIT -Dtest=NoUnitTest -DexcludedGroups= \
+	  -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false \
+	  -Dkafka.jars="$$PWD/plugins/kafka/target/dependency"
+
 test-console: build ## check types and lint of the web console, and test it in Chromium
 	@console/check.sh
 

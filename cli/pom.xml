@@ -61,6 +61,8 @@
     <dependency><groupId>io.etcd</groupId><artifactId>jetcd-core</artifactId><scope>test</scope></dependency>
     <!-- The tests load the folders of the shipped plugins, so these are built first. -->
     <dependency><groupId>io.concordkv</groupId><artifactId>json-schema</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>kafka</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>webhook</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>ldap</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>oidc</artifactId><version>${project.version}</version><scope>test</scope></dependency>
   </dependencies>

@@ -14,8 +14,10 @@
 
   <modules>
     <module>json-schema</module>
+    <module>kafka</module>
     <module>ldap</module>
     <module>oidc</module>
+    <module>webhook</module>
   </modules>
 
   <dependencies>

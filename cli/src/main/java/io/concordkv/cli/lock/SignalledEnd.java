@@ -61,7 +61,7 @@ public final class SignalledEnd implements AutoCloseable {
   }
 
   /// Reports the exit code with which a signal shall end the process.
-  void exitWith(int code) {
+  public void exitWith(int code) {
     exit = code;
   }
 

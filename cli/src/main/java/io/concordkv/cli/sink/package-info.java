@@ -1,0 +1,5 @@
+/// The command `sink`: a client that passes the changes of a prefix to a plugin.
+@NullMarked
+package io.concordkv.cli.sink;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/// The plugin `webhook`: sends changes as HTTP requests with the signature of Standard Webhooks.
+@NullMarked
+package io.concordkv.plugins.webhook;
+
+import org.jspecify.annotations.NullMarked;
