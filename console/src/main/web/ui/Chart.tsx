@@ -3,7 +3,7 @@ import { useId, useLayoutEffect, useRef, useState } from "react";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
 import { useObserved } from "../api";
-import { escapeText, formatCompact, formatTime } from "../formats";
+import { escapeText, formatCompact, formatDateTime, formatTime } from "../formats";
 import { Button } from "./controls";
 import { seriesColor } from "./display";
 import { ErrorBoundary } from "./states";
@@ -33,6 +33,8 @@ export interface ChartProps {
   marks?: { time: number; label: string }[];
   /** The shown times. Default: those of the samples. */
   range?: [from: number, to: number];
+  /** The times span days, so they are shown with their dates. */
+  dated?: boolean;
   height?: number;
 }
 
@@ -42,6 +44,7 @@ const MARK_DISTANCE_PIXELS = 6;
 /** A card with a line chart, and a button that shows the same data as a table. All charts share one cursor. */
 export function Chart(props: ChartProps) {
   const { title, times, series, format = formatCompact, height = 132 } = props;
+  const timeText = props.dated ? formatDateTime : formatTime;
   const id = useId();
   const [asTable, setAsTable] = useState(false);
   const [cursor, setCursor] = useState<{ index: number; mark?: string }>();
@@ -53,7 +56,7 @@ export function Chart(props: ChartProps) {
         <span className="faint small number truncate grow">
           {cursor &&
             times[cursor.index] !== undefined &&
-            [formatTime(times[cursor.index]), cursor.mark].filter(Boolean).join(" · ")}
+            [timeText(times[cursor.index]), cursor.mark].filter(Boolean).join(" · ")}
         </span>
         <Button
           variant="ghost"
@@ -71,7 +74,7 @@ export function Chart(props: ChartProps) {
               rows={times.map((_, index) => times.length - 1 - index)}
               rowKey={(index) => String(times[index])}
               columns={[
-                { title: "Time", width: 84, cell: (index) => formatTime(times[index]) },
+                { title: "Time", width: props.dated ? 168 : 84, cell: (index) => timeText(times[index]) },
                 ...series.map((line) => ({
                   title: escapeText(line.label),
                   numeric: true,
@@ -174,7 +177,7 @@ function plotOptions(props: () => PlotProps, width: number): uPlot.Options {
     cursor: { y: false, sync: { key: "console" }, drag: { x: false, y: false }, points: { size: 6 } },
     scales: {
       x: { range: (_, from, to) => props().range ?? [from, to] },
-      y: { range: (_, __, max) => [0, max > 0 ? max * 1.15 : 1] },
+      y: { range: (_, min, max) => [min < 0 ? min * 1.15 : 0, max > 0 ? max * 1.15 : 1] },
     },
     axes: [
       {
@@ -183,7 +186,12 @@ function plotOptions(props: () => PlotProps, width: number): uPlot.Options {
         gap: 6,
         space: (_, __, from, to) => (to - from < 200_000 ? 76 : 44),
         grid: { show: false },
-        values: (_, ticks, __, ___, step) => ticks.map((time) => formatTime(time).slice(0, step < 60_000 ? 8 : 5)),
+        values: (_, ticks, __, ___, step) =>
+          ticks.map((time) =>
+            props().dated && formatTime(time) === "00:00:00"
+              ? formatDateTime(time).slice(5, 10)
+              : formatTime(time).slice(0, step < 60_000 ? 8 : 5),
+          ),
       },
       {
         ...axis,

@@ -3,11 +3,13 @@ import { Page, registerPage, Tabs, useParam } from "../../ui";
 import { GroupsView } from "./GroupsView";
 import { HitsView } from "./HitsView";
 import { IndexTab } from "./IndexTab";
+import { SeriesTab } from "./SeriesTab";
 import "./query.css";
 
 const TABS = [
   { value: "search", label: "Search", content: <IndexTab view={HitsView} /> },
   { value: "analytics", label: "Analytics", content: <IndexTab view={GroupsView} /> },
+  { value: "series", label: "Time series", content: <SeriesTab /> },
 ];
 
 function QueryPage() {
