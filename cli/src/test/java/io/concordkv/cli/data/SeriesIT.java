@@ -212,7 +212,7 @@ final class SeriesIT {
                     .build())
             .toList());
     assertThat(series.delete("{n=~'1.'}")).isEqualTo(10);
-    assertThat(series.list("")).hasSize(290).doesNotHaveDuplicates();
+    assertThat(series.list("")).hasSize(290).doesNotHaveDuplicates(); assertThat(series.range("", Instant.EPOCH, END)).hasSize(290).allMatch(each -> each.getValuesList().equals(List.of(Double.valueOf(each.getLabelsOrThrow("n")))));
     assertThat(series.range("a{n=~'.?7'}", Instant.EPOCH, END))
         .hasSize(9)
         .allMatch(each -> each.getValues(0) == Integer.parseInt(each.getLabelsOrThrow("n")));

@@ -16,7 +16,9 @@ import io.concordkv.server.points.SortedPoints;
 import io.concordkv.server.points.StepMeasures;
 import io.concordkv.server.wire.ByteStrings;
 import io.grpc.StatusException;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,12 @@ final class SeriesPage {
   private static final int SERIES_BYTES = 1024;
   private static final int LABEL_BYTES = 160;
 
+/// The size of the names that are checked before their points are read, about 200.
+private static final int GROUP_BYTES = 256 << 10;
+
+private interface Preparation { void run() throws StatusException; }
+
+
   private final RangeSeriesRequest request;
   private final SeriesReader reader;
   private final SeriesSelector selector;
@@ -45,12 +53,16 @@ final class SeriesPage {
   private final long startNanos = System.nanoTime();
   private final RangeSeriesResponse.Builder page = RangeSeriesResponse.newBuilder();
   private long bytes;
-  private boolean advanced;
+  private final Map<Bytes, SeriesName> group = new LinkedHashMap<>();
+private long groupBytes; private long graceNanos;
+
+/// Whether the next page would begin behind the begin of this one.
+private boolean advanced;
 
   SeriesPage(RangeSeriesRequest request, SeriesReader reader, AssembledAnswer answer) {
     this.request = request;
     this.reader = reader;
-    memory = answer.part();
+    memory = answer.part(); answer.part().resize(GROUP_BYTES);
     selector =
         new SeriesSelector(request.getSelector(), request.getMatchersList(), answer.part()::resize);
     long step = request.getStepMillis();
@@ -80,7 +92,7 @@ final class SeriesPage {
   }
 
   ListSeriesResponse list() throws StatusException {
-    select((_, name) -> {
+    select(() -> {}, (_, name) -> {
       add(name.message().build());
       return true;
     });
@@ -98,7 +110,8 @@ final class SeriesPage {
         request.hasToMillis()
             ? Math.clamp(request.getToMillis(), SortedPoints.FIRST_MILLIS, SortedPoints.END_MILLIS)
             : SortedPoints.END_MILLIS;
-    select((key, name) -> {
+    Preparation prefetch = () -> reader.prefetch(group.keySet().stream().filter(key -> !key.equals(firstKey)).map(SeriesKeys::of).toList(), from, end - 1);
+select(prefetch, (key, name) -> {
       var rows = new Rows(key, name);
       reader.points(
           SeriesKeys.of(key),
@@ -115,25 +128,48 @@ final class SeriesPage {
   }
 
   @SuppressWarnings("ThreadPriorityCheck") // Virtual threads are never preempted.
-  private void select(SeriesReader.NameVisitor visitor) throws StatusException {
-    reader.names(
-        selector.span(),
-        firstKey,
-        (key, name) -> {
-          if (advanced && (bytes >= MAX_BYTES || isLate())) {
-            continueAt(key, Long.MIN_VALUE);
-            return false;
-          }
-          boolean more = !selector.matches(name) || visitor.visit(key, name);
-          advanced = true;
-          // Expressions can take long, and other calls need the carrier of this virtual thread.
-          Thread.yield();
-          return more;
-        });
-  }
+  private void select(Preparation prepare, SeriesReader.NameVisitor visitor) throws StatusException {
+reader.names(selector.span(), firstKey, (key, name) -> {
+if ((groupBytes >= GROUP_BYTES || isLate()) && (!visitGroup(prepare, visitor) || endsAt(key))) { return false; }
+if (selector.matches(name)) { group.put(key, name); }
+advanced |= group.isEmpty();
+groupBytes += bytes(name.labels());
+// Expressions can take long, and other calls need the carrier of this virtual thread.
+Thread.yield();
+return true;
+});
+if (page.getNext().isEmpty()) { boolean _ = visitGroup(prepare, visitor); }
+}
 
-  private boolean isLate() {
-    return System.nanoTime() - startNanos > MAX_NANOS;
+/// Returns false if the page is complete.
+private boolean visitGroup(Preparation prepare, SeriesReader.NameVisitor visitor) throws StatusException {
+long beforeNanos = System.nanoTime();
+prepare.run();
+// A slow prefetch would otherwise be repeated for each of its series.
+graceNanos = System.nanoTime() - beforeNanos;
+for (var each : group.entrySet()) {
+if (endsAt(each.getKey()) || !visitor.visit(each.getKey(), each.getValue())) { return false; }
+advanced = true;
+}
+group.clear();
+groupBytes = 0;
+graceNanos = 0;
+return true;
+}
+
+/// Ends the page before a series, if it is full or late.
+private boolean endsAt(Bytes key) {
+boolean ends = advanced && (bytes >= MAX_BYTES || isLate());
+if (ends) { continueAt(key, Long.MIN_VALUE); }
+return ends;
+}
+
+private static long bytes(Map<String, String> labels) {
+return SERIES_BYTES + labels.entrySet().stream().mapToLong(each -> LABEL_BYTES + 5L * (each.getKey().length() + each.getValue().length())).sum();
+}
+
+private boolean isLate() {
+    return System.nanoTime() - startNanos > MAX_NANOS + graceNanos;
   }
 
   private void continueAt(Bytes key, long millis) {
@@ -141,11 +177,7 @@ final class SeriesPage {
   }
 
   private void add(SeriesPoints series) {
-    bytes += SERIES_BYTES;
-    series
-        .getLabelsMap()
-        .forEach((label, value) -> bytes += LABEL_BYTES + 5L * (label.length() + value.length()));
-    memory.resize(bytes);
+    bytes += bytes(series.getLabelsMap());memory.resize(bytes);
     page.addSeries(series);
   }
 

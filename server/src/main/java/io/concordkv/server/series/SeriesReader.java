@@ -17,6 +17,7 @@ import io.concordkv.server.points.SeriesName;
 import io.concordkv.server.points.SortedPoints;
 import io.concordkv.server.sharded.ShardRequests;
 import io.concordkv.server.wire.ByteStrings;
+import io.grpc.Status;
 import io.grpc.StatusException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,6 +25,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 
 /// Reads and deletes series for one call, through the service `KV` of its keyspace. So permissions,
 /// moved replicas and splits need no code here. The methods block.
@@ -31,24 +35,34 @@ final class SeriesReader {
   private static final int PAGE_NAMES = 256;
   private static final int PAGE_CHUNKS = 64;
 
+private static final int RANGES_PER_SERIES = 3;
+
+/// The series that fit into the default of `--max-txn-ops`.
+private static final int PREFETCH_SERIES = 128 / RANGES_PER_SERIES;
+
+/// Limit of the average size of prefetched series. Larger ones are worth a call of their own.
+private static final long PREFETCH_BYTES = 32 << 10;
+
+
   private final ShardRequests requests;
-  private final Supplier<ShardRouter> router;
+  private final ShardRouter router;
   private final AssembledAnswer.Part nameMemory;
   private final AssembledAnswer.Part valueMemory;
   private final AssembledAnswer.Part pointMemory;
   private final PointCodec codec = new PointCodec();
 
-  /// The revision of the first read in each shard. Later reads need no leader if they reach it.
-  private final Map<Long, Long> confirmed = new HashMap<>();
+  private final AssembledAnswer memory;
+private final Map<SeriesKeys, List<RangeResponse>> prefetched = new HashMap<>();
+private final List<AssembledAnswer.Part> prefetchMemory = new ArrayList<>();
 
-  interface NameVisitor {
+interface NameVisitor {
     /// Returns false to end the visit.
     boolean visit(Bytes key, SeriesName name) throws StatusException;
   }
 
-  SeriesReader(ShardRequests requests, Supplier<ShardRouter> router, AssembledAnswer memory) {
+  SeriesReader(ShardRequests requests, ShardRouter router, AssembledAnswer memory) {
     this.requests = requests;
-    this.router = router;
+    this.router = router; this.memory = memory;
     nameMemory = memory.part();
     valueMemory = memory.part();
     pointMemory = memory.part();
@@ -78,14 +92,9 @@ final class SeriesReader {
   void points(SeriesKeys series, long fromMillis, long lastMillis, Predicate<SortedPoints> receiver)
       throws StatusException {
     for (long done = fromMillis - 1; done < lastMillis; ) {
-      var page =
-          read(
-              series,
-              List.of(
-                  range(series.tails(), TailWriter.MAX_TAILS),
-                  range(new Span(series.chunk(done + 1), series.chunk(lastMillis)), PAGE_CHUNKS),
-                  range(series.chunksFrom(lastMillis), 1)));
-      if (page.getFirst().getMore()) {
+      var page = prefetched.remove(series);
+if (page == null) { page = read(List.of(series), done + 1, lastMillis, valueMemory); }
+if (page.getFirst().getMore()) {
         throw SeriesKeys.foreign(series.tails().key());
       }
       boolean more = page.get(1).getMore();
@@ -114,35 +123,36 @@ final class SeriesReader {
     }
   }
 
-  private List<RangeResponse> read(SeriesKeys series, List<RangeRequest.Builder> ranges)
-      throws StatusException {
-    long shard = shard(series);
-    var known = confirmed.get(shard);
-    var answer = read(ranges, known != null);
-    if (shard != shard(series)) {
-      // After a split, the revisions are those of another shard.
-      answer = read(ranges, false);
-    } else if (known == null) {
-      confirmed.put(shard, answer.getHeader().getRevision());
-    } else if (answer.getHeader().getRevision() < known) {
-      answer = read(ranges, false);
-    }
-    return answer.getResponsesList().stream().map(ResponseOp::getResponseRange).toList();
-  }
+  /// Reads many small series with few calls. [#points] must follow with the same times.
+void prefetch(List<SeriesKeys> all, long fromMillis, long lastMillis) throws StatusException {
+prefetched.clear();
+prefetchMemory.forEach(AssembledAnswer.Part::release);
+prefetchMemory.clear();
+var batches = all.stream().collect(Collectors.groupingBy(series -> router.shard(series.tails().key()).id())).values().stream()
+.flatMap(ofShard -> ofShard.stream().gather(Gatherers.windowFixed(PREFETCH_SERIES))).filter(batch -> batch.size() > 1).toList();
+try {
+for (var batch : batches) {
+prefetchMemory.add(memory.part(PREFETCH_BYTES * batch.size()));
+var pages = read(batch, fromMillis, lastMillis, prefetchMemory.getLast());
+for (int i = 0; i < batch.size(); i++) { prefetched.put(batch.get(i), pages.subList(i * RANGES_PER_SERIES, (i + 1) * RANGES_PER_SERIES)); }
+}
+} catch (StatusException e) {
+// Single reads remain for large series, a lower limit of operations, and a shard that has split.
+if (memory.lacks() || e.getStatus().getCode() == Status.Code.UNAVAILABLE) { throw e; }
+}
+}
 
-  private long shard(SeriesKeys series) {
-    return router.get().shard(series.tails().key()).id();
-  }
+/// Returns for each series its tails, the chunks before that of `lastMillis`, and that chunk.
+private List<RangeResponse> read(List<SeriesKeys> all, long fromMillis, long lastMillis, AssembledAnswer.Part part) throws StatusException {
+var request = TxnRequest.newBuilder();
+for (var series : all) {
+Stream.of(range(series.tails(), TailWriter.MAX_TAILS), range(new Span(series.chunk(fromMillis), series.chunk(lastMillis)), PAGE_CHUNKS), range(series.chunksFrom(lastMillis), 1))
+.forEach(each -> request.addSuccessBuilder().setRequestRange(each));
+}
+return requests.callKeyspace(KVGrpc.getTxnMethod(), request.build(), part).getResponsesList().stream().map(ResponseOp::getResponseRange).toList();
+}
 
-  private TxnResponse read(List<RangeRequest.Builder> ranges, boolean serializable)
-      throws StatusException {
-    var request = TxnRequest.newBuilder();
-    ranges.forEach(
-        each -> request.addSuccessBuilder().setRequestRange(each.setSerializable(serializable)));
-    return requests.callKeyspace(KVGrpc.getTxnMethod(), request.build(), valueMemory);
-  }
-
-  /// Deletes the series of a name in one step. Returns false if it is gone already.
+/// Deletes the series of a name in one step. Returns false if it is gone already.
   boolean delete(Bytes name) throws StatusException {
     var series = SeriesKeys.of(name);
     var request = TxnRequest.newBuilder();

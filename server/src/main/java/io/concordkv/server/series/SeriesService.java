@@ -316,7 +316,7 @@ public final class SeriesService {
             try {
               var result =
                   reading.run(
-                      new SeriesReader(requests, () -> router(keyspace), answer),
+                      new SeriesReader(requests, router(keyspace), answer),
                       answer,
                       oldestMillis);
               answer.trim();
