@@ -282,7 +282,7 @@ bench-stalls: cache ## measure what other clients notice of long operations: COU
 	@export ETCD='$(ETCD)' COUNT='$(COUNT)' WORKLOADS='$(WORKLOADS)' && $(java) -XX:+UseSerialGC -Xmn640m -Xmx1g \
 	  $(bench) io.concordkv.bench.stalls.StallsBench
 
-bench-queries: cache ## compare answers and speeds of queries with SQLite, PostGIS and DuckDB: PARTS='text geo analytics'
+bench-queries: cache ## compare answers and speeds of queries with SQLite, PostGIS, DuckDB and Prometheus: PARTS='text geo analytics series'
 	@ROUNDS='$(ROUNDS)' bench/queries/run.sh $(PARTS)
 
 bench-catch-up: build ## measure the recovery of a node that missed MB=1024 megabytes

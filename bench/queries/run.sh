@@ -1,6 +1,6 @@
 #!/bin/sh
 # Compares answers and speeds with other systems on public data. The arguments are the parts; `lint` checks the scripts.
-# It needs Python 3.11, npm, and Debian's postgresql-15-postgis-3. MEMBERS is the size of the cluster.
+# It needs Python 3.11, npm, and Debian's postgresql-15-postgis-3 and prometheus. MEMBERS is the size of the cluster.
 set -eu
 cd "$(dirname -- "$0")"
 work=$PWD/../target/queries
@@ -16,7 +16,7 @@ if [ "$*" = lint ]; then
   ruff format --no-cache --check
   exec mypy --cache-dir "$work/mypy" .
 fi
-[ $# -gt 0 ] || set -- text geo analytics
+[ $# -gt 0 ] || set -- text geo analytics series
 status=0
 for part; do
   python "$part.py" || status=1
