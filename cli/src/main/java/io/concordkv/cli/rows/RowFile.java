@@ -31,7 +31,10 @@ public final class RowFile implements AutoCloseable {
 
   private static final Pattern DOCUMENT = Pattern.compile("\\[\\s*[{\\]]|\\{\\h*\\R");
 
-  private final RowOptions options;
+  /// JSON Lines, also below comments.
+private static final Pattern OBJECTS = Pattern.compile("((#|//|```).*\\R\\s*){0,20}\\{");
+
+private final RowOptions options;
   private final PrintStream err;
   private final Path path;
   private final boolean copied;
@@ -90,7 +93,7 @@ public final class RowFile implements AutoCloseable {
     boolean document = DOCUMENT.matcher(start).lookingAt();
     try {
       if (options.format == RowOptions.Format.CSV
-          || (options.format == null && !document && !start.isEmpty() && !start.startsWith("{"))) {
+          || (options.format == null && !document && !start.isEmpty() && !OBJECTS.matcher(start).lookingAt())) {
         var rows = new CsvRows(this, options, needed, exact);
         err.println("Columns: " + ShownText.of(rows.describe()));
         rows.read(reporting);

@@ -10,11 +10,14 @@ import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.client.series.SeriesClient;
 import java.util.List;
+import java.util.regex.Pattern;
 import picocli.CommandLine.Parameters;
 
 /// A command whose first argument is a keyspace for series.
 abstract class OfSeries extends ClientCommand {
-  @Parameters(arity = "0..*", paramLabel = "ARGUMENT")
+  private static final Pattern NUMBER = Pattern.compile("[-+]?((\\d++\\.?\\d*|\\.\\d+)([eE][-+]?\\d+)?|Infinity|NaN)");
+
+@Parameters(arity = "0..*", paramLabel = "ARGUMENT")
   private List<String> arguments = List.of();
 
   /// Fails unless the number of arguments is in the bounds.
@@ -71,4 +74,6 @@ abstract class OfSeries extends ClientCommand {
               + ". See concord series alter --retention");
     }
   }
+
+static boolean isNumber(String text) { return NUMBER.matcher(text).matches(); }
 }

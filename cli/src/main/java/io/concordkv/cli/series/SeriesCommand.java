@@ -109,7 +109,7 @@ public final class SeriesCommand {
     public void run() {
       var words = arguments(3, 3, "KEYSPACE SERIES VALUE");
       var value = words.getLast().strip();
-      if (!value.matches("[-+]?((\\d+\\.?\\d*|\\.\\d+)([eE][-+]?\\d+)?|Infinity|NaN)")) {
+      if (!isNumber(value)) {
         throw badArguments(value + " is no number such as 21.5");
       }
       var point =

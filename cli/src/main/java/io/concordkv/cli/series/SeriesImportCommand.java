@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -73,7 +74,8 @@ final class SeriesImportCommand extends OfSeries {
       } finally {
         out().line("Points imported: " + (batch.sent - batch.expired)).flush();
       }
-      failIfExpired(batch.expired);
+      if (batch.repeated > 0) { session().err().println("warning: at least " + batch.repeated + " points replaced others with their time. Does --labels lack a column?"); }
+failIfExpired(batch.expired);
       file.failIfRefused();
     }
   }
@@ -87,10 +89,10 @@ final class SeriesImportCommand extends OfSeries {
     var points = new LinkedHashMap<SeriesName, Double>();
     for (var column : values.isEmpty() ? List.of("value") : values) {
       var value = RowFields.find(row, column);
-      if (value != null && !value.isNumber()) {
+      if (value != null && !isNumber(RowFields.text(value))) {
         throw new RefusedRow("%.60s in %s is no number".formatted(value, column));
       } else if (value != null) {
-        points.put(name(row, column), value.numberValue().doubleValue());
+        points.put(name(row, column), Double.parseDouble(RowFields.text(value)));
       }
     }
     points.forEach((series, value) -> batch.add(series, millis, value));
@@ -115,7 +117,7 @@ final class SeriesImportCommand extends OfSeries {
     private final Map<SeriesName, SeriesPoints.Builder> all = new LinkedHashMap<>();
     private long bytes;
     private long sent;
-    private long expired;
+    private long expired; private long repeated;
 
     void add(SeriesName series, long millis, double value) {
       bytes +=
@@ -133,7 +135,7 @@ final class SeriesImportCommand extends OfSeries {
       var points = all.values().stream().map(SeriesPoints.Builder::build).toList();
       expired += RepeatedWrites.run(() -> series().append(points)).getExpired();
       sent += points.stream().mapToLong(SeriesPoints::getTimesCount).sum();
-      all.clear();
+      repeated += points.stream().mapToLong(each -> each.getTimesCount() - Set.copyOf(each.getTimesList()).size()).sum(); all.clear();
       bytes = 0;
     }
   }

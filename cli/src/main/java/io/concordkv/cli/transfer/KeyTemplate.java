@@ -36,11 +36,18 @@ record KeyTemplate(String text) {
         .matcher(text)
         .replaceAll(each -> {
           var name = each.group(1);
-          var value = name.equals(NUMBER) ? Long.toString(number) : RowFields.require(row, name);
+          var value = name.equals(NUMBER) ? Long.toString(number) : text(row, name);
           if (value.isEmpty()) {
             throw new RefusedRow("the row has no " + name);
           }
           return java.util.regex.Matcher.quoteReplacement(value);
         });
   }
+
+/// Some programs write the id 7 as 7.0.
+private static String text(JsonNode row, String name) {
+var field = RowFields.find(row, name);
+var text = RowFields.require(row, name);
+return field != null && field.isNumber() ? text.replaceFirst("\\.0+$", "") : text;
+}
 }

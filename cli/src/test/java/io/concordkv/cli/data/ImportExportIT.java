@@ -84,7 +84,7 @@ final class ImportExportIT {
         server.run(
             "{\"id\":1}\n\n{\"id\":\n{}\n{\"id\":1}\n{\"id\":2,\"a\":\""
                 + "x".repeat(1_600_000)
-                + "\"}\n{\"id\":3}",
+                + "\"}\n{\"id\":3.0}",
             "import",
             "-",
             "row/{{ID}}");
