@@ -10,16 +10,23 @@ import java.nio.charset.StandardCharsets;
 /// @param value empty unless the kind is [Kind#PUT]
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record SinkChange(Kind kind, String keyspace, long revision, byte[] key, byte[] value) {
-public enum Kind {
-PUT,
-DELETE,
-/// The receiver must forget all keys and ids of this sink. The present keys follow.
-RESET
-}
+  public enum Kind {
+    PUT,
+    DELETE,
+    /// The receiver must forget all keys and ids of this sink. The present keys follow.
+    RESET
+  }
 
-/// The same text for each delivery of this change: `KEYSPACE/REVISION/KEY` with the key encoded as in
-/// a URL, or `KEYSPACE/reset/REVISION`. It names no shard, so a split does not change it.
-public String id() {
-return kind == Kind.RESET ? keyspace + "/reset/" + revision : keyspace + "/" + revision + "/" + URLEncoder.encode(new String(key, StandardCharsets.ISO_8859_1), StandardCharsets.ISO_8859_1);
-}
+  /// The same text for each delivery of this change: `KEYSPACE/REVISION/KEY` with the key encoded
+  /// as in a URL, or `KEYSPACE/reset/REVISION`. It names no shard, so a split does not change it.
+  public String id() {
+    return kind == Kind.RESET
+        ? keyspace + "/reset/" + revision
+        : keyspace
+            + "/"
+            + revision
+            + "/"
+            + URLEncoder.encode(
+                new String(key, StandardCharsets.ISO_8859_1), StandardCharsets.ISO_8859_1);
+  }
 }

@@ -43,7 +43,7 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
 
   /// The other HTTP paths, such as `/metrics`, tell about all keyspaces of the member.
   private static final Pattern PATHS_OF_KEYSPACE =
-      Pattern.compile("(https?://[^/]*)?/(v3|health|livez|readyz|version)");
+      Pattern.compile("(https?://[^/]*)?/(v3|api|health|livez|readyz|version)");
 
   /// The streams of a keyspace learn of a new leader a moment after [HostedKeyspaces].
   private static final int TICKS_AFTER_CHANGE = 2;

@@ -31,8 +31,8 @@ public final class LogConfigurator extends ContextAwareBase implements Configura
     // gRPC sets a TCP option on each connection, and Unix sockets have none: a warning for each.
     context.getLogger("io.netty.bootstrap.ServerBootstrap").setLevel(Level.ERROR);
     context.getLogger("io.grpc").setLevel(Level.WARN);
-// The producer of a sink would log all its settings after each failure.
-context.getLogger("org.apache.kafka").setLevel(Level.WARN);
+    // The producer of a sink would log all its settings after each failure.
+    context.getLogger("org.apache.kafka").setLevel(Level.WARN);
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 

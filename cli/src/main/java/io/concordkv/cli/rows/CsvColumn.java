@@ -67,7 +67,8 @@ final class CsvColumn {
   private final Readings numbers = new Readings();
   private final Readings dates = new Readings();
   private long cells;
-  private long booleans; private long amounts;
+  private long booleans;
+  private long amounts;
   private boolean codes;
   private boolean timeOfDay;
   private @Nullable String shortYear;
@@ -98,7 +99,8 @@ final class CsvColumn {
     } else if (lower.equals("true") || lower.equals("false")) {
       booleans++;
     } else {
-      observeDate(line, cell); amounts += NumberCells.hasUnit(cell) ? 1 : 0;
+      observeDate(line, cell);
+      amounts += NumberCells.hasUnit(cell) ? 1 : 0;
     }
   }
 
@@ -216,6 +218,9 @@ final class CsvColumn {
 
   @Override
   public String toString() {
-    return name + " (" + type().name().toLowerCase(Locale.ROOT) + (2 * amounts > cells ? "; warning: remove its units to get numbers)" : ")");
+    return name
+        + " ("
+        + type().name().toLowerCase(Locale.ROOT)
+        + (2 * amounts > cells ? "; warning: remove its units to get numbers)" : ")");
   }
 }

@@ -9,8 +9,9 @@ final class NumberCells {
   private static final Pattern WITH_POINT = form("\\.", ",");
   private static final Pattern WITH_COMMA = form(",", ".");
   private static final Pattern CODE = Pattern.compile("0\\d+|\\d{16,}|\\+\\d{8,}");
-  private static final Pattern WITH_UNIT = Pattern.compile("-?\\p{Sc}\\h?-?[\\d.,]+|-?[\\d.,]+(\\h?[\\p{Sc}%]|\\h[\\p{L}°]{1,3})");
-private static final int MAX_CHARACTERS = 64;
+  private static final Pattern WITH_UNIT =
+      Pattern.compile("-?\\p{Sc}\\h?-?[\\d.,]+|-?[\\d.,]+(\\h?[\\p{Sc}%]|\\h[\\p{L}°]{1,3})");
+  private static final int MAX_CHARACTERS = 64;
 
   private NumberCells() {}
 
@@ -52,5 +53,7 @@ private static final int MAX_CHARACTERS = 64;
     return number.scale() < 0 && number.scale() > -20 ? number.setScale(0) : number;
   }
 
-static boolean hasUnit(String cell) { return WITH_UNIT.matcher(cell).matches(); }
+  static boolean hasUnit(String cell) {
+    return WITH_UNIT.matcher(cell).matches();
+  }
 }

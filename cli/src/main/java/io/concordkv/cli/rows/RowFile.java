@@ -32,9 +32,9 @@ public final class RowFile implements AutoCloseable {
   private static final Pattern DOCUMENT = Pattern.compile("\\[\\s*[{\\]]|\\{\\h*\\R");
 
   /// JSON Lines, also below comments.
-private static final Pattern OBJECTS = Pattern.compile("((#|//|```).*\\R\\s*){0,20}\\{");
+  private static final Pattern OBJECTS = Pattern.compile("((#|//|```).*\\R\\s*){0,20}\\{");
 
-private final RowOptions options;
+  private final RowOptions options;
   private final PrintStream err;
   private final Path path;
   private final boolean copied;
@@ -93,7 +93,10 @@ private final RowOptions options;
     boolean document = DOCUMENT.matcher(start).lookingAt();
     try {
       if (options.format == RowOptions.Format.CSV
-          || (options.format == null && !document && !start.isEmpty() && !OBJECTS.matcher(start).lookingAt())) {
+          || (options.format == null
+              && !document
+              && !start.isEmpty()
+              && !OBJECTS.matcher(start).lookingAt())) {
         var rows = new CsvRows(this, options, needed, exact);
         err.println("Columns: " + ShownText.of(rows.describe()));
         rows.read(reporting);

@@ -15,9 +15,10 @@ import picocli.CommandLine.Parameters;
 
 /// A command whose first argument is a keyspace for series.
 abstract class OfSeries extends ClientCommand {
-  private static final Pattern NUMBER = Pattern.compile("[-+]?((\\d++\\.?\\d*|\\.\\d+)([eE][-+]?\\d+)?|Infinity|NaN)");
+  private static final Pattern NUMBER =
+      Pattern.compile("[-+]?((\\d++\\.?\\d*|\\.\\d+)([eE][-+]?\\d+)?|Infinity|NaN)");
 
-@Parameters(arity = "0..*", paramLabel = "ARGUMENT")
+  @Parameters(arity = "0..*", paramLabel = "ARGUMENT")
   private List<String> arguments = List.of();
 
   /// Fails unless the number of arguments is in the bounds.
@@ -75,5 +76,7 @@ abstract class OfSeries extends ClientCommand {
     }
   }
 
-static boolean isNumber(String text) { return NUMBER.matcher(text).matches(); }
+  static boolean isNumber(String text) {
+    return NUMBER.matcher(text).matches();
+  }
 }

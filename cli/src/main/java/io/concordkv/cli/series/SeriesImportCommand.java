@@ -74,8 +74,15 @@ final class SeriesImportCommand extends OfSeries {
       } finally {
         out().line("Points imported: " + (batch.sent - batch.expired)).flush();
       }
-      if (batch.repeated > 0) { session().err().println("warning: at least " + batch.repeated + " points replaced others with their time. Does --labels lack a column?"); }
-failIfExpired(batch.expired);
+      if (batch.repeated > 0) {
+        session()
+            .err()
+            .println(
+                "warning: at least "
+                    + batch.repeated
+                    + " points replaced others with their time. Does --labels lack a column?");
+      }
+      failIfExpired(batch.expired);
       file.failIfRefused();
     }
   }
@@ -117,7 +124,8 @@ failIfExpired(batch.expired);
     private final Map<SeriesName, SeriesPoints.Builder> all = new LinkedHashMap<>();
     private long bytes;
     private long sent;
-    private long expired; private long repeated;
+    private long expired;
+    private long repeated;
 
     void add(SeriesName series, long millis, double value) {
       bytes +=
@@ -135,7 +143,11 @@ failIfExpired(batch.expired);
       var points = all.values().stream().map(SeriesPoints.Builder::build).toList();
       expired += RepeatedWrites.run(() -> series().append(points)).getExpired();
       sent += points.stream().mapToLong(SeriesPoints::getTimesCount).sum();
-      repeated += points.stream().mapToLong(each -> each.getTimesCount() - Set.copyOf(each.getTimesList()).size()).sum(); all.clear();
+      repeated +=
+          points.stream()
+              .mapToLong(each -> each.getTimesCount() - Set.copyOf(each.getTimesList()).size())
+              .sum();
+      all.clear();
       bytes = 0;
     }
   }

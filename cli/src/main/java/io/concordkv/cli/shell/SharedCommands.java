@@ -29,8 +29,8 @@ import io.concordkv.cli.mirror.MakeMirrorCommand;
 import io.concordkv.cli.plugin.PluginCommand;
 import io.concordkv.cli.plugin.ValidatorCommand;
 import io.concordkv.cli.series.SeriesCommand;
-import io.concordkv.cli.standby.StandbyCommand;
 import io.concordkv.cli.sink.SinkCommand;
+import io.concordkv.cli.standby.StandbyCommand;
 import io.concordkv.cli.tool.CompletionCommand;
 import io.concordkv.cli.tool.OptionsCommand;
 import io.concordkv.cli.tool.VersionCommand;
@@ -71,7 +71,8 @@ public final class SharedCommands {
                 new LockCommand(),
                 new ElectCommand(),
                 new MakeMirrorCommand(),
-                new SeriesCommand(), new SinkCommand(),
+                new SeriesCommand(),
+                new SinkCommand(),
                 new ImportCommand(),
                 new ExportCommand(),
                 new CheckCommand(),

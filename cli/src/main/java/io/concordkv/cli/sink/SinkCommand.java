@@ -14,35 +14,65 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// Runs a sink until a signal.
-@Command(name = "sink", description = "Send the changes of keys to a webhook, to Kafka or to another plugin", subcommands = SinkCommand.Run.class)
+@Command(
+    name = "sink",
+    description = "Send the changes of keys to a webhook, to Kafka or to another plugin",
+    subcommands = SinkCommand.Run.class)
 public final class SinkCommand {
-@Command(name = "run", description = "Deliver changes until Ctrl-C. Start two processes for failover: FILE",
-footer = {"", "FILE is YAML:", "  name: orders", "  prefix: order/", "  plugin: kafka", "  settings: {bootstrap.servers: \"localhost:9092\", topic: orders}"})
-static final class Run extends ClientCommand {
-@Parameters(paramLabel = "FILE") private String path = "";
+  @Command(
+      name = "run",
+      description = "Deliver changes until Ctrl-C. Start two processes for failover: FILE",
+      footer = {
+        "",
+        "FILE is YAML:",
+        "  name: orders",
+        "  prefix: order/",
+        "  plugin: kafka",
+        "  settings: {bootstrap.servers: \"localhost:9092\", topic: orders}"
+      })
+  static final class Run extends ClientCommand {
+    @Parameters(paramLabel = "FILE")
+    private String path = "";
 
-@Option(names = "--resync", description = "forget the position: send a reset and all keys") private boolean resync;
+    @Option(names = "--resync", description = "forget the position: send a reset and all keys")
+    private boolean resync;
 
-@Option(names = "--ttl", paramLabel = "SECONDS", description = "the time after which another process replaces a crashed one; default: 10") private int ttlSeconds = 10;
+    @Option(
+        names = "--ttl",
+        paramLabel = "SECONDS",
+        description = "the time after which another process replaces a crashed one; default: 10")
+    private int ttlSeconds = 10;
 
-@Option(names = "--listen-metrics", paramLabel = "HOST:PORT", description = "serve /metrics at this address") private @Nullable String metrics;
+    @Option(
+        names = "--listen-metrics",
+        paramLabel = "HOST:PORT",
+        description = "serve /metrics at this address")
+    private @Nullable String metrics;
 
-@Mixin private final PluginOption plugins = new PluginOption();
+    @Mixin private final PluginOption plugins = new PluginOption();
 
-@Override public void run() {
-if (ttlSeconds < 1) { throw badArguments("--ttl is at least 1 second"); }
-var file = SinkFile.read(path, session().environment());
-var given = options().client(session());
-var options = file.keyspace().isEmpty() ? given : given.withKeyspace(file.keyspace());
-var keyspace = options.keyspace().isEmpty() ? "default" : options.keyspace();
-try (var end = SignalledEnd.begin(); var status = new SinkStatus(file.name(), session().err());
-var delivery = new SinkDelivery(plugins.plugins(session().environment()), file, status); var ofDefault = ConcordClient.open(options.withKeyspace("default"))) {
-end.exitWith(ExitCode.OK.number());
-if (metrics != null) { status.listen(metrics); }
-new SinkRun(file, keyspace, session().client(options), ofDefault, delivery, status).run(Duration.ofSeconds(ttlSeconds), resync);
-} catch (InterruptedException | CancellationException signal) {
-// The user ends the sink.
-}
-}
-}
+    @Override
+    public void run() {
+      if (ttlSeconds < 1) {
+        throw badArguments("--ttl is at least 1 second");
+      }
+      var file = SinkFile.read(path, session().environment());
+      var given = options().client(session());
+      var options = file.keyspace().isEmpty() ? given : given.withKeyspace(file.keyspace());
+      var keyspace = options.keyspace().isEmpty() ? "default" : options.keyspace();
+      try (var end = SignalledEnd.begin();
+          var status = new SinkStatus(file.name(), session().err());
+          var delivery = new SinkDelivery(plugins.plugins(session().environment()), file, status);
+          var ofDefault = ConcordClient.open(options.withKeyspace("default"))) {
+        end.exitWith(ExitCode.OK.number());
+        if (metrics != null) {
+          status.listen(metrics);
+        }
+        new SinkRun(file, keyspace, session().client(options), ofDefault, delivery, status)
+            .run(Duration.ofSeconds(ttlSeconds), resync);
+      } catch (InterruptedException | CancellationException signal) {
+        // The user ends the sink.
+      }
+    }
+  }
 }

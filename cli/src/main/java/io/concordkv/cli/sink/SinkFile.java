@@ -17,40 +17,71 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
 /// The YAML file that describes a sink.
 ///
 /// @param keyspace empty: that of the command line
-record SinkFile(String name, String keyspace, String prefix, String plugin, PluginSettings settings) {
-private static final List<String> KEYS = List.of("name", "keyspace", "prefix", "plugin", "settings");
-private static final Pattern VARIABLE = Pattern.compile("\\$\\{(\\w+)}");
+record SinkFile(
+    String name, String keyspace, String prefix, String plugin, PluginSettings settings) {
+  private static final List<String> KEYS =
+      List.of("name", "keyspace", "prefix", "plugin", "settings");
+  private static final Pattern VARIABLE = Pattern.compile("\\$\\{(\\w+)}");
 
-/// @param environment has the values for `${NAME}`
-/// @throws ConfigException if the file is wrong
-static SinkFile read(String path, Map<String, String> environment) {
-var texts = new HashMap<String, String>();
-var settings = new HashMap<String, String>();
-YamlFile.read(path).forEach((typed, node) -> {
-var key = typed.toLowerCase(Locale.ROOT);
-if (!KEYS.contains(key)) { throw new ConfigException(path + " has the unknown key " + typed + "; the keys are " + KEYS); }
-else if (!key.equals("settings")) { texts.put(key, text(key, node, environment)); }
-else if (node instanceof MappingNode map) {
-for (var entry : map.getValue()) {
-var name = text(key, entry.getKeyNode(), environment);
-// Brokers are often written as a list.
-var values = entry.getValueNode() instanceof SequenceNode list ? list.getValue() : List.of(entry.getValueNode());
-settings.put(name, values.stream().map(each -> text(name, each, environment)).collect(Collectors.joining(",")));
-}
-} else if (!YamlFile.isNull(node)) { throw new ConfigException("settings in " + path + " needs indented lines of name: value"); }
-});
-var name = texts.getOrDefault("name", "");
-var plugin = texts.getOrDefault("plugin", "");
-if (!name.matches("[A-Za-z0-9._-]{1,63}") || plugin.isEmpty()) { throw new ConfigException(path + " needs a plugin, and a name of 1 to 63 letters, digits, dots, hyphens and underscores"); }
-return new SinkFile(name, texts.getOrDefault("keyspace", ""), texts.getOrDefault("prefix", ""), plugin, new PluginSettings(settings));
-}
+  /// @param environment has the values for `${NAME}`
+  /// @throws ConfigException if the file is wrong
+  static SinkFile read(String path, Map<String, String> environment) {
+    var texts = new HashMap<String, String>();
+    var settings = new HashMap<String, String>();
+    YamlFile.read(path)
+        .forEach((typed, node) -> {
+          var key = typed.toLowerCase(Locale.ROOT);
+          if (!KEYS.contains(key)) {
+            throw new ConfigException(
+                path + " has the unknown key " + typed + "; the keys are " + KEYS);
+          } else if (!key.equals("settings")) {
+            texts.put(key, text(key, node, environment));
+          } else if (node instanceof MappingNode map) {
+            for (var entry : map.getValue()) {
+              var name = text(key, entry.getKeyNode(), environment);
+              // Brokers are often written as a list.
+              var values =
+                  entry.getValueNode() instanceof SequenceNode list
+                      ? list.getValue()
+                      : List.of(entry.getValueNode());
+              settings.put(
+                  name,
+                  values.stream()
+                      .map(each -> text(name, each, environment))
+                      .collect(Collectors.joining(",")));
+            }
+          } else if (!YamlFile.isNull(node)) {
+            throw new ConfigException(
+                "settings in " + path + " needs indented lines of name: value");
+          }
+        });
+    var name = texts.getOrDefault("name", "");
+    var plugin = texts.getOrDefault("plugin", "");
+    if (!name.matches("[A-Za-z0-9._-]{1,63}") || plugin.isEmpty()) {
+      throw new ConfigException(
+          path
+              + " needs a plugin, and a name of 1 to 63 letters, digits, dots, hyphens and underscores");
+    }
+    return new SinkFile(
+        name,
+        texts.getOrDefault("keyspace", ""),
+        texts.getOrDefault("prefix", ""),
+        plugin,
+        new PluginSettings(settings));
+  }
 
-private static String text(String key, Node node, Map<String, String> environment) {
-if (!(node instanceof ScalarNode scalar)) { throw new ConfigException(key + " needs a single value"); }
-return VARIABLE.matcher(YamlFile.isNull(node) ? "" : scalar.getValue()).replaceAll(each -> {
-var value = environment.get(each.group(1));
-if (value == null) { throw new ConfigException(key + " needs the environment variable " + each.group(1)); }
-return java.util.regex.Matcher.quoteReplacement(value);
-});
-}
+  private static String text(String key, Node node, Map<String, String> environment) {
+    if (!(node instanceof ScalarNode scalar)) {
+      throw new ConfigException(key + " needs a single value");
+    }
+    return VARIABLE
+        .matcher(YamlFile.isNull(node) ? "" : scalar.getValue())
+        .replaceAll(each -> {
+          var value = environment.get(each.group(1));
+          if (value == null) {
+            throw new ConfigException(key + " needs the environment variable " + each.group(1));
+          }
+          return java.util.regex.Matcher.quoteReplacement(value);
+        });
+  }
 }

@@ -29,120 +29,194 @@ import java.util.stream.Stream;
 /// Invariant: the receiver has all changes up to the stored position. So each failure continues at
 /// step 1, and repeats some changes at most.
 final class SinkRun {
-private static final Duration PAUSE = Duration.ofSeconds(1);
+  private static final Duration PAUSE = Duration.ofSeconds(1);
 
-/// An idle sink stores its position, too, or the next compaction would overtake it.
-private static final Duration IDLE_WRITES = Duration.ofSeconds(10);
+  /// An idle sink stores its position, too, or the next compaction would overtake it.
+  private static final Duration IDLE_WRITES = Duration.ofSeconds(10);
 
-private static final ByteString OWN_KEYS = ByteString.copyFromUtf8(SinkPosition.PREFIX);
+  private static final ByteString OWN_KEYS = ByteString.copyFromUtf8(SinkPosition.PREFIX);
 
-private final SinkFile file;
-private final String keyspace;
-private final ConcordClient client;
-private final ConcordClient ofDefault;
-private final SinkDelivery delivery;
-private final SinkStatus status;
-private final PrefixRange range;
-private boolean sharded;
+  private final SinkFile file;
+  private final String keyspace;
+  private final ConcordClient client;
+  private final ConcordClient ofDefault;
+  private final SinkDelivery delivery;
+  private final SinkStatus status;
+  private final PrefixRange range;
+  private boolean sharded;
 
-/// @param ofDefault has the election if the keyspace is sharded
-SinkRun(SinkFile file, String keyspace, ConcordClient client, ConcordClient ofDefault, SinkDelivery delivery, SinkStatus status) {
-this.file = file; this.keyspace = keyspace; this.client = client; this.ofDefault = ofDefault; this.delivery = delivery; this.status = status;
-range = PrefixRange.of(file.prefix());
-}
+  /// @param ofDefault has the election if the keyspace is sharded
+  SinkRun(
+      SinkFile file,
+      String keyspace,
+      ConcordClient client,
+      ConcordClient ofDefault,
+      SinkDelivery delivery,
+      SinkStatus status) {
+    this.file = file;
+    this.keyspace = keyspace;
+    this.client = client;
+    this.ofDefault = ofDefault;
+    this.delivery = delivery;
+    this.status = status;
+    range = PrefixRange.of(file.prefix());
+  }
 
-/// Runs until an interrupt, or an error that needs an operator.
-void run(Duration failover, boolean resync) throws InterruptedException {
-var folder = SinkPosition.PREFIX + keyspace + "/" + file.name() + "/";
-boolean forget = resync;
-while (true) {
-try {
-sharded = !client.kv().scan(range.key(), range.key().concat(ByteString.copyFrom(new byte[1]))).cursor().isEmpty();
-var home = sharded ? ofDefault : client;
-status.log("waiting for the leadership");
-try (var leadership = new Elections(home).campaign(folder + "leader", ByteString.EMPTY, failover)) {
-var position = new SinkPosition(home.kv(), folder, file.prefix(), leadership);
-if (forget) { position.write(List.of()); forget = false; }
-lead(leadership, position);
-}
-} catch (ClientException.Rejected e) {
-if (needsOperator(e)) { throw e; }
-status.log("starting again: " + e.getMessage());
-} catch (ClientException | SinkDelivery.Deposed | IllegalStateException e) {
-status.log("starting again: " + e.getMessage());
-}
-Thread.sleep(PAUSE);
-}
-}
+  /// Runs until an interrupt, or an error that needs an operator.
+  void run(Duration failover, boolean resync) throws InterruptedException {
+    var folder = SinkPosition.PREFIX + keyspace + "/" + file.name() + "/";
+    boolean forget = resync;
+    while (true) {
+      try {
+        sharded =
+            !client
+                .kv()
+                .scan(range.key(), range.key().concat(ByteString.copyFrom(new byte[1])))
+                .cursor()
+                .isEmpty();
+        var home = sharded ? ofDefault : client;
+        status.log("waiting for the leadership");
+        try (var leadership =
+            new Elections(home).campaign(folder + "leader", ByteString.EMPTY, failover)) {
+          var position = new SinkPosition(home.kv(), folder, file.prefix(), leadership);
+          if (forget) {
+            position.write(List.of());
+            forget = false;
+          }
+          lead(leadership, position);
+        }
+      } catch (ClientException.Rejected e) {
+        if (needsOperator(e)) {
+          throw e;
+        }
+        status.log("starting again: " + e.getMessage());
+      } catch (ClientException | SinkDelivery.Deposed | IllegalStateException e) {
+        status.log("starting again: " + e.getMessage());
+      }
+      Thread.sleep(PAUSE);
+    }
+  }
 
-/// A scan that a compaction or a split has overtaken can start again, as can a lost candidacy.
-private static boolean needsOperator(ClientException.Rejected refused) {
-var text = String.valueOf(refused.getMessage());
-return !refused.isTemporary() && Stream.of(ErrorCode.COMPACTED.message(), ErrorCode.LEASE_NOT_FOUND.message(), "header concord-shard").noneMatch(text::contains);
-}
+  /// A scan that a compaction or a split has overtaken can start again, as can a lost candidacy.
+  private static boolean needsOperator(ClientException.Rejected refused) {
+    var text = String.valueOf(refused.getMessage());
+    return !refused.isTemporary()
+        && Stream.of(
+                ErrorCode.COMPACTED.message(),
+                ErrorCode.LEASE_NOT_FOUND.message(),
+                "header concord-shard")
+            .noneMatch(text::contains);
+  }
 
-private void lead(Leadership leadership, SinkPosition position) throws InterruptedException {
-delivery.begin(leadership);
-status.leads(true);
-try {
-var cursor = position.read();
-if (cursor.isEmpty()) { cursor = copy(leadership.fencingToken()); position.write(cursor); }
-status.log("following the changes");
-follow(cursor, position);
-} catch (CancellationException _) {
-// The resignation is a call, which an interrupted thread would abandon.
-boolean _ = Thread.interrupted(); throw new InterruptedException();
-} catch (ClientException.Compacted _) {
-throw new CommandFailure(ExitCode.ERROR, "a compaction or a restore has removed changes that this sink has not delivered. Start it once with --resync, which sends a reset and all keys");
-} finally { status.leads(false); }
-}
+  private void lead(Leadership leadership, SinkPosition position) throws InterruptedException {
+    delivery.begin(leadership);
+    status.leads(true);
+    try {
+      var cursor = position.read();
+      if (cursor.isEmpty()) {
+        cursor = copy(leadership.fencingToken());
+        position.write(cursor);
+      }
+      status.log("following the changes");
+      follow(cursor, position);
+    } catch (CancellationException _) {
+      // The resignation is a call, which an interrupted thread would abandon.
+      boolean _ = Thread.interrupted();
+      throw new InterruptedException();
+    } catch (ClientException.Compacted _) {
+      throw new CommandFailure(
+          ExitCode.ERROR,
+          "a compaction or a restore has removed changes that this sink has not delivered. Start it once with --resync, which sends a reset and all keys");
+    } finally {
+      status.leads(false);
+    }
+  }
 
-/// The reset also removes the keys of a copy that was interrupted.
-private List<WatchPosition> copy(long number) throws InterruptedException {
-status.log("sending the present keys");
-delivery.add(new SinkChange(SinkChange.Kind.RESET, keyspace, number, file.prefix().getBytes(StandardCharsets.UTF_8), new byte[0]));
-delivery.flush();
-var pairs = client.kv().scanPrefix(file.prefix());
-for (var pair : pairs) { add(Event.newBuilder().setKv(pair).build()); }
-delivery.flush();
-return sharded ? pairs.cursor() : at(pairs.revision());
-}
+  /// The reset also removes the keys of a copy that was interrupted.
+  private List<WatchPosition> copy(long number) throws InterruptedException {
+    status.log("sending the present keys");
+    delivery.add(
+        new SinkChange(
+            SinkChange.Kind.RESET,
+            keyspace,
+            number,
+            file.prefix().getBytes(StandardCharsets.UTF_8),
+            new byte[0]));
+    delivery.flush();
+    var pairs = client.kv().scanPrefix(file.prefix());
+    for (var pair : pairs) {
+      add(Event.newBuilder().setKv(pair).build());
+    }
+    delivery.flush();
+    return sharded ? pairs.cursor() : at(pairs.revision());
+  }
 
-private static List<WatchPosition> at(long revision) { return List.of(WatchPosition.newBuilder().setRevision(revision).build()); }
+  private static List<WatchPosition> at(long revision) {
+    return List.of(WatchPosition.newBuilder().setRevision(revision).build());
+  }
 
-private void follow(List<WatchPosition> start, SinkPosition position) throws InterruptedException {
-var request = WatchCreateRequest.newBuilder().setKey(range.key()).setRangeEnd(range.end()).setStartRevision(start.getFirst().getRevision() + 1).build();
-var stored = start;
-long storedNanos = System.nanoTime();
-try (var watcher = sharded ? client.watch().resume(range, start) : client.watch().open(request)) {
-while (true) {
-boolean delivered = deliverNext(watcher);
-var reached = sharded ? watcher.cursor() : at(watcher.revision() - 1);
-// In an etcd keyspace, one revision is the write of the position itself.
-boolean moved = sharded ? !reached.equals(stored) : reached.getFirst().getRevision() > stored.getFirst().getRevision() + 1;
-if (delivered || (moved && System.nanoTime() - storedNanos > IDLE_WRITES.toNanos())) { position.write(reached); stored = reached; storedNanos = System.nanoTime(); }
-}
-}
-}
+  private void follow(List<WatchPosition> start, SinkPosition position)
+      throws InterruptedException {
+    var request =
+        WatchCreateRequest.newBuilder()
+            .setKey(range.key())
+            .setRangeEnd(range.end())
+            .setStartRevision(start.getFirst().getRevision() + 1)
+            .build();
+    var stored = start;
+    long storedNanos = System.nanoTime();
+    try (var watcher =
+        sharded ? client.watch().resume(range, start) : client.watch().open(request)) {
+      while (true) {
+        boolean delivered = deliverNext(watcher);
+        var reached = sharded ? watcher.cursor() : at(watcher.revision() - 1);
+        // In an etcd keyspace, one revision is the write of the position itself.
+        boolean moved =
+            sharded
+                ? !reached.equals(stored)
+                : reached.getFirst().getRevision() > stored.getFirst().getRevision() + 1;
+        if (delivered || (moved && System.nanoTime() - storedNanos > IDLE_WRITES.toNanos())) {
+          position.write(reached);
+          stored = reached;
+          storedNanos = System.nanoTime();
+        }
+      }
+    }
+  }
 
-/// Delivers the messages that have arrived, or about one batch of them. Returns false without changes.
-private boolean deliverNext(Watcher watcher) throws InterruptedException {
-var message = watcher.poll(PAUSE);
-if (message == null) { watcher.requestProgress(); }
-boolean full = false;
-while (message != null) {
-for (var event : message.getEventsList()) { full |= add(event); }
-message = full ? null : watcher.poll(Duration.ZERO);
-}
-long drainedNanos = System.nanoTime();
-boolean delivered = delivery.flush();
-if (!full && watcher.interruption().isEmpty()) { status.currentAt(drainedNanos); }
-return delivered;
-}
+  /// Delivers the messages that have arrived, or about one batch of them. Returns false without
+  /// changes.
+  private boolean deliverNext(Watcher watcher) throws InterruptedException {
+    var message = watcher.poll(PAUSE);
+    if (message == null) {
+      watcher.requestProgress();
+    }
+    boolean full = false;
+    while (message != null) {
+      for (var event : message.getEventsList()) {
+        full |= add(event);
+      }
+      message = full ? null : watcher.poll(Duration.ZERO);
+    }
+    long drainedNanos = System.nanoTime();
+    boolean delivered = delivery.flush();
+    if (!full && watcher.interruption().isEmpty()) {
+      status.currentAt(drainedNanos);
+    }
+    return delivered;
+  }
 
-private boolean add(Event event) throws InterruptedException {
-var pair = event.getKv();
-var kind = event.getType() == Event.EventType.PUT ? SinkChange.Kind.PUT : SinkChange.Kind.DELETE;
-return !pair.getKey().startsWith(OWN_KEYS) && delivery.add(new SinkChange(kind, keyspace, pair.getModRevision(), pair.getKey().toByteArray(), pair.getValue().toByteArray()));
-}
+  private boolean add(Event event) throws InterruptedException {
+    var pair = event.getKv();
+    var kind =
+        event.getType() == Event.EventType.PUT ? SinkChange.Kind.PUT : SinkChange.Kind.DELETE;
+    return !pair.getKey().startsWith(OWN_KEYS)
+        && delivery.add(
+            new SinkChange(
+                kind,
+                keyspace,
+                pair.getModRevision(),
+                pair.getKey().toByteArray(),
+                pair.getValue().toByteArray()));
+  }
 }

@@ -44,10 +44,10 @@ record KeyTemplate(String text) {
         });
   }
 
-/// Some programs write the id 7 as 7.0.
-private static String text(JsonNode row, String name) {
-var field = RowFields.find(row, name);
-var text = RowFields.require(row, name);
-return field != null && field.isNumber() ? text.replaceFirst("\\.0+$", "") : text;
-}
+  /// Some programs write the id 7 as 7.0.
+  private static String text(JsonNode row, String name) {
+    var field = RowFields.find(row, name);
+    var text = RowFields.require(row, name);
+    return field != null && field.isNumber() ? text.replaceFirst("\\.0+$", "") : text;
+  }
 }

@@ -45,9 +45,14 @@ final class DataServer implements AutoCloseable {
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-  DataServer(Path directory) throws IOException {
+  DataServer(Path directory) {
+    this(directory, LoopbackPorts.free(2));
+  }
+
+  /// @param ports for clients and for peers
+  DataServer(Path directory, List<Integer> ports, String... more) {
     this.directory = directory;
-    var ports = LoopbackPorts.free(2);
+
     url = "http://127.0.0.1:" + ports.getFirst();
     options = new ClientOptions(List.of(Endpoint.parse(url)), PATIENCE, PATIENCE);
     var flags =
@@ -59,7 +64,10 @@ final class DataServer implements AutoCloseable {
             "--bcrypt-cost=4");
     server =
         RunningServer.start(
-            ServerOptions.of(ServerSettings.of(flags, Map.of(), List.of()), ""),
+            ServerOptions.of(
+                ServerSettings.of(
+                    Stream.concat(flags.stream(), Stream.of(more)).toList(), Map.of(), List.of()),
+                ""),
             ends::add,
             ends::add);
   }

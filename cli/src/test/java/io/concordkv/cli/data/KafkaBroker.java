@@ -20,18 +20,21 @@ import org.jspecify.annotations.Nullable;
 
 /// The process of a broker on loopback, and the state that its topic `orders` describes.
 final class KafkaBroker implements AutoCloseable {
-private static final int PARTITIONS = 3;
+  private static final int PARTITIONS = 3;
 
-private final String address;
-private final Process process;
-private final Map<Integer, Map<String, String>> partitions = new HashMap<>();
-private @Nullable KafkaConsumer<String, String> consumer;
+  private final String address;
+  private final Process process;
+  private final Map<Integer, Map<String, String>> partitions = new HashMap<>();
+  private @Nullable KafkaConsumer<String, String> consumer;
 
-/// @param jars the folder with the libraries of the broker
-KafkaBroker(String jars, Path directory) throws IOException {
-var ports = LoopbackPorts.free(2);
-address = "127.0.0.1:" + ports.getFirst();
-var settings = Files.writeString(directory.resolve("kafka.properties"), """
+  /// @param jars the folder with the libraries of the broker
+  KafkaBroker(String jars, Path directory) throws IOException {
+    var ports = LoopbackPorts.free(2);
+    address = "127.0.0.1:" + ports.getFirst();
+    var settings =
+        Files.writeString(
+                directory.resolve("kafka.properties"),
+"""
 process.roles=broker,controller
 node.id=1
 listeners=PLAINTEXT://%s,CONTROLLER://127.0.0.1:%d
@@ -40,29 +43,72 @@ controller.listener.names=CONTROLLER
 log.dirs=%s
 num.partitions=%d
 log.cleanup.policy=compact
-""".formatted(address, ports.getLast(), directory.resolve("kafka"), PARTITIONS)).toString();
-var java = List.of(System.getProperty("java.home") + "/bin/java", "-Xmx512m", "-XX:TieredStopAtLevel=1", "-cp", jars + "/*");
-Ran.program(Map.of(), "", Stream.concat(java.stream(), Stream.of("kafka.tools.StorageTool", "format", "-t", "test", "-c", settings)).toList()).succeeded();
-process = new ProcessBuilder(Stream.concat(java.stream(), Stream.of("kafka.Kafka", settings)).toList()).redirectErrorStream(true).redirectOutput(directory.resolve("kafka.log").toFile()).start();
-}
+"""
+                    .formatted(address, ports.getLast(), directory.resolve("kafka"), PARTITIONS))
+            .toString();
+    var java =
+        List.of(
+            System.getProperty("java.home") + "/bin/java",
+            "-Xmx512m",
+            "-XX:TieredStopAtLevel=1",
+            "-cp",
+            jars + "/*");
+    Ran.program(
+            Map.of(),
+            "",
+            Stream.concat(
+                    java.stream(),
+                    Stream.of("kafka.tools.StorageTool", "format", "-t", "test", "-c", settings))
+                .toList())
+        .succeeded();
+    process =
+        new ProcessBuilder(
+                Stream.concat(java.stream(), Stream.of("kafka.Kafka", settings)).toList())
+            .redirectErrorStream(true)
+            .redirectOutput(directory.resolve("kafka.log").toFile())
+            .start();
+  }
 
-/// The second example of the manual, for this broker.
-String sinkFile() throws IOException { return WebhookReceiver.example("yaml", 1).replace("localhost:9092", address) + "  compression.type: lz4\n"; }
+  /// The second example of the manual, for this broker.
+  String sinkFile() throws IOException {
+    return WebhookReceiver.example("yaml", 1).replace("localhost:9092", address)
+        + "  compression.type: lz4\n";
+  }
 
-/// Reads further records, and returns the keys and values so far.
-Map<String, String> state() {
-if (consumer == null) {
-consumer = new KafkaConsumer<>(Map.of("bootstrap.servers", address, "auto.offset.reset", "earliest"), new StringDeserializer(), new StringDeserializer());
-consumer.assign(IntStream.range(0, PARTITIONS).mapToObj(each -> new TopicPartition("orders", each)).toList());
-}
-for (var record : consumer.poll(Duration.ofMillis(100))) {
-if (record.key().isEmpty()) { partitions.put(record.partition(), new HashMap<>()); }
-else { Objects.requireNonNull(partitions.get(record.partition()), "a reset comes first").compute(record.key(), (_, _) -> record.value()); }
-}
-return partitions.values().stream().flatMap(each -> each.entrySet().stream()).collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
-}
+  /// Reads further records, and returns the keys and values so far.
+  Map<String, String> state() {
+    if (consumer == null) {
+      consumer =
+          new KafkaConsumer<>(
+              Map.of("bootstrap.servers", address, "auto.offset.reset", "earliest"),
+              new StringDeserializer(),
+              new StringDeserializer());
+      consumer.assign(
+          IntStream.range(0, PARTITIONS)
+              .mapToObj(each -> new TopicPartition("orders", each))
+              .toList());
+    }
+    for (var record : consumer.poll(Duration.ofMillis(100))) {
+      if (record.key().isEmpty()) {
+        partitions.put(record.partition(), new HashMap<>());
+      } else {
+        Objects.requireNonNull(partitions.get(record.partition()), "a reset comes first")
+            .compute(record.key(), (_, _) -> record.value());
+      }
+    }
+    return partitions.values().stream()
+        .flatMap(each -> each.entrySet().stream())
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+  }
 
-@Override public void close() {
-try { if (consumer != null) { consumer.close(); } } finally { process.destroyForcibly().onExit().join(); }
-}
+  @Override
+  public void close() {
+    try {
+      if (consumer != null) {
+        consumer.close();
+      }
+    } finally {
+      process.destroyForcibly().onExit().join();
+    }
+  }
 }

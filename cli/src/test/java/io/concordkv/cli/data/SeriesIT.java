@@ -42,6 +42,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -172,6 +173,7 @@ final class SeriesIT {
     }
   }
 
+  @Tag("long")
   @Test
   void a_split_loses_no_append_and_hides_no_point() {
     var series = create("split", 1, 1000);
@@ -212,7 +214,11 @@ final class SeriesIT {
                     .build())
             .toList());
     assertThat(series.delete("{n=~'1.'}")).isEqualTo(10);
-    assertThat(series.list("")).hasSize(290).doesNotHaveDuplicates(); assertThat(series.range("", Instant.EPOCH, END)).hasSize(290).allMatch(each -> each.getValuesList().equals(List.of(Double.valueOf(each.getLabelsOrThrow("n")))));
+    assertThat(series.list("")).hasSize(290).doesNotHaveDuplicates();
+    assertThat(series.range("", Instant.EPOCH, END))
+        .hasSize(290)
+        .allMatch(each ->
+            each.getValuesList().equals(List.of(Double.valueOf(each.getLabelsOrThrow("n")))));
     assertThat(series.range("a{n=~'.?7'}", Instant.EPOCH, END))
         .hasSize(9)
         .allMatch(each -> each.getValues(0) == Integer.parseInt(each.getLabelsOrThrow("n")));

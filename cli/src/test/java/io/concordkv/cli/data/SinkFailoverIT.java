@@ -23,42 +23,84 @@ import org.junit.jupiter.api.io.TempDir;
 /// `make test-kafka` adds a real broker, with the property `kafka.jars`.
 @Tag("long")
 final class SinkFailoverIT {
-private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-@TempDir Path directory;
+  @TempDir Path directory;
 
-@Test void receivers_equal_a_scan_after_kills_of_members_and_sinks() throws IOException {
-try (var cluster = ProcessCluster.start("sinks", 3); var client = cluster.client(PATIENCE); var receiver = new WebhookReceiver()) {
-client.keyspaces().createSharded("large", io.concordkv.proto.v1.KeyspaceSettings.getDefaultInstance(), 3, io.concordkv.proto.v1.Partitioning.getDefaultInstance());
-run(cluster, "large", receiver.sinkFile(), () -> receiver.state);
-var jars = System.getProperty("kafka.jars");
-if (jars != null) { try (var broker = new KafkaBroker(jars, directory)) { run(cluster, "default", broker.sinkFile(), broker::state); } }
-}
-}
+  @Test
+  void receivers_equal_a_scan_after_kills_of_members_and_sinks() throws IOException {
+    try (var cluster = ProcessCluster.start("sinks", 3);
+        var client = cluster.client(PATIENCE);
+        var receiver = new WebhookReceiver()) {
+      client
+          .keyspaces()
+          .createSharded(
+              "large",
+              io.concordkv.proto.v1.KeyspaceSettings.getDefaultInstance(),
+              3,
+              io.concordkv.proto.v1.Partitioning.getDefaultInstance());
+      run(cluster, "large", receiver.sinkFile(), () -> receiver.state);
+      var jars = System.getProperty("kafka.jars");
+      if (jars != null) {
+        try (var broker = new KafkaBroker(jars, directory)) {
+          run(cluster, "default", broker.sinkFile(), broker::state);
+        }
+      }
+    }
+  }
 
-private void run(ProcessCluster cluster, String keyspace, String text, Supplier<Map<String, String>> received) throws IOException {
-var endpoints = IntStream.range(0, 3).mapToObj(i -> "127.0.0.1:" + cluster.clientPort(i)).toArray(String[]::new);
-var words = List.of("sink", "run", Files.writeString(directory.resolve(keyspace), text).toString(), "--ttl=4", "--keyspace=" + keyspace, "--endpoints=" + String.join(",", endpoints));
-Supplier<ServerUnderTest> start = () -> ServerUnderTest.start(directory.resolve("sink.log"), List.of("WEBHOOK_SECRET=" + WebhookReceiver.SECRET), words);
-var sinks = new ArrayList<>(List.of(start.get()));
-try (var client = ConcordClient.open(ClientOptions.of(endpoints).withKeyspace(keyspace)); var root = cluster.client(PATIENCE)) {
-var random = new Random(1);
-for (int round = 0; round < 3; round++) {
-for (int i = 0; i < 200; i++) {
-var key = "order/" + random.nextInt(150);
-var value = round + "-" + i;
-var _ = RepeatedWrites.run(() -> random.nextInt(3) == 0 ? client.kv().delete(key) : client.kv().put(key, value));
-if (round > 0 && i == 100) {
-int leader = cluster.leader(root).orElse(0);
-if (round == 1) { sinks.getFirst().kill(); }
-cluster.kill(leader);
-cluster.restart(leader);
-}
-}
-var expected = WebhookReceiver.scan(client);
-Eventually.holds("equal in round " + round, PATIENCE, () -> expected.equals(received.get()));
-if (round == 0) { sinks.add(start.get()); }
-}
-} catch (AssertionError e) { throw new AssertionError(Files.readString(directory.resolve("sink.log")), e); } finally { sinks.forEach(ServerUnderTest::kill); }
-}
+  private void run(
+      ProcessCluster cluster, String keyspace, String text, Supplier<Map<String, String>> received)
+      throws IOException {
+    var endpoints =
+        IntStream.range(0, 3)
+            .mapToObj(i -> "127.0.0.1:" + cluster.clientPort(i))
+            .toArray(String[]::new);
+    var words =
+        List.of(
+            "sink",
+            "run",
+            Files.writeString(directory.resolve(keyspace), text).toString(),
+            "--ttl=4",
+            "--keyspace=" + keyspace,
+            "--endpoints=" + String.join(",", endpoints));
+    Supplier<ServerUnderTest> start =
+        () ->
+            ServerUnderTest.start(
+                directory.resolve("sink.log"),
+                List.of("WEBHOOK_SECRET=" + WebhookReceiver.SECRET),
+                words);
+    var sinks = new ArrayList<>(List.of(start.get()));
+    try (var client = ConcordClient.open(ClientOptions.of(endpoints).withKeyspace(keyspace));
+        var root = cluster.client(PATIENCE)) {
+      var random = new Random(1);
+      for (int round = 0; round < 3; round++) {
+        for (int i = 0; i < 200; i++) {
+          var key = "order/" + random.nextInt(150);
+          var value = round + "-" + i;
+          var _ =
+              RepeatedWrites.run(() ->
+                  random.nextInt(3) == 0 ? client.kv().delete(key) : client.kv().put(key, value));
+          if (round > 0 && i == 100) {
+            int leader = cluster.leader(root).orElse(0);
+            if (round == 1) {
+              sinks.getFirst().kill();
+            }
+            cluster.kill(leader);
+            cluster.restart(leader);
+          }
+        }
+        var expected = WebhookReceiver.scan(client);
+        Eventually.holds(
+            "equal in round " + round, PATIENCE, () -> expected.equals(received.get()));
+        if (round == 0) {
+          sinks.add(start.get());
+        }
+      }
+    } catch (AssertionError e) {
+      throw new AssertionError(Files.readString(directory.resolve("sink.log")), e);
+    } finally {
+      sinks.forEach(ServerUnderTest::kill);
+    }
+  }
 }

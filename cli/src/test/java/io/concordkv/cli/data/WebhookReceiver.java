@@ -23,48 +23,72 @@ import javax.crypto.spec.SecretKeySpec;
 
 /// Checks the signatures of a sink, and applies its changes in the order of their arrival.
 final class WebhookReceiver implements AutoCloseable {
-static final String SECRET = "whsec_" + Base64.getEncoder().encodeToString(new byte[32]);
+  static final String SECRET = "whsec_" + Base64.getEncoder().encodeToString(new byte[32]);
 
-final Map<String, String> state = new ConcurrentHashMap<>();
-final Queue<String> bodies = new ConcurrentLinkedQueue<>();
-final List<String> refusedIds = new CopyOnWriteArrayList<>();
-volatile boolean down;
-private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+  final Map<String, String> state = new ConcurrentHashMap<>();
+  final Queue<String> bodies = new ConcurrentLinkedQueue<>();
+  final List<String> refusedIds = new CopyOnWriteArrayList<>();
+  volatile boolean down;
+  private final HttpServer server =
+      HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
 
-WebhookReceiver() throws IOException { server.createContext("/changes", this::receive); server.start(); }
+  WebhookReceiver() throws IOException {
+    server.createContext("/changes", this::receive);
+    server.start();
+  }
 
-/// The first example of the manual, for this receiver.
-String sinkFile() throws IOException { return example("yaml", 0).replace("8080", Integer.toString(server.getAddress().getPort())); }
+  /// The first example of the manual, for this receiver.
+  String sinkFile() throws IOException {
+    return example("yaml", 0).replace("8080", Integer.toString(server.getAddress().getPort()));
+  }
 
-static String example(String language, int index) throws IOException {
-return Files.readString(DataServer.ROOT.resolve("docs/sinks.md")).split("```" + language + "\n", -1)[index + 1].split("```", -1)[0];
-}
+  static String example(String language, int index) throws IOException {
+    return Files.readString(DataServer.ROOT.resolve("docs/sinks.md"))
+        .split("```" + language + "\n", -1)[index + 1]
+        .split("```", -1)[0];
+  }
 
-static Map<String, String> scan(ConcordClient client) { return client.kv().scanPrefix("order/").stream().collect(Collectors.toMap(pair -> pair.getKey().toStringUtf8(), pair -> pair.getValue().toStringUtf8())); }
+  static Map<String, String> scan(ConcordClient client) {
+    return client.kv().scanPrefix("order/").stream()
+        .collect(
+            Collectors.toMap(
+                pair -> pair.getKey().toStringUtf8(), pair -> pair.getValue().toStringUtf8()));
+  }
 
-private void receive(HttpExchange exchange) throws IOException {
-try (exchange) {
-var body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
-var headers = exchange.getRequestHeaders();
-var mac = Mac.getInstance("HmacSHA256");
-mac.init(new SecretKeySpec(new byte[32], "HmacSHA256"));
-var signed = String.join(".", headers.getFirst("webhook-id"), headers.getFirst("webhook-timestamp"), body);
-if (down || !("v1," + Base64.getEncoder().encodeToString(mac.doFinal(signed.getBytes(StandardCharsets.UTF_8)))).equals(headers.getFirst("webhook-signature"))) {
-refusedIds.add(headers.getFirst("webhook-id"));
-exchange.sendResponseHeaders(503, -1);
-return;
-}
-bodies.add(body);
-for (var change : RowFields.JSON.readTree(body).path("data")) {
-switch (change.path("kind").asString()) {
-case "reset" -> state.clear();
-case "delete" -> state.remove(change.path("key").asString());
-default -> state.put(change.path("key").asString(), change.path("value").asString());
-}
-}
-exchange.sendResponseHeaders(204, -1);
-} catch (GeneralSecurityException e) { throw new IllegalStateException(e); }
-}
+  private void receive(HttpExchange exchange) throws IOException {
+    try (exchange) {
+      var body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
+      var headers = exchange.getRequestHeaders();
+      var mac = Mac.getInstance("HmacSHA256");
+      mac.init(new SecretKeySpec(new byte[32], "HmacSHA256"));
+      var signed =
+          String.join(
+              ".", headers.getFirst("webhook-id"), headers.getFirst("webhook-timestamp"), body);
+      if (down
+          || !("v1,"
+                  + Base64.getEncoder()
+                      .encodeToString(mac.doFinal(signed.getBytes(StandardCharsets.UTF_8))))
+              .equals(headers.getFirst("webhook-signature"))) {
+        refusedIds.add(headers.getFirst("webhook-id"));
+        exchange.sendResponseHeaders(503, -1);
+        return;
+      }
+      bodies.add(body);
+      for (var change : RowFields.JSON.readTree(body).path("data")) {
+        switch (change.path("kind").asString()) {
+          case "reset" -> state.clear();
+          case "delete" -> state.remove(change.path("key").asString());
+          default -> state.put(change.path("key").asString(), change.path("value").asString());
+        }
+      }
+      exchange.sendResponseHeaders(204, -1);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException(e);
+    }
+  }
 
-@Override public void close() { server.stop(0); }
+  @Override
+  public void close() {
+    server.stop(0);
+  }
 }

@@ -16,6 +16,9 @@ final class RemoteWrite {
   /// The size of one append. It is below the limits for series and points, too.
   private static final int BATCH_BYTES = 512 << 10;
 
+  /// The memory of a batch, as a multiple of its size.
+  private static final int BATCH_FACTOR = 6;
+
   private static final int SERIES_BYTES = 64;
   private static final int PART_SAMPLES = 10_000;
 
@@ -23,6 +26,7 @@ final class RemoteWrite {
 
   /// Stores the valid series before it fails for a wrong one, since the sender drops the request.
   static void run(RemoteSeriesList request, RemoteCalls calls) throws StatusException {
+    calls.reserve((long) BATCH_FACTOR * Math.min(BATCH_BYTES, request.getSerializedSize()));
     ConcordException wrong = null;
     var batch = AppendSeriesRequest.newBuilder();
     long bytes = 0;

@@ -37,11 +37,12 @@ final class SeriesPage {
   private static final int SERIES_BYTES = 1024;
   private static final int LABEL_BYTES = 160;
 
-/// The size of the names that are checked before their points are read, about 200.
-private static final int GROUP_BYTES = 256 << 10;
+  /// The size of the names that are checked before their points are read, about 200.
+  private static final int GROUP_BYTES = 256 << 10;
 
-private interface Preparation { void run() throws StatusException; }
-
+  private interface Preparation {
+    void run() throws StatusException;
+  }
 
   private final RangeSeriesRequest request;
   private final SeriesReader reader;
@@ -54,15 +55,17 @@ private interface Preparation { void run() throws StatusException; }
   private final RangeSeriesResponse.Builder page = RangeSeriesResponse.newBuilder();
   private long bytes;
   private final Map<Bytes, SeriesName> group = new LinkedHashMap<>();
-private long groupBytes; private long graceNanos;
+  private long groupBytes;
+  private long graceNanos;
 
-/// Whether the next page would begin behind the begin of this one.
-private boolean advanced;
+  /// Whether the next page would begin behind the begin of this one.
+  private boolean advanced;
 
   SeriesPage(RangeSeriesRequest request, SeriesReader reader, AssembledAnswer answer) {
     this.request = request;
     this.reader = reader;
-    memory = answer.part(); answer.part().resize(GROUP_BYTES);
+    memory = answer.part();
+    answer.part().resize(GROUP_BYTES);
     selector =
         new SeriesSelector(request.getSelector(), request.getMatchersList(), answer.part()::resize);
     long step = request.getStepMillis();
@@ -92,10 +95,12 @@ private boolean advanced;
   }
 
   ListSeriesResponse list() throws StatusException {
-    select(() -> {}, (_, name) -> {
-      add(name.message().build());
-      return true;
-    });
+    select(
+        () -> {},
+        (_, name) -> {
+          add(name.message().build());
+          return true;
+        });
     return ListSeriesResponse.newBuilder()
         .addAllSeries(page.getSeriesList())
         .setNext(page.getNext())
@@ -110,65 +115,95 @@ private boolean advanced;
         request.hasToMillis()
             ? Math.clamp(request.getToMillis(), SortedPoints.FIRST_MILLIS, SortedPoints.END_MILLIS)
             : SortedPoints.END_MILLIS;
-    Preparation prefetch = () -> reader.prefetch(group.keySet().stream().filter(key -> !key.equals(firstKey)).map(SeriesKeys::of).toList(), from, end - 1);
-select(prefetch, (key, name) -> {
-      var rows = new Rows(key, name);
-      reader.points(
-          SeriesKeys.of(key),
-          key.equals(firstKey) ? Math.max(from, firstMillis) : from,
-          end - 1,
-          rows::accept);
-      rows.endStep();
-      if (rows.series.getTimesCount() > 0) {
-        add(rows.series.build());
-      }
-      return page.getNext().isEmpty();
-    });
+    Preparation prefetch =
+        () ->
+            reader.prefetch(
+                group.keySet().stream()
+                    .filter(key -> !key.equals(firstKey))
+                    .map(SeriesKeys::of)
+                    .toList(),
+                from,
+                end - 1);
+    select(
+        prefetch,
+        (key, name) -> {
+          var rows = new Rows(key, name);
+          reader.points(
+              SeriesKeys.of(key),
+              key.equals(firstKey) ? Math.max(from, firstMillis) : from,
+              end - 1,
+              rows::accept);
+          rows.endStep();
+          if (rows.series.getTimesCount() > 0) {
+            add(rows.series.build());
+          }
+          return page.getNext().isEmpty();
+        });
     return page.build();
   }
 
   @SuppressWarnings("ThreadPriorityCheck") // Virtual threads are never preempted.
-  private void select(Preparation prepare, SeriesReader.NameVisitor visitor) throws StatusException {
-reader.names(selector.span(), firstKey, (key, name) -> {
-if ((groupBytes >= GROUP_BYTES || isLate()) && (!visitGroup(prepare, visitor) || endsAt(key))) { return false; }
-if (selector.matches(name)) { group.put(key, name); }
-advanced |= group.isEmpty();
-groupBytes += bytes(name.labels());
-// Expressions can take long, and other calls need the carrier of this virtual thread.
-Thread.yield();
-return true;
-});
-if (page.getNext().isEmpty()) { boolean _ = visitGroup(prepare, visitor); }
-}
+  private void select(Preparation prepare, SeriesReader.NameVisitor visitor)
+      throws StatusException {
+    reader.names(
+        selector.span(),
+        firstKey,
+        (key, name) -> {
+          if ((groupBytes >= GROUP_BYTES || isLate())
+              && (!visitGroup(prepare, visitor) || endsAt(key))) {
+            return false;
+          }
+          if (selector.matches(name)) {
+            group.put(key, name);
+          }
+          advanced |= group.isEmpty();
+          groupBytes += bytes(name.labels());
+          // Expressions can take long, and other calls need the carrier of this virtual thread.
+          Thread.yield();
+          return true;
+        });
+    if (page.getNext().isEmpty()) {
+      boolean _ = visitGroup(prepare, visitor);
+    }
+  }
 
-/// Returns false if the page is complete.
-private boolean visitGroup(Preparation prepare, SeriesReader.NameVisitor visitor) throws StatusException {
-long beforeNanos = System.nanoTime();
-prepare.run();
-// A slow prefetch would otherwise be repeated for each of its series.
-graceNanos = System.nanoTime() - beforeNanos;
-for (var each : group.entrySet()) {
-if (endsAt(each.getKey()) || !visitor.visit(each.getKey(), each.getValue())) { return false; }
-advanced = true;
-}
-group.clear();
-groupBytes = 0;
-graceNanos = 0;
-return true;
-}
+  /// Returns false if the page is complete.
+  private boolean visitGroup(Preparation prepare, SeriesReader.NameVisitor visitor)
+      throws StatusException {
+    long beforeNanos = System.nanoTime();
+    prepare.run();
+    // A slow prefetch would otherwise be repeated for each of its series.
+    graceNanos = System.nanoTime() - beforeNanos;
+    for (var each : group.entrySet()) {
+      if (endsAt(each.getKey()) || !visitor.visit(each.getKey(), each.getValue())) {
+        return false;
+      }
+      advanced = true;
+    }
+    group.clear();
+    groupBytes = 0;
+    graceNanos = 0;
+    return true;
+  }
 
-/// Ends the page before a series, if it is full or late.
-private boolean endsAt(Bytes key) {
-boolean ends = advanced && (bytes >= MAX_BYTES || isLate());
-if (ends) { continueAt(key, Long.MIN_VALUE); }
-return ends;
-}
+  /// Ends the page before a series, if it is full or late.
+  private boolean endsAt(Bytes key) {
+    boolean ends = advanced && (bytes >= MAX_BYTES || isLate());
+    if (ends) {
+      continueAt(key, Long.MIN_VALUE);
+    }
+    return ends;
+  }
 
-private static long bytes(Map<String, String> labels) {
-return SERIES_BYTES + labels.entrySet().stream().mapToLong(each -> LABEL_BYTES + 5L * (each.getKey().length() + each.getValue().length())).sum();
-}
+  private static long bytes(Map<String, String> labels) {
+    return SERIES_BYTES
+        + labels.entrySet().stream()
+            .mapToLong(
+                each -> LABEL_BYTES + 5L * (each.getKey().length() + each.getValue().length()))
+            .sum();
+  }
 
-private boolean isLate() {
+  private boolean isLate() {
     return System.nanoTime() - startNanos > MAX_NANOS + graceNanos;
   }
 
@@ -177,7 +212,8 @@ private boolean isLate() {
   }
 
   private void add(SeriesPoints series) {
-    bytes += bytes(series.getLabelsMap());memory.resize(bytes);
+    bytes += bytes(series.getLabelsMap());
+    memory.resize(bytes);
     page.addSeries(series);
   }
 

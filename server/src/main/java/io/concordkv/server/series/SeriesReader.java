@@ -9,7 +9,6 @@ import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.etcdserverpb.ResponseOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
-import io.concordkv.proto.etcdserverpb.TxnResponse;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.points.PointCodec;
 import io.concordkv.server.points.SeriesKeys;
@@ -24,7 +23,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
@@ -35,14 +33,13 @@ final class SeriesReader {
   private static final int PAGE_NAMES = 256;
   private static final int PAGE_CHUNKS = 64;
 
-private static final int RANGES_PER_SERIES = 3;
+  private static final int RANGES_PER_SERIES = 3;
 
-/// The series that fit into the default of `--max-txn-ops`.
-private static final int PREFETCH_SERIES = 128 / RANGES_PER_SERIES;
+  /// The series that fit into the default of `--max-txn-ops`.
+  private static final int PREFETCH_SERIES = 128 / RANGES_PER_SERIES;
 
-/// Limit of the average size of prefetched series. Larger ones are worth a call of their own.
-private static final long PREFETCH_BYTES = 32 << 10;
-
+  /// Limit of the average size of prefetched series. Larger ones are worth a call of their own.
+  private static final long PREFETCH_BYTES = 32 << 10;
 
   private final ShardRequests requests;
   private final ShardRouter router;
@@ -52,17 +49,18 @@ private static final long PREFETCH_BYTES = 32 << 10;
   private final PointCodec codec = new PointCodec();
 
   private final AssembledAnswer memory;
-private final Map<SeriesKeys, List<RangeResponse>> prefetched = new HashMap<>();
-private final List<AssembledAnswer.Part> prefetchMemory = new ArrayList<>();
+  private final Map<SeriesKeys, List<RangeResponse>> prefetched = new HashMap<>();
+  private final List<AssembledAnswer.Part> prefetchMemory = new ArrayList<>();
 
-interface NameVisitor {
+  interface NameVisitor {
     /// Returns false to end the visit.
     boolean visit(Bytes key, SeriesName name) throws StatusException;
   }
 
   SeriesReader(ShardRequests requests, ShardRouter router, AssembledAnswer memory) {
     this.requests = requests;
-    this.router = router; this.memory = memory;
+    this.router = router;
+    this.memory = memory;
     nameMemory = memory.part();
     valueMemory = memory.part();
     pointMemory = memory.part();
@@ -93,8 +91,10 @@ interface NameVisitor {
       throws StatusException {
     for (long done = fromMillis - 1; done < lastMillis; ) {
       var page = prefetched.remove(series);
-if (page == null) { page = read(List.of(series), done + 1, lastMillis, valueMemory); }
-if (page.getFirst().getMore()) {
+      if (page == null) {
+        page = read(List.of(series), done + 1, lastMillis, valueMemory);
+      }
+      if (page.getFirst().getMore()) {
         throw SeriesKeys.foreign(series.tails().key());
       }
       boolean more = page.get(1).getMore();
@@ -124,35 +124,57 @@ if (page.getFirst().getMore()) {
   }
 
   /// Reads many small series with few calls. [#points] must follow with the same times.
-void prefetch(List<SeriesKeys> all, long fromMillis, long lastMillis) throws StatusException {
-prefetched.clear();
-prefetchMemory.forEach(AssembledAnswer.Part::release);
-prefetchMemory.clear();
-var batches = all.stream().collect(Collectors.groupingBy(series -> router.shard(series.tails().key()).id())).values().stream()
-.flatMap(ofShard -> ofShard.stream().gather(Gatherers.windowFixed(PREFETCH_SERIES))).filter(batch -> batch.size() > 1).toList();
-try {
-for (var batch : batches) {
-prefetchMemory.add(memory.part(PREFETCH_BYTES * batch.size()));
-var pages = read(batch, fromMillis, lastMillis, prefetchMemory.getLast());
-for (int i = 0; i < batch.size(); i++) { prefetched.put(batch.get(i), pages.subList(i * RANGES_PER_SERIES, (i + 1) * RANGES_PER_SERIES)); }
-}
-} catch (StatusException e) {
-// Single reads remain for large series, a lower limit of operations, and a shard that has split.
-if (memory.lacks() || e.getStatus().getCode() == Status.Code.UNAVAILABLE) { throw e; }
-}
-}
+  void prefetch(List<SeriesKeys> all, long fromMillis, long lastMillis) throws StatusException {
+    prefetched.clear();
+    prefetchMemory.forEach(AssembledAnswer.Part::release);
+    prefetchMemory.clear();
+    var batches =
+        all.stream()
+            .collect(Collectors.groupingBy(series -> router.shard(series.tails().key()).id()))
+            .values()
+            .stream()
+            .flatMap(ofShard -> ofShard.stream().gather(Gatherers.windowFixed(PREFETCH_SERIES)))
+            .filter(batch -> batch.size() > 1)
+            .toList();
+    try {
+      for (var batch : batches) {
+        prefetchMemory.add(memory.part(PREFETCH_BYTES * batch.size()));
+        var pages = read(batch, fromMillis, lastMillis, prefetchMemory.getLast());
+        for (int i = 0; i < batch.size(); i++) {
+          prefetched.put(
+              batch.get(i), pages.subList(i * RANGES_PER_SERIES, (i + 1) * RANGES_PER_SERIES));
+        }
+      }
+    } catch (StatusException e) {
+      // Single reads remain for large series, a lower limit of operations, and a shard that has
+      // split.
+      if (memory.lacks() || e.getStatus().getCode() == Status.Code.UNAVAILABLE) {
+        throw e;
+      }
+    }
+  }
 
-/// Returns for each series its tails, the chunks before that of `lastMillis`, and that chunk.
-private List<RangeResponse> read(List<SeriesKeys> all, long fromMillis, long lastMillis, AssembledAnswer.Part part) throws StatusException {
-var request = TxnRequest.newBuilder();
-for (var series : all) {
-Stream.of(range(series.tails(), TailWriter.MAX_TAILS), range(new Span(series.chunk(fromMillis), series.chunk(lastMillis)), PAGE_CHUNKS), range(series.chunksFrom(lastMillis), 1))
-.forEach(each -> request.addSuccessBuilder().setRequestRange(each));
-}
-return requests.callKeyspace(KVGrpc.getTxnMethod(), request.build(), part).getResponsesList().stream().map(ResponseOp::getResponseRange).toList();
-}
+  /// Returns for each series its tails, the chunks before that of `lastMillis`, and that chunk.
+  private List<RangeResponse> read(
+      List<SeriesKeys> all, long fromMillis, long lastMillis, AssembledAnswer.Part part)
+      throws StatusException {
+    var request = TxnRequest.newBuilder();
+    for (var series : all) {
+      Stream.of(
+              range(series.tails(), TailWriter.MAX_TAILS),
+              range(new Span(series.chunk(fromMillis), series.chunk(lastMillis)), PAGE_CHUNKS),
+              range(series.chunksFrom(lastMillis), 1))
+          .forEach(each -> request.addSuccessBuilder().setRequestRange(each));
+    }
+    return requests
+        .callKeyspace(KVGrpc.getTxnMethod(), request.build(), part)
+        .getResponsesList()
+        .stream()
+        .map(ResponseOp::getResponseRange)
+        .toList();
+  }
 
-/// Deletes the series of a name in one step. Returns false if it is gone already.
+  /// Deletes the series of a name in one step. Returns false if it is gone already.
   boolean delete(Bytes name) throws StatusException {
     var series = SeriesKeys.of(name);
     var request = TxnRequest.newBuilder();

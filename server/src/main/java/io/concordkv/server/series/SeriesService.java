@@ -316,9 +316,7 @@ public final class SeriesService {
             try {
               var result =
                   reading.run(
-                      new SeriesReader(requests, router(keyspace), answer),
-                      answer,
-                      oldestMillis);
+                      new SeriesReader(requests, router(keyspace), answer), answer, oldestMillis);
               answer.trim();
               return result;
             } catch (StatusException e) {

@@ -12,30 +12,75 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /// Checks the setting `topic`. All other settings are those of Kafka's producer.
 public final class KafkaSinkFactory implements ChangeSinkFactory {
-private static final String TOPIC = "topic";
+  private static final String TOPIC = "topic";
 
-/// Other values would lose changes, or their order.
-private static final Map<String, String> FIXED = Map.of("acks", "all", "enable.idempotence", "true", "partitioner.ignore.keys", "false",
-"key.serializer", ByteArraySerializer.class.getName(), "value.serializer", ByteArraySerializer.class.getName());
+  /// Other values would lose changes, or their order.
+  private static final Map<String, String> FIXED =
+      Map.of(
+          "acks",
+          "all",
+          "enable.idempotence",
+          "true",
+          "partitioner.ignore.keys",
+          "false",
+          "key.serializer",
+          ByteArraySerializer.class.getName(),
+          "value.serializer",
+          ByteArraySerializer.class.getName());
 
-/// A delivery fails before the time limit of the sink, so that its error names the cause.
-private static final Map<String, String> DEFAULTS = Map.of("max.block.ms", "10000", "request.timeout.ms", "15000", "delivery.timeout.ms", "40000", "max.request.size", "16777216");
+  /// A delivery fails before the time limit of the sink, so that its error names the cause.
+  private static final Map<String, String> DEFAULTS =
+      Map.of(
+          "max.block.ms",
+          "10000",
+          "request.timeout.ms",
+          "15000",
+          "delivery.timeout.ms",
+          "40000",
+          "max.request.size",
+          "16777216");
 
-@Override public ChangeSink create(PluginSettings settings) {
-var topic = settings.required(TOPIC);
-if (!topic.matches("[A-Za-z0-9._-]{1,249}")) { throw new IllegalArgumentException("a topic has 1 to 249 letters, digits, dots, hyphens and underscores"); }
-var config = new HashMap<String, Object>(DEFAULTS);
-settings.asMap().forEach((name, value) -> { if (!name.equals(TOPIC)) { check(name, value); config.put(name, value); } });
-config.put("bootstrap.servers", settings.required("bootstrap.servers"));
-config.putAll(FIXED);
-try { var _ = ProducerConfig.configDef().parse(config); } catch (KafkaException e) { throw new IllegalArgumentException(e.getMessage(), e); }
-return new KafkaSink(topic, config);
-}
+  @Override
+  public ChangeSink create(PluginSettings settings) {
+    var topic = settings.required(TOPIC);
+    if (!topic.matches("[A-Za-z0-9._-]{1,249}")) {
+      throw new IllegalArgumentException(
+          "a topic has 1 to 249 letters, digits, dots, hyphens and underscores");
+    }
+    var config = new HashMap<String, Object>(DEFAULTS);
+    settings
+        .asMap()
+        .forEach((name, value) -> {
+          if (!name.equals(TOPIC)) {
+            check(name, value);
+            config.put(name, value);
+          }
+        });
+    config.put("bootstrap.servers", settings.required("bootstrap.servers"));
+    config.putAll(FIXED);
+    try {
+      var _ = ProducerConfig.configDef().parse(config);
+    } catch (KafkaException e) {
+      throw new IllegalArgumentException(e.getMessage(), e);
+    }
+    return new KafkaSink(topic, config);
+  }
 
-private static void check(String name, String value) {
-if (!ProducerConfig.configNames().contains(name)) { throw new IllegalArgumentException("there is no setting " + name + "; the settings are topic and those of Kafka's producer, such as bootstrap.servers"); }
-if (name.equals("compression.type") && !List.of("none", "gzip", "lz4").contains(value)) { throw new IllegalArgumentException("the setting compression.type is none, gzip or lz4"); }
-if (!FIXED.getOrDefault(name, value).equalsIgnoreCase(value) || name.equals("transactional.id") || name.equals("partitioner.class")) {
-throw new IllegalArgumentException("remove the setting " + name + ": the order and the durability of changes depend on it"); }
-}
+  private static void check(String name, String value) {
+    if (!ProducerConfig.configNames().contains(name)) {
+      throw new IllegalArgumentException(
+          "there is no setting "
+              + name
+              + "; the settings are topic and those of Kafka's producer, such as bootstrap.servers");
+    }
+    if (name.equals("compression.type") && !List.of("none", "gzip", "lz4").contains(value)) {
+      throw new IllegalArgumentException("the setting compression.type is none, gzip or lz4");
+    }
+    if (!FIXED.getOrDefault(name, value).equalsIgnoreCase(value)
+        || name.equals("transactional.id")
+        || name.equals("partitioner.class")) {
+      throw new IllegalArgumentException(
+          "remove the setting " + name + ": the order and the durability of changes depend on it");
+    }
+  }
 }

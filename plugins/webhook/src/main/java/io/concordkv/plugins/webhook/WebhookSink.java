@@ -26,60 +26,84 @@ import tools.jackson.core.json.JsonFactory;
 
 /// Sends each list of changes as one request. Only a status 2xx counts; redirects are not followed.
 final class WebhookSink implements ChangeSink {
-private static final Duration TIMEOUT = Duration.ofSeconds(30);
-private static final String HMAC = "HmacSHA256";
-private static final JsonFactory JSON = new JsonFactory();
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final String HMAC = "HmacSHA256";
+  private static final JsonFactory JSON = new JsonFactory();
 
-private final HttpRequest.Builder target;
-private final SecretKeySpec secret;
-private final HttpClient client;
+  private final HttpRequest.Builder target;
+  private final SecretKeySpec secret;
+  private final HttpClient client;
 
-/// The changes of the last failed request. Their next request has the same id.
-private List<SinkChange> failed = List.of();
+  /// The changes of the last failed request. Their next request has the same id.
+  private List<SinkChange> failed = List.of();
 
-private String id = "";
+  private String id = "";
 
-WebhookSink(HttpRequest.Builder target, byte[] secret, SSLContext tls) {
-this.target = target.timeout(TIMEOUT).header("Content-Type", "application/json");
-this.secret = new SecretKeySpec(secret, HMAC);
-client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).sslContext(tls).build();
-}
+  WebhookSink(HttpRequest.Builder target, byte[] secret, SSLContext tls) {
+    this.target = target.timeout(TIMEOUT).header("Content-Type", "application/json");
+    this.secret = new SecretKeySpec(secret, HMAC);
+    client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).sslContext(tls).build();
+  }
 
-@Override public void deliver(List<SinkChange> changes) throws IOException, InterruptedException, GeneralSecurityException {
-id = changes.equals(failed) ? id : "msg_" + UUID.randomUUID();
-failed = List.copyOf(changes);
-var body = body(changes);
-var seconds = Long.toString(Instant.now().getEpochSecond());
-var mac = Mac.getInstance(HMAC);
-mac.init(secret);
-mac.update((id + "." + seconds + ".").getBytes(StandardCharsets.UTF_8));
-var request = target.copy().header("webhook-id", id).header("webhook-timestamp", seconds)
-.header("webhook-signature", "v1," + Base64.getEncoder().encodeToString(mac.doFinal(body))).POST(HttpRequest.BodyPublishers.ofByteArray(body));
-int status = client.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode();
-if (status / 100 != 2) { throw new IOException("the receiver answered with the status " + status); }
-failed = List.of();
-}
+  @Override
+  public void deliver(List<SinkChange> changes)
+      throws IOException, InterruptedException, GeneralSecurityException {
+    id = changes.equals(failed) ? id : "msg_" + UUID.randomUUID();
+    failed = List.copyOf(changes);
+    var body = body(changes);
+    var seconds = Long.toString(Instant.now().getEpochSecond());
+    var mac = Mac.getInstance(HMAC);
+    mac.init(secret);
+    mac.update((id + "." + seconds + ".").getBytes(StandardCharsets.UTF_8));
+    var request =
+        target
+            .copy()
+            .header("webhook-id", id)
+            .header("webhook-timestamp", seconds)
+            .header(
+                "webhook-signature", "v1," + Base64.getEncoder().encodeToString(mac.doFinal(body)))
+            .POST(HttpRequest.BodyPublishers.ofByteArray(body));
+    int status = client.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode();
+    if (status / 100 != 2) {
+      throw new IOException("the receiver answered with the status " + status);
+    }
+    failed = List.of();
+  }
 
-private static byte[] body(List<SinkChange> changes) {
-var body = new ByteArrayOutputStream();
-try (var json = JSON.createGenerator(ObjectWriteContext.empty(), body)) {
-json.writeStartObject().writeStringProperty("type", "keys.changed").writeArrayPropertyStart("data");
-for (var change : changes) {
-json.writeStartObject().writeStringProperty("id", change.id()).writeStringProperty("kind", change.kind().name().toLowerCase(Locale.ROOT))
-.writeStringProperty("keyspace", change.keyspace()).writeNumberProperty("revision", change.revision());
-write(json, "key", change.key());
-if (change.kind() == SinkChange.Kind.PUT) { write(json, "value", change.value()); }
-json.writeEndObject();
-}
-json.writeEndArray().writeEndObject();
-}
-return body.toByteArray();
-}
+  private static byte[] body(List<SinkChange> changes) {
+    var body = new ByteArrayOutputStream();
+    try (var json = JSON.createGenerator(ObjectWriteContext.empty(), body)) {
+      json.writeStartObject()
+          .writeStringProperty("type", "keys.changed")
+          .writeArrayPropertyStart("data");
+      for (var change : changes) {
+        json.writeStartObject()
+            .writeStringProperty("id", change.id())
+            .writeStringProperty("kind", change.kind().name().toLowerCase(Locale.ROOT))
+            .writeStringProperty("keyspace", change.keyspace())
+            .writeNumberProperty("revision", change.revision());
+        write(json, "key", change.key());
+        if (change.kind() == SinkChange.Kind.PUT) {
+          write(json, "value", change.value());
+        }
+        json.writeEndObject();
+      }
+      json.writeEndArray().writeEndObject();
+    }
+    return body.toByteArray();
+  }
 
-private static void write(JsonGenerator json, String name, byte[] bytes) {
-try { json.writeStringProperty(name, StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString()); }
-catch (CharacterCodingException binary) { json.writeBinaryProperty(name + "_base64", bytes); }
-}
+  private static void write(JsonGenerator json, String name, byte[] bytes) {
+    try {
+      json.writeStringProperty(
+          name, StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
+    } catch (CharacterCodingException binary) {
+      json.writeBinaryProperty(name + "_base64", bytes);
+    }
+  }
 
-@Override public void close() { client.shutdownNow(); }
+  @Override
+  public void close() {
+    client.shutdownNow();
+  }
 }
