@@ -6,8 +6,8 @@ import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.api.Reply;
 
 /// A reply to a request of a caller with credentials.
-record AsUser<T>(Reply<T> reply, Caller caller) implements Reply<T> {
-  static Caller certificate(String user) {
+public record AsUser<T>(Reply<T> reply, Caller caller) implements Reply<T> {
+  public static Caller certificate(String user) {
     return with(new CallerCredentials.Certificate(user));
   }
 

@@ -140,7 +140,7 @@ public final class TestNodes {
   }
 
   /// As [#found(int, NodeConfig)], with the memory of a heap of `heapBytes`; 0: unlimited.
-  static TestNodes found(int size, NodeConfig config, long heapBytes) {
+  public static TestNodes found(int size, NodeConfig config, long heapBytes) {
     var all = new TestNodes(config);
     all.heapBytes = heapBytes;
     for (int i = 0; i < size; i++) {
@@ -208,7 +208,7 @@ public final class TestNodes {
   }
 
   /// Pauses a node for `duration`.
-  void pause(String name, Duration duration) {
+  public void pause(String name, Duration duration) {
     one(name).env.pause(duration);
   }
 
@@ -251,7 +251,7 @@ public final class TestNodes {
     return nodes.values().stream().filter(One::leads).findFirst().orElseThrow();
   }
 
-  One follower() {
+  public One follower() {
     leader();
     return nodes.values().stream().filter(each -> !each.leads()).findFirst().orElseThrow();
   }

@@ -159,7 +159,7 @@ public final class MvccStore {
     return pairs == null
         ? new LatestReading(
             query, revision(), count, entries, null, engine.view(), format, mostBytes)
-        : new ResidentReading(query, pairs, count, revision());
+        : new ResidentKeyspace.Reading(query, pairs, count, revision());
   }
 
   /// Caches the pairs that a reading fetched.
@@ -459,7 +459,7 @@ public final class MvccStore {
     return reloading;
   }
 
-  /// Whether a [CopyReceiver] has begun and not ended.
+  /// Whether a [PartialCopy.Receiver] has begun and not ended.
   public boolean isIncomplete() {
     return keyspace.isIncomplete();
   }

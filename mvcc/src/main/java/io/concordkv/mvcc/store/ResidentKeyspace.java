@@ -7,6 +7,9 @@ import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.RangeQuery;
+import io.concordkv.mvcc.RangeRead;
+import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.RevisionAuthority;
 import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.index.LiveEntry;
@@ -184,5 +187,22 @@ final class ResidentKeyspace {
       pairs.add(entry.keyOnly());
     }
     return pairs;
+  }
+
+  /// A range read whose pairs were all in memory.
+  record Reading(RangeQuery query, List<KeyValue> pairs, long count, long revision)
+      implements RangeRead {
+    @Override
+    public boolean resident() {
+      return true;
+    }
+
+    @Override
+    public Result.Ranged run() {
+      return RangeArrangement.arrange(query, pairs, count, revision);
+    }
+
+    @Override
+    public void close() {}
   }
 }

@@ -48,7 +48,7 @@ final class PartialCopyProperty {
       position = piece.next();
       target = gen.oneIn(8) ? MvccStore.open(target.engine, OPTIONS) : target;
       var batch = new WriteBatch();
-      piece.rows().forEach(new CopyReceiver(target, batch)::add);
+      piece.rows().forEach(new PartialCopy.Receiver(target, batch)::add);
       target.engine.write(batch);
     } while (target.isIncomplete());
     compare(source, target);

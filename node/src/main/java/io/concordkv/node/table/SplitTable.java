@@ -5,7 +5,6 @@ import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Revision;
-import io.concordkv.mvcc.store.CopyReceiver;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.mvcc.store.PartialCopy;
 import io.concordkv.node.auth.Principal;
@@ -167,7 +166,7 @@ public final class SplitTable implements ReplicatedTable<SplitCommand>, ApplyObs
     } else if (notices.isFull()) {
       return ErrorCode.NO_SPACE;
     }
-    var keys = new CopyReceiver(state.store, batch);
+    var keys = new PartialCopy.Receiver(state.store, batch);
     for (var row : fill.rows()) {
       if (TransactionKeys.ALL.contains(row.key())) {
         state.transactions.inherit(row.key(), row.value(), index, batch);

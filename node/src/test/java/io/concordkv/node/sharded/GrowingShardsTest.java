@@ -1,4 +1,4 @@
-package io.concordkv.node;
+package io.concordkv.node.sharded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,6 +8,10 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
+import io.concordkv.node.AsUser;
+import io.concordkv.node.HostedShard;
+import io.concordkv.node.Node;
+import io.concordkv.node.TestNodes;
 import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
