@@ -91,7 +91,7 @@ function Summary({ status: { schedules, manual, time_millis } }: { status: v1.Ba
   return (
     <Stats>
       <Stat
-        label="Newest saved state"
+        label="Age of the newest saved state"
         value={saved ? formatAge(Math.max(0, now - saved)) : "None"}
         detail={saved > 0 && formatDateTime(saved)}
       />

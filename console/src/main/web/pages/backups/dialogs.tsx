@@ -141,7 +141,7 @@ export function RestoreDialog({ target, millis, onClose }: Props & { millis: big
   ];
   return (
     <Dialog title="Restore" onClose={onClose} footer={<Button onClick={onClose}>Done</Button>}>
-      <Segmented label="Scope" options={SCOPES} value={scope} onChange={setScope} />
+      <Segmented<typeof scope> label="Scope" options={SCOPES} value={scope} onChange={setScope} />
       {scope !== "all" && (
         <Field label="Keyspace" hint="It may have been dropped since.">
           <TextInput mono value={typed} onChange={setKeyspace} />

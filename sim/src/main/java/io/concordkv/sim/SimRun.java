@@ -192,8 +192,7 @@ public final class SimRun {
       if (swarm.has(SwarmToggle.KEYSPACES)) {
         shards.look(node.name(), up, env);
       }
-      if (backups != null) {
-        backups.look(up);
+      if (backups != null && !node.witness()) { backups.look(up);
       }
       sightings.look(node, status);
     }

@@ -32,7 +32,11 @@ final class CopyAttempt {
   private ShardPositions committed;
   private @Nullable ShardPositions retained;
   private @Nullable ClusterCatalog catalog;
-  private boolean catalogIsNew;
+  
+// The numbers of the catalogs that the sink has, and of those before its last commit.
+private long catalogs;
+private long committedCatalogs;
+
   private long retainedNanos;
   private long committedNanos;
 
@@ -41,7 +45,7 @@ final class CopyAttempt {
 
   private @Nullable Runnable afterCommit;
 
-  private record Report(long askedNanos, ShardPositions positions) {}
+  private record Report(long askedNanos, long catalogs, ShardPositions positions) {}
 
   CopyAttempt(CopyJob job, ShardPositions cut) {
     this.job = job;
@@ -114,7 +118,7 @@ final class CopyAttempt {
           stored(() -> {
             sinkBusy = false;
             catalog = read;
-            catalogIsNew = true;
+            catalogs++;
             then.run();
           }));
     }
@@ -153,7 +157,7 @@ final class CopyAttempt {
       if (reports.size() == MAX_REPORTS) {
         reports.removeLast();
       }
-      reports.add(new Report(asked, new ShardPositions(goal)));
+      reports.add(new Report(asked, catalogs, new ShardPositions(goal)));
     } else {
       reportSilent(silent.getFirst());
     }
@@ -226,18 +230,18 @@ final class CopyAttempt {
     boolean due =
         now() - committedNanos >= job.options.commit().toNanos()
             || cut.byShard().size() > committed.byShard().size();
-    if (!due || (cut.equals(committed) && !catalogIsNew)) {
+    if (!due || (cut.equals(committed) && catalogs == committedCatalogs)) {
       return;
     }
     sinkBusy = true;
-    catalogIsNew = false;
     committedNanos = now();
     job.sink.commit(
         cut,
         stored(() -> {
           sinkBusy = false;
           committed = cut;
-          job.listener.committed(cut);
+          committedCatalogs = catalogs;
+job.listener.committed(cut);
           confirmReports();
           var next = afterCommit;
           afterCommit = null;
@@ -250,7 +254,7 @@ final class CopyAttempt {
 
   private void confirmReports() {
     while (job.runs(this)
-        && !reports.isEmpty()
+        && !reports.isEmpty() && reports.getFirst().catalogs <= committedCatalogs
         && committed.contains(reports.getFirst().positions)) {
       job.caughtUp(reports.remove().askedNanos);
     }

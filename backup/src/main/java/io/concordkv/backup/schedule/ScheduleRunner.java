@@ -42,7 +42,6 @@ public final class ScheduleRunner {
   private @Nullable Running next;
   private boolean releasing;
   private long completedNanos;
-  private long completedMillis;
   private long renewedNanos;
 
   // See TargetState.
@@ -161,7 +160,6 @@ public final class ScheduleRunner {
     requestedMillis = running.requestedMillis;
     savedMillis = Math.max(startedMillis, running.upload.savedMillis());
     completedNanos = clock().nanos();
-    completedMillis = nowMillis();
     upkeep.note(saved);
     upkeep.verify(saved.id());
     if (schedule.continuous()) {
@@ -173,10 +171,9 @@ public final class ScheduleRunner {
   }
 
   private void endPrevious() {
-    long limitNanos = PATIENCE.plusMillis(2 * schedule.uploadMillis()).toNanos();
+    var patience = PATIENCE.plusMillis(2 * schedule.uploadMillis());
     if (previous != null
-        && (previous.savedMillis() >= completedMillis
-            || clock().nanos() - completedNanos > limitNanos)) {
+        && !previous.isCatchingUp(completedNanos, patience)) {
       release(previous);
       previous = null;
     }

@@ -16,6 +16,7 @@ import java.util.TreeMap;
 /// split shards, and for leases over shards. D is for datacenters.
 ///
 /// J is for journals, promotions and standby clusters.
+/// B is for backups.
 final class KnownBugs {
   private KnownBugs() {}
 
@@ -34,6 +35,7 @@ final class KnownBugs {
     span(rows, "J", 1, 13);
     span(rows, "T", 1, 25);
     span(rows, "H", 1, 10);
+    span(rows, "B", 1, 11);
     return rows;
   }
 
@@ -53,7 +55,7 @@ final class KnownBugs {
     while (digits < name.length() && Character.isDigit(name.charAt(digits))) {
       digits++;
     }
-    int order = "RSMENPADKJTH".indexOf(name.charAt(0));
+    int order = "RSMENPADKJTHB".indexOf(name.charAt(0));
     return "%02d%03d%s"
         .formatted(order, Integer.parseInt(name.substring(1, digits)), name.substring(digits));
   }

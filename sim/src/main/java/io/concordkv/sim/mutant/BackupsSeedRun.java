@@ -1,0 +1,16 @@
+package io.concordkv.sim.mutant;
+
+import java.util.function.BiFunction;
+import java.util.List;
+import io.concordkv.sim.cluster.RunSetup;
+import io.concordkv.sim.SimRun;
+
+/// As [TransactionsSeedRun], with a schedule of backups and restores in every seed.
+public final class BackupsSeedRun implements BiFunction<Long, Long, SeedResult> {
+  public BackupsSeedRun() {}
+
+  @Override
+  public SeedResult apply(Long seed, Long seconds) {
+    return SeedRun.fate(SimRun.run(RunSetup.parse(seed, List.of("SECONDS=" + seconds, "ON=keyspaces,transactions,backups"))));
+  }
+}
