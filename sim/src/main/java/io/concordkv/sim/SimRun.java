@@ -192,7 +192,8 @@ public final class SimRun {
       if (swarm.has(SwarmToggle.KEYSPACES)) {
         shards.look(node.name(), up, env);
       }
-      if (backups != null && !node.witness()) { backups.look(up);
+      if (backups != null && !node.witness()) {
+        backups.look(up);
       }
       sightings.look(node, status);
     }

@@ -32,10 +32,10 @@ final class CopyAttempt {
   private ShardPositions committed;
   private @Nullable ShardPositions retained;
   private @Nullable ClusterCatalog catalog;
-  
-// The numbers of the catalogs that the sink has, and of those before its last commit.
-private long catalogs;
-private long committedCatalogs;
+
+  // The numbers of the catalogs that the sink has, and of those before its last commit.
+  private long catalogs;
+  private long committedCatalogs;
 
   private long retainedNanos;
   private long committedNanos;
@@ -241,7 +241,7 @@ private long committedCatalogs;
           sinkBusy = false;
           committed = cut;
           committedCatalogs = catalogs;
-job.listener.committed(cut);
+          job.listener.committed(cut);
           confirmReports();
           var next = afterCommit;
           afterCommit = null;
@@ -254,7 +254,8 @@ job.listener.committed(cut);
 
   private void confirmReports() {
     while (job.runs(this)
-        && !reports.isEmpty() && reports.getFirst().catalogs <= committedCatalogs
+        && !reports.isEmpty()
+        && reports.getFirst().catalogs <= committedCatalogs
         && committed.contains(reports.getFirst().positions)) {
       job.caughtUp(reports.remove().askedNanos);
     }

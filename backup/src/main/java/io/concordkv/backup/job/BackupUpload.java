@@ -31,8 +31,8 @@ public final class BackupUpload {
   private int shards;
   private long copiedBytes;
   private long savedMillis;
-private long savedNanos;
-private long copiedNanos;
+  private long savedNanos;
+  private long copiedNanos;
 
   private record Failures(long firstNanos, long lastNanos, ConcordException last) {}
 
@@ -46,7 +46,8 @@ private long copiedNanos;
       CopyJob.Options options,
       boolean continuous) {
     clock = env.clock();
-savedNanos = clock.nanos(); copiedNanos = savedNanos;
+    savedNanos = clock.nanos();
+    copiedNanos = savedNanos;
     this.source = source;
     this.sink = sink;
     job = new CopyJob(env, source, sink, options, new Events(continuous));
@@ -68,7 +69,7 @@ savedNanos = clock.nanos(); copiedNanos = savedNanos;
     @Override
     public void copied(long shard, List<JournalItem> items) {
       failures.remove(shard);
-copiedNanos = clock.nanos();
+      copiedNanos = clock.nanos();
       copiedBytes += items.stream().mapToLong(JournalItem::sizeBytes).sum();
       if (items.getLast() instanceof JournalItem.BaseEnd) {
         based.add(shard);
@@ -88,7 +89,7 @@ copiedNanos = clock.nanos();
     @Override
     public void caughtUp(long askedNanos) {
       failures.values().removeIf(each -> each.lastNanos - askedNanos < 0);
-savedNanos = askedNanos;
+      savedNanos = askedNanos;
       savedMillis = clock.wall().minusNanos(clock.nanos() - askedNanos).toEpochMilli();
     }
 
@@ -138,12 +139,13 @@ savedNanos = askedNanos;
     return savedMillis;
   }
 
-/// Whether the backup lacks changes from before a time, and is on its way to get them.
-///
-/// @param patience the longest time without progress
-public boolean isCatchingUp(long nanos, Duration patience) {
-long active = problem(patience) == null && copiedNanos - nanos > 0 ? copiedNanos : nanos;
-return savedNanos - nanos < 0 && clock.nanos() - active < patience.toNanos(); }
+  /// Whether the backup lacks changes from before a time, and is on its way to get them.
+  ///
+  /// @param patience the longest time without progress
+  public boolean isCatchingUp(long nanos, Duration patience) {
+    long active = problem(patience) == null && copiedNanos - nanos > 0 ? copiedNanos : nanos;
+    return savedNanos - nanos < 0 && clock.nanos() - active < patience.toNanos();
+  }
 
   public long copiedBytes() {
     return copiedBytes;

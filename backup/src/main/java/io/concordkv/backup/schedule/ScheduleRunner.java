@@ -172,8 +172,7 @@ public final class ScheduleRunner {
 
   private void endPrevious() {
     var patience = PATIENCE.plusMillis(2 * schedule.uploadMillis());
-    if (previous != null
-        && !previous.isCatchingUp(completedNanos, patience)) {
+    if (previous != null && !previous.isCatchingUp(completedNanos, patience)) {
       release(previous);
       previous = null;
     }

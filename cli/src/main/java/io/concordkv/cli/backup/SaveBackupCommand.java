@@ -72,8 +72,8 @@ final class SaveBackupCommand extends OfRepository {
       throw badArguments(
           "the default keyspace has the users of the cluster, and cannot be skipped");
     }
-// An unknown name fails here.
-left.forEach(client.keyspaces()::describe);
+    // An unknown name fails here.
+    left.forEach(client.keyspaces()::describe);
     var progress = new ProgressLine(session().err());
     RepositorySink.Saved saved;
     try (progress) {

@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -175,6 +176,7 @@ final class BackupIT {
   }
 
   @Test
+  @Tag("long")
   void an_encrypted_cluster_with_users_needs_root_and_a_key() {
     var repository = directory.resolve("backups");
     Encryption.use(directory.resolve("old"), SimEncryption.key("k"));

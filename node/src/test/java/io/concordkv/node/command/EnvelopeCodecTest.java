@@ -1,11 +1,10 @@
 package io.concordkv.node.command;
 
-import io.concordkv.backup.schedule.BackupSchedule;
-import io.concordkv.backup.schedule.TargetState;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.backup.schedule.BackupSchedule;
+import io.concordkv.backup.schedule.TargetState;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
@@ -73,8 +72,11 @@ class EnvelopeCodecTest {
         new Command.Purge(new PurgeStep(1L << 40, 5, 6, PurgeStep.MAX_ROWS)),
         new Command.SetAlarm(true, new Alarm(-9, Alarm.CORRUPT)),
         new Command.SetAlarm(false, new Alarm(0, 9)),
-        new Command.SetDowngrade("3.6.0"),new ScheduleChange.Put(BackupSchedule.usual("nightly", 5)), new ScheduleChange.Remove("nightly"),
-new ScheduleChange.Report("", TargetState.ofSingle("/backups", true, new TargetState.Listed("id", 1, 2, 3), 4)),
+        new Command.SetDowngrade("3.6.0"),
+        new ScheduleChange.Put(BackupSchedule.usual("nightly", 5)),
+        new ScheduleChange.Remove("nightly"),
+        new ScheduleChange.Report(
+            "", TargetState.ofSingle("/backups", true, new TargetState.Listed("id", 1, 2, 3), 4)),
         new EnableShardGrowth(),
         new SplitCommand.Advance(7, SplitCommand.Phase.FROZEN),
         new SplitCommand.Fill(

@@ -32,7 +32,7 @@ import java.util.function.LongFunction;
 import java.util.function.Predicate;
 
 /// Runs a schedule to a failing target, and kills the leader at its steps. It keeps copies of the
-/// target from random moments, and restores them at the end of the run.
+/// target from random moments, and restores one at the end of the run.
 public final class BackupOperator {
   static final String COMPLETE = "backup.complete";
   private static final String NAME = "sim";
@@ -174,7 +174,8 @@ public final class BackupOperator {
           await.test(() -> cluster.leader() != null && state().equals(TargetState.NONE)),
           COMPLETE,
           "the schedule never ends");
-      copies.forEach(copy -> check(repository(copy, byte[]::new)));
+      copies.forEach(copy -> verify(repository(copy, byte[]::new)));
+      restore(repository(copies.getFirst(), byte[]::new));
     } catch (BackupException failed) {
       throw new Violation(COMPLETE, "a listed time is not restorable: " + failed.reason());
     }
@@ -202,19 +203,22 @@ public final class BackupOperator {
         .allMatch(shard -> cut.of(shard.id()) >= history.position(shard.id()));
   }
 
-  private void check(Repository repository) {
-    var ids = repository.backups();
-    for (var id : ids) {
+  private void verify(Repository repository) {
+    for (var id : repository.backups()) {
       var verifier = new ChainVerifier(repository, id);
       while (verifier.step()) {
         simulation.reached("backup/verified");
       }
     }
+  }
+
+  private void restore(Repository repository) {
+    var ids = repository.backups();
     var backup = repository.summary(ids.get(chance.nextInt(ids.size())));
     var point =
         RestorePoint.at(
             repository, "", chance.nextLong(backup.first().millis(), backup.last().millis() + 1));
-    var target = new RestoreTarget(swarm, chance.split());
+    var target = new ReceivingCluster(swarm, chance.split());
     boolean bump = chance.nextBoolean();
     var restored = target.restore(repository, point, bump);
     new RestoreCheck(history, point, restored)

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param restored by the id of the source
 record RestoreCheck(
-    SourceHistory history, RestorePoint point, SortedMap<Long, RestoreTarget.Shard> restored) {
+    SourceHistory history, RestorePoint point, SortedMap<Long, ReceivingCluster.Shard> restored) {
   static final String EXACT = "backup.exact";
   static final String ATOMIC = "backup.atomic";
   static final String REVISIONS = "backup.revisions";
@@ -32,6 +32,10 @@ record RestoreCheck(
   /// @param atStart the committed revisions at the start of the backup
   void check(boolean bumped, Map<Long, Long> atStart) {
     restored.forEach((id, shard) -> {
+      if (history.splittable.has(id)) {
+        history.splittable.check(id, point.cut().of(id), shard, bumped);
+        return;
+      }
       var steps = history.around(id, point.cut().of(id));
       var step =
           steps.reversed().stream()
@@ -60,7 +64,8 @@ record RestoreCheck(
   }
 
   /// Empty if the shard has the state after `step`, plus whole intents of that state.
-  private String difference(long id, ReplayStep step, RestoreTarget.Shard shard, boolean bumped) {
+  private String difference(
+      long id, ReplayStep step, ReceivingCluster.Shard shard, boolean bumped) {
     var expected = new TreeMap<Bytes, KeyValue>();
     history.model(id).all(step.revision()).forEach(pair -> expected.put(pair.key(), pair));
     var found = new TreeMap<Bytes, KeyValue>();

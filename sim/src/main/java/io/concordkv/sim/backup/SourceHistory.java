@@ -8,6 +8,7 @@ import io.concordkv.node.command.Command;
 import io.concordkv.sim.model.ApiModel;
 import io.concordkv.sim.model.ModelReplay;
 import io.concordkv.sim.model.ReplayStep;
+import io.concordkv.sim.split.SplitWorkload;
 import io.concordkv.txn.TransactionId;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,7 @@ import java.util.stream.LongStream;
 
 /// Relates the positions in the journals to the entries of the committed logs.
 final class SourceHistory {
+  final SplitStates splittable = new SplitStates();
   private final LongFunction<ModelReplay> logs;
 
   /// For each shard, a log index at each position that a replica was seen with.
@@ -31,6 +33,13 @@ final class SourceHistory {
   void look(Node node) {
     for (var shard : node.hosted()) {
       var state = shard.stateMachine();
+      if (node.defaultShard()
+          .stateMachine()
+          .shardMap()
+          .nameOfShard(shard.id())
+          .equals(SplitWorkload.KEYSPACE)) {
+        splittable.look(shard);
+      }
       seen(shard.id()).putIfAbsent(state.journal().position(), state.applied().last().index());
     }
   }

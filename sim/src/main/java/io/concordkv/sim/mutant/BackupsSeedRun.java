@@ -1,9 +1,9 @@
 package io.concordkv.sim.mutant;
 
-import java.util.function.BiFunction;
-import java.util.List;
-import io.concordkv.sim.cluster.RunSetup;
 import io.concordkv.sim.SimRun;
+import io.concordkv.sim.cluster.RunSetup;
+import java.util.List;
+import java.util.function.BiFunction;
 
 /// As [TransactionsSeedRun], with a schedule of backups and restores in every seed.
 public final class BackupsSeedRun implements BiFunction<Long, Long, SeedResult> {
@@ -11,6 +11,9 @@ public final class BackupsSeedRun implements BiFunction<Long, Long, SeedResult> 
 
   @Override
   public SeedResult apply(Long seed, Long seconds) {
-    return SeedRun.fate(SimRun.run(RunSetup.parse(seed, List.of("SECONDS=" + seconds, "ON=keyspaces,transactions,backups"))));
+    return SeedRun.fate(
+        SimRun.run(
+            RunSetup.parse(
+                seed, List.of("SECONDS=" + seconds, "ON=keyspaces,transactions,backups"))));
   }
 }

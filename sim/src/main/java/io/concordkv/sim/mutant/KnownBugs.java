@@ -15,8 +15,7 @@ import java.util.TreeMap;
 /// replicas of keyspaces, and T for transactions over several keyspaces. H is for the halves of
 /// split shards, and for leases over shards. D is for datacenters.
 ///
-/// J is for journals, promotions and standby clusters.
-/// B is for backups.
+/// J is for journals, promotions and standby clusters. B is for backups.
 final class KnownBugs {
   private KnownBugs() {}
 

@@ -15,8 +15,8 @@ enum SwarmKind {
 
   /// As `KEYSPACES`, in several datacenters.
   SITES("sites", SitesSeedRun.class, 1),
-/// As `TRANSACTIONS`, with backups and restores.
-BACKUPS("backups", BackupsSeedRun.class, 1),
+  /// As `TRANSACTIONS`, with backups and restores.
+  BACKUPS("backups", BackupsSeedRun.class, 1),
   /// Tests one engine with each seed. A seed takes a fiftieth of the time of a cluster seed, so
   /// there are more seeds.
   ENGINE("engine", EngineSeedRun.class, 10),

@@ -53,18 +53,20 @@ class ClusterDiagnosisTest {
     assertThat(three.describe().getShards(0).getCopies()).isEqualTo(2);
   }
 
-@Test
-void an_old_backup_is_a_notice_and_an_overdue_schedule_a_warning() {
-var cluster = three.describe().toBuilder();
-cluster.getShardsBuilder(0).setKeys(1);
-var backups = cluster.getBackupsBuilder().setTimeMillis(Duration.ofDays(4).toMillis());
-backups.getManualBuilder().setSavedMillis(Duration.ofDays(3).toMillis());
-assertThat(ClusterDiagnosis.of(cluster.build()).getFindingsList()).isEmpty();
-backups.getManualBuilder().setSavedMillis(Duration.ofDays(1).toMillis());
-assertThat(ClusterDiagnosis.of(cluster.build()).getFindings(0).getSummary()).isEqualTo("The cluster has no recent backup");
-backups.addSchedulesBuilder().setName("nightly").setOverdue(true);
-assertThat(ClusterDiagnosis.of(cluster.build()).getVerdict()).isEqualTo("Needs attention: the backup schedule nightly is overdue");
-}
+  @Test
+  void an_old_backup_is_a_notice_and_an_overdue_schedule_a_warning() {
+    var cluster = three.describe().toBuilder();
+    cluster.getShardsBuilder(0).setKeys(1);
+    var backups = cluster.getBackupsBuilder().setTimeMillis(Duration.ofDays(4).toMillis());
+    backups.getManualBuilder().setSavedMillis(Duration.ofDays(3).toMillis());
+    assertThat(ClusterDiagnosis.of(cluster.build()).getFindingsList()).isEmpty();
+    backups.getManualBuilder().setSavedMillis(Duration.ofDays(1).toMillis());
+    assertThat(ClusterDiagnosis.of(cluster.build()).getFindings(0).getSummary())
+        .isEqualTo("The cluster has no recent backup");
+    backups.addSchedulesBuilder().setName("nightly").setOverdue(true);
+    assertThat(ClusterDiagnosis.of(cluster.build()).getVerdict())
+        .isEqualTo("Needs attention: the backup schedule nightly is overdue");
+  }
 
   @Test
   void one_dead_member_is_a_warning() {

@@ -42,7 +42,7 @@ import java.util.function.Consumer;
 
 /// A new cluster in a simulation of its own. Its members lose power at the steps of a restore, and
 /// the command is killed and repeated.
-final class RestoreTarget {
+final class ReceivingCluster {
   private static final Duration LONG = Duration.ofMinutes(5);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final List<String> STEPS =
@@ -72,7 +72,7 @@ final class RestoreTarget {
   private int crashes;
   private boolean promoting;
 
-  RestoreTarget(SwarmConfig swarm, SplittableRandom chance) {
+  ReceivingCluster(SwarmConfig swarm, SplittableRandom chance) {
     this.swarm = swarm;
     this.chance = chance;
     simulation = new Simulation(chance.nextLong());
@@ -170,8 +170,8 @@ final class RestoreTarget {
     var _ = simulation.runUntil(() -> promoting, Duration.ofMillis(chance.nextInt(6000)));
     if (!promoting) {
       simulation.kill("command");
-      // Long enough for the leases of the staged data.
-      simulation.runFor(Duration.ofSeconds(12));
+      // Sometimes long enough for the leases of the staged data.
+      simulation.runFor(Duration.ofSeconds(chance.nextInt(3) == 0 ? 12 : 0));
       command(repository, point, bump, ends);
     }
     var locals = new TreeMap<Long, Long>();
