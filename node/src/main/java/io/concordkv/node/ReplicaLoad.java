@@ -1,5 +1,6 @@
 package io.concordkv.node;
 
+import io.concordkv.node.cluster.ClusterSites;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.placement.LoadReport;
 import io.concordkv.node.placement.ShardQuota;
@@ -21,6 +22,20 @@ public final class ReplicaLoad {
     var voters = new TreeSet<>(configuration.voters());
     voters.addAll(configuration.outgoing());
     return voters;
+  }
+
+  /// Whether this leader has committed with a witness in place of the other datacenter.
+  public static boolean isExposed(HostedShard shard, ClusterSites sites) {
+    var status = shard.replica().status();
+    return !status.configuration().witnesses().isEmpty()
+        && status.followers().entrySet().stream()
+                .filter(each ->
+                    status.configuration().mayLead(each.getKey())
+                        && !sites.of(each.getKey()).equals(sites.of(status.id())))
+                .mapToLong(each -> each.getValue().match())
+                .max()
+                .orElse(Long.MAX_VALUE)
+            < status.hardState().committed();
   }
 
   /// The size of the state: its files, and the memtables that the log backs.

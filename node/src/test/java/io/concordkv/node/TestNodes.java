@@ -163,7 +163,7 @@ public final class TestNodes {
   }
 
   /// Starts a node that was added, as `asked` knows the cluster.
-  One join(String name, One asked) {
+  public One join(String name, One asked) {
     return join(name, url(name), asked);
   }
 
@@ -300,7 +300,7 @@ public final class TestNodes {
     return add(at, name, learner ? MemberType.LEARNER : MemberType.VOTER);
   }
 
-  ClusterMembership.Added add(One at, String name, MemberType type) {
+  public ClusterMembership.Added add(One at, String name, MemberType type) {
     return ask(reply -> at.node().defaultShard().membership().add(List.of(url(name)), type, reply));
   }
 

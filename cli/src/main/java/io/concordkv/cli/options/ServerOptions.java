@@ -5,7 +5,6 @@ import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.config.DefaultHost;
 import io.concordkv.cli.config.ServerSetting;
 import io.concordkv.cli.config.ServerSettings;
-import io.concordkv.client.ClientOptions;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.server.ServerConfig;
 import io.concordkv.server.audit.AuditRules;
@@ -32,7 +31,6 @@ import org.jspecify.annotations.Nullable;
 /// @param listenHttp addresses for HTTP without gRPC; may be empty
 /// @param listenGateway those of them that serve the gateway, too
 /// @param labels labels of this member for the placement of replicas
-/// @param peerClusters the clusters that may be its primary or its standby, by name
 /// @param node settings of the node
 /// @param server settings for serving clients, without addresses and certificates
 /// @param clientTls TLS of the addresses for clients
@@ -54,7 +52,6 @@ public record ServerOptions(
     List<ListenUrl> listenHttp,
     List<ListenUrl> listenGateway,
     SortedMap<String, String> labels,
-    SortedMap<String, ClientOptions> peerClusters,
     NodeConfig node,
     ServerConfig server,
     RequestOptions requests,
@@ -114,7 +111,6 @@ public record ServerOptions(
             ? urls(settings, ServerSetting.LISTEN_CLIENT_HTTP_URLS)
             : List.of(),
         PlacementSettings.labels(settings),
-        PeerClusterSettings.of(settings),
         NodeSettings.of(settings),
         ServingSettings.of(settings),
         RequestOptions.of(settings),

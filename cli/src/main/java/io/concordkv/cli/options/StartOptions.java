@@ -2,6 +2,9 @@ package io.concordkv.cli.options;
 
 import io.concordkv.cli.config.ServerSetting;
 import io.concordkv.cli.config.ServerSettings;
+import io.concordkv.client.ClientOptions;
+import java.util.Collections;
+import java.util.SortedMap;
 
 /// Options that matter only while a member starts.
 ///
@@ -10,20 +13,29 @@ import io.concordkv.cli.config.ServerSettings;
 /// @param lenient whether the data directory decides over the settings, as in etcd
 /// @param encrypted whether the settings name keys for the data directory
 /// @param backups the targets that the start connects to the node
+/// @param peerClusters the clusters that may be the primary or the standby of this one, by name
 public record StartOptions(
     String walDir,
     boolean forceNewCluster,
     DiscoveryOptions discovery,
     boolean lenient,
     boolean encrypted,
-    TargetOptions backups) {
+    TargetOptions backups,
+    SortedMap<String, ClientOptions> peerClusters) {
   public StartOptions(
       String walDir,
       boolean forceNewCluster,
       DiscoveryOptions discovery,
       boolean lenient,
       boolean encrypted) {
-    this(walDir, forceNewCluster, discovery, lenient, encrypted, TargetOptions.NONE);
+    this(
+        walDir,
+        forceNewCluster,
+        discovery,
+        lenient,
+        encrypted,
+        TargetOptions.NONE,
+        Collections.emptySortedMap());
   }
 
   static StartOptions of(ServerSettings settings) {
@@ -34,6 +46,7 @@ public record StartOptions(
         settings.likeEtcd(),
         settings.given(ServerSetting.ENCRYPTION_KEY_FILE)
             || settings.given(ServerSetting.ENCRYPTION_KEY_COMMAND),
-        TargetOptions.of(settings));
+        TargetOptions.of(settings),
+        PeerClusterSettings.of(settings));
   }
 }

@@ -121,6 +121,7 @@ public final class RunningServer implements AutoCloseable {
     var tls = ClientTls.of(options);
     var peerTls = PeerCertificates.of(options);
     options
+        .start()
         .peerClusters()
         .forEach((name, peer) -> peerClusters.put(name, ConcordClient.open(peer)));
     audit = options.audit() == null ? null : AuditLog.open(options.audit());

@@ -68,6 +68,9 @@ final class TwoSitesIT {
                     .matches("(?s)\"Name\" : \"east.*\"Name\" : \"west.*"));
         assertThat(concord("keyspace create k --shards=2 --leader-in=West").err())
             .contains("k stops if the datacenter east or west is lost");
+        var backups = directory.resolve("backups");
+        concord("backup save --yes " + backups).succeeded();
+        concord("backup restore --keyspace=k --replace " + backups).succeeded();
         assertThat(concord("keyspace describe k").out()).contains("\"LeaderIn\" : \"west\"");
         assertThat(concord("keyspace alter k --datacenters=south").err())
             .contains("The datacenters are [east, west]");

@@ -46,6 +46,10 @@ public final class ShardMapDraft {
     add(map.declarations().rowsToImport(keyspace, exported));
   }
 
+  public void locate(int keyspace, SitePolicy policy) {
+    add(map.sites().change(keyspace, policy));
+  }
+
   public void drop(KeyspaceDescriptor keyspace) {
     add(map.drop(keyspace).rows());
   }

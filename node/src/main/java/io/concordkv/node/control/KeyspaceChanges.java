@@ -11,6 +11,7 @@ import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.ShardMapDraft;
 import io.concordkv.node.cluster.ShardMapUpdate;
 import io.concordkv.node.cluster.SitePolicy;
 import io.concordkv.node.command.EnableShardGrowth;
@@ -115,20 +116,13 @@ public final class KeyspaceChanges {
     create(
         settings,
         map -> {
-          var allowed =
-              survey.voters().stream().filter(node -> policy.allows(map.sites().of(node))).toList();
-          var founders =
-              rules(map).within(policy).found(Math.max(1, shards), settings.replicas()).stream()
-                  .map(chosen -> chosen.isEmpty() ? allowed : chosen)
-                  .toList();
+          var located = map.sites().put(new ShardMapDraft(map).nextKeyspace(), policy);
+          var founders = founders(map, settings.replicas(), Math.max(1, shards), policy);
           var creation =
               shards == 0
                   ? map.create(name, settings, founders.getFirst())
                   : map.create(name, settings, partitioning, founders);
-          var located = map.sites().put(find(map.with(creation), name).id(), policy);
-          if (allowed.isEmpty()) {
-            throw new ConcordException(ErrorCode.MEMBER_NOT_FOUND);
-          }
+
           return creation.and(located.rows());
         },
         reply);
@@ -302,8 +296,18 @@ public final class KeyspaceChanges {
 
   /// The nodes of new shards. While all members are drained, these are all members.
   public List<List<Long>> founders(ShardMap map, int replicas, int shards) {
-    return rules(map).found(shards, replicas).stream()
-        .map(chosen -> chosen.isEmpty() ? survey.voters() : chosen)
+    return founders(map, replicas, shards, SitePolicy.NONE);
+  }
+
+  /// The same within the datacenters of `policy`. Fails if they have no member.
+  public List<List<Long>> founders(ShardMap map, int replicas, int shards, SitePolicy policy) {
+    var allowed =
+        survey.voters().stream().filter(node -> policy.allows(map.sites().of(node))).toList();
+    if (allowed.isEmpty()) {
+      throw new ConcordException(ErrorCode.MEMBER_NOT_FOUND);
+    }
+    return rules(map).within(policy).found(shards, replicas).stream()
+        .map(chosen -> chosen.isEmpty() ? allowed : chosen)
         .toList();
   }
 

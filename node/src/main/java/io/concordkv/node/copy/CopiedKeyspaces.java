@@ -12,6 +12,7 @@ import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapDraft;
 import io.concordkv.node.cluster.ShardMapUpdate.Row;
+import io.concordkv.node.cluster.SitePolicy;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.SinkShard;
@@ -134,7 +135,10 @@ final class CopiedKeyspaces {
       return;
     }
     int replicas = keyspace.settings().replicas();
-    var founders = context.keyspaces().founders(draft.map(), replicas, missing.size());
+    // A keyspace that replaces another one stays in its datacenters.
+    var namesake = draft.map().keyspace(source.name());
+    var policy = namesake == null ? SitePolicy.NONE : draft.map().sites().policy(namesake.id());
+    var founders = context.keyspaces().founders(draft.map(), replicas, missing.size(), policy);
     // No cursor continues in a restored keyspace.
     int cursorId =
         copies.sink().plan() == null
@@ -162,6 +166,7 @@ final class CopiedKeyspaces {
     }
     draft.put(keyspace);
     draft.put(created);
+    draft.locate(keyspace.id(), policy);
   }
 
   private void check(ShardMap map, ClusterCatalog.Keyspace source, KeyspaceDescriptor like) {

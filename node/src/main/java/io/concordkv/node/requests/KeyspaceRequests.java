@@ -46,8 +46,15 @@ public final class KeyspaceRequests {
         caller ->
             admission.admit(
                 serializable,
+                stalenessNanos(query, caller),
                 caller,
                 () -> readRange(query, serializable, headers.forResult(caller))));
+  }
+
+  /// Another member may have shown the client a revision that this one has yet to apply.
+  private long stalenessNanos(RangeQuery query, Reply<?> reply) {
+    long nanos = reply.caller().maxStalenessNanos();
+    return nanos > 0 && query.revision() > headers.latest().revision() ? 0 : nanos;
   }
 
   private void readRange(RangeQuery query, boolean serializable, Reply<Result.Ranged> reply) {

@@ -26,8 +26,13 @@ public final class ReadAdmission {
   }
 
   /// Runs `read` at once if it is serializable, otherwise as soon as it is linearizable. Fails
-  /// `reply` if this member has no data. The caller may accept a bounded staleness.
+  /// `reply` if this member has no data.
   public void admit(boolean serializable, Reply<?> reply, Runnable wanted) {
+    admit(serializable, 0, reply, wanted);
+  }
+
+  /// The same for a read that may miss the writes of the last `stalenessNanos`.
+  void admit(boolean serializable, long stalenessNanos, Reply<?> reply, Runnable wanted) {
     Runnable read =
         () -> {
           if (serves.getAsBoolean()) {
@@ -43,7 +48,7 @@ public final class ReadAdmission {
     } else if (serializable) {
       read.run();
     } else {
-      linearizable.awaitWithin(reply.caller().maxStalenessNanos(), reply, read);
+      linearizable.awaitWithin(stalenessNanos, reply, read);
     }
   }
 }

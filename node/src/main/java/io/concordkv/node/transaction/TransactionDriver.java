@@ -23,6 +23,7 @@ import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import io.concordkv.txn.AttemptResult;
 import io.concordkv.txn.CommitAttempt;
+import io.concordkv.txn.DeadlockRule;
 import io.concordkv.txn.LockAnswer;
 import io.concordkv.txn.Priority;
 import io.concordkv.txn.ReadBarrier;
@@ -74,6 +75,16 @@ public final class TransactionDriver implements Transactions {
 
   private @Nullable Timer timer;
   private boolean closed;
+
+  public TransactionDriver(
+      Env env,
+      long self,
+      Supplier<ShardMap> map,
+      LongFunction<@Nullable LocalShard> shards,
+      Transport transport,
+      DeadlockRule deadlocks) {
+    this(env, self, map, shards, transport, new LeaderRules(0, 0, deadlocks));
+  }
 
   /// @param self the id of this node
   /// @param map returns the latest known shard map

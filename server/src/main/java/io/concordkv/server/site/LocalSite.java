@@ -1,10 +1,10 @@
 package io.concordkv.server.site;
 
 import io.concordkv.node.Node;
+import io.concordkv.node.ReplicaLoad;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.proto.health.HealthGrpc;
-import io.concordkv.raft.RaftStatus;
 import io.concordkv.server.metrics.MetricSamples;
 import io.concordkv.server.metrics.MetricSource;
 import io.grpc.ForwardingServerCall;
@@ -58,22 +58,12 @@ public final class LocalSite implements ServerInterceptor, MetricSource {
   public void tick() {
     if (!name.isEmpty() || exposedShards > 0) {
       node.inspect(
-          () -> node.hosted().stream().filter(shard -> isExposed(shard.replica().status())).count(),
+          () ->
+              node.hosted().stream()
+                  .filter(shard -> ReplicaLoad.isExposed(shard, map.sites()))
+                  .count(),
           Reply.from(count -> exposedShards = count, _ -> {}));
     }
-  }
-
-  /// Whether a leader has committed with a witness in place of the other datacenter.
-  private boolean isExposed(RaftStatus status) {
-    return !status.configuration().witnesses().isEmpty()
-        && status.followers().entrySet().stream()
-                .filter(each ->
-                    status.configuration().mayLead(each.getKey())
-                        && !map.sites().of(each.getKey()).equals(name))
-                .mapToLong(each -> each.getValue().match())
-                .max()
-                .orElse(Long.MAX_VALUE)
-            < status.hardState().committed();
   }
 
   /// Adds the exposed shards to the `other` remarks of `/health`.

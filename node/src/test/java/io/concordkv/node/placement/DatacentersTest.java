@@ -1,15 +1,24 @@
-package io.concordkv.node;
+package io.concordkv.node.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
+import io.concordkv.mvcc.Span;
+import io.concordkv.node.HostedShard;
+import io.concordkv.node.Node;
+import io.concordkv.node.ReplicaLoad;
+import io.concordkv.node.TestNodes;
 import io.concordkv.node.api.Answer;
+import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.api.RequestDelay;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.NodeDescriptor;
@@ -24,7 +33,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -123,6 +131,8 @@ class DatacentersTest {
     assertThat(replica(4, shard).replica().status().last().index()).isGreaterThan(before);
     start = nodes.simulation.nanos();
     put(0, shard, "second");
+    assertThat(List.of(0, 1))
+        .anyMatch(node -> ReplicaLoad.isExposed(replica(node, shard), map().sites()));
     assertThat(nodes.simulation.nanos() - start).isLessThan(100_000_000);
   }
 
@@ -174,26 +184,58 @@ class DatacentersTest {
 
   @Test
   void an_isolated_member_answers_within_the_bound_and_then_fails() {
-    Supplier<Boolean> read =
-        () ->
-            ask(reply ->
-                node(3)
-                    .defaultShard()
-                    .parts
-                    .context
-                    .reads()
-                    .awaitWithin(BOUND.toNanos(), reply, () -> reply.done(true)));
     nodes.simulation.runFor(BOUND);
     for (int i = 0; i < 10; i++) {
-      long start = nodes.simulation.events();
-      assertThat(read.get()).isTrue();
-      assertThat(nodes.simulation.events() > start).as("waits").isEqualTo(i == 0);
+      assertThat(boundedReadWaits(0)).isEqualTo(i == 0);
       nodes.simulation.runFor(Duration.ofSeconds(1));
     }
     nodes.deafen("n3");
-    assertThat(read.get()).isTrue();
-    nodes.simulation.runFor(BOUND);
-    assertThatThrownBy(read::get).hasMessage(ErrorCode.TIMEOUT.message());
+    assertThat(boundedReadWaits(1)).isFalse();
+    assertThatThrownBy(() -> boundedReadWaits(2))
+        .as("another member may have this revision")
+        .hasMessage(ErrorCode.TIMEOUT.message());
+    assertThatThrownBy(() -> boundedReadWaits(0)).hasMessage(ErrorCode.TIMEOUT.message());
+  }
+
+  private boolean boundedReadWaits(long revision) {
+    var query = RangeQuery.of(Span.of(Bytes.of("k"))).at(revision);
+    return this.<Boolean>ask(
+        reply -> node(3).defaultShard().range(query, false, new BoundedRead(reply)));
+  }
+
+  /// Replies whether the read has waited for a quorum.
+  private static final class BoundedRead extends Caller implements Reply<Answer<Result.Ranged>> {
+    private final Reply<Boolean> reply;
+    private boolean waited;
+
+    BoundedRead(Reply<Boolean> reply) {
+      this.reply = reply;
+    }
+
+    @Override
+    public Caller caller() {
+      return this;
+    }
+
+    @Override
+    public long maxStalenessNanos() {
+      return BOUND.toNanos();
+    }
+
+    @Override
+    public void delayed(RequestDelay step, long nanos) {
+      waited |= step == RequestDelay.QUORUM;
+    }
+
+    @Override
+    public void done(Answer<Result.Ranged> answer) {
+      reply.done(waited);
+    }
+
+    @Override
+    public void failed(ConcordException error) {
+      reply.failed(error);
+    }
   }
 
   @Test
