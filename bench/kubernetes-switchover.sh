@@ -8,6 +8,7 @@ port=${PORT:-24600}
 work=$(mktemp -d)
 finish() {
   jobs -p | xargs -r kill -9
+  wait 2>/dev/null
   "$concord" cluster stop --dir="$work/pair"
   echo "The logs are in $work."
 }

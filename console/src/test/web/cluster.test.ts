@@ -34,6 +34,7 @@ test("labels group the members, and a member shows its settings and charts", asy
     .getByRole("region", { name: "datacenter east" })
     .getByRole("region", { name: `zone ${HOSTILE_SHOWN}` });
   await expect(zone.getByRole("button")).toContainText("n2");
+  await expect(page.getByRole("region", { name: "no datacenter" })).toContainText("Its loss stops");
   await expect(view.panel).toContainText(`zone=${HOSTILE_SHOWN}`);
   await expectAccessible(page);
   await screenshot(page, "cluster-member");

@@ -14,6 +14,11 @@ public record Ran(int exit, String out, String err) {
   private static final long LIMIT_SECONDS = 60;
 
   public static Ran program(Map<String, String> environment, String input, List<String> command) {
+    return program(environment, input, command, LIMIT_SECONDS);
+  }
+
+  public static Ran program(
+      Map<String, String> environment, String input, List<String> command, long limitSeconds) {
     try {
       var builder = new ProcessBuilder(command);
       builder.environment().putAll(environment);
@@ -25,7 +30,7 @@ public record Ran(int exit, String out, String err) {
       } catch (IOException e) {
         // The program may end without reading its input.
       }
-      if (!process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS)) {
+      if (!process.waitFor(limitSeconds, TimeUnit.SECONDS)) {
         process.destroyForcibly();
         throw new AssertionError(command + " does not end: " + out.join() + err.join());
       }

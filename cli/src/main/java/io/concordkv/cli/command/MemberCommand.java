@@ -7,6 +7,7 @@ import io.concordkv.cli.print.ClusterPrinter;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.print.MemberPrinter;
 import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.client.ClientException;
 import io.concordkv.client.ClusterClient;
 import io.concordkv.proto.v1.Replacement;
 import io.concordkv.server.wire.PeerUrls;
@@ -117,7 +118,7 @@ final class MemberCommand {
       cluster.members(false).getMembersList().stream()
           .filter(member -> !member.getIsLearner())
           .forEach(member -> votes.merge(member.getDatacenter(), 1, Integer::sum));
-      int total = 1 + votes.values().stream().mapToInt(count -> count).sum();
+      int total = votes.values().stream().mapToInt(count -> count).sum();
       votes.remove("");
       if (votes.size() > 1) {
         votes.values().removeIf(count -> 2 * (count + 1) < total);
@@ -146,9 +147,7 @@ final class MemberCommand {
         throw badArguments("a member is added as a learner or as a witness, not as both");
       }
       var cluster = client().cluster();
-      if (!learner) {
-        warnOfMajorities(cluster);
-      }
+
       var answer = witness ? cluster.addWitness(peerUrls) : cluster.add(peerUrls, learner);
       memberPrinter().added(answer);
       if (witness && !answer.getMember().getIsWitness()) {
@@ -165,6 +164,13 @@ final class MemberCommand {
                 String.join(",", peerUrls),
                 answer.getMember().getID(),
                 answer.getMembersList());
+      }
+      try {
+        if (!learner) {
+          warnOfMajorities(cluster);
+        }
+      } catch (ClientException unanswered) {
+        // The member is added, so the command has succeeded.
       }
     }
   }

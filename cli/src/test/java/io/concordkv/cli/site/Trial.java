@@ -67,7 +67,8 @@ final class Trial implements AutoCloseable {
                 System.getenv()
                     .getOrDefault("CONCORD_JAVA_OPTS", "-Xmx256m -XX:TieredStopAtLevel=1")),
             "",
-            command);
+            command,
+            2 * PATIENCE.toSeconds());
     EXPORT
         .matcher(ran.out())
         .results()

@@ -1,4 +1,4 @@
-/// The datacenters of a cluster in messages, headers, metrics and health reports.
+/// Datacenters and standby clusters in messages, headers, metrics and health reports.
 @NullMarked
 package io.concordkv.server.site;
 
