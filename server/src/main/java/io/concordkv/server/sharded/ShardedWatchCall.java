@@ -253,7 +253,8 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
       } else if (single) {
         pass(response);
       } else if (response.getEventsCount() > 0) {
-        pass(response.toBuilder().clearHeader().clearFragment().build());
+        // The Go client of etcd crashes at an answer without a header.
+        pass(response.toBuilder().setHeader(ResponseHeader.getDefaultInstance()).clearFragment().build());
       }
     }
 
