@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -74,10 +75,11 @@ func (c *Client) Etcd(ctx context.Context) (*clientv3.Client, error) {
 }
 
 // greet returns etcd if its member answers and accepts the token. The user needs no permission, although
-// some versions of etcd tell their status only to root.
+// some versions of etcd tell their status only to root. A sharded keyspace has no status.
 func greet(ctx context.Context, etcd *clientv3.Client) (*clientv3.Client, error) {
 	_, err := askStatus(ctx, etcd)
-	if err != nil && !errors.Is(rpctypes.Error(err), rpctypes.ErrPermissionDenied) {
+	if err != nil && !errors.Is(rpctypes.Error(err), rpctypes.ErrPermissionDenied) &&
+		!strings.HasPrefix(plain(err), "concordkv: a sharded keyspace") {
 		return nil, err
 	}
 	return etcd, nil

@@ -15,6 +15,8 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"concordkv.invalid/concordkv.git/clients/go/concord"
 	"concordkv.invalid/concordkv.git/clients/go/internal/testcluster"
 )
@@ -95,6 +97,10 @@ func TestShardedKeyspace(t *testing.T) {
 	watcher, err := client.Watch(ctx, concord.AllKeys())
 	must(t, err)
 	defer watcher.Close()
+	etcd, err := client.Etcd(ctx)
+	must(t, err)
+	plain := etcd.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
+	<-plain
 	lease, err := client.Grant(ctx, testTimeout)
 	must(t, err)
 	const count = 20
@@ -113,4 +119,5 @@ func TestShardedKeyspace(t *testing.T) {
 		seen[event.KeyValue.Key] = true
 	}
 	equal(t, "scanned and watched keys", len(seen), count)
+	equal(t, "events for the client of etcd", len((<-plain).Events) > 0, true)
 }

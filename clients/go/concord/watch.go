@@ -307,7 +307,7 @@ func (w *Watcher) stream(ctx context.Context, m *member, etcd *clientv3.Client, 
 			w.begin(answer.Header.Revision)
 			continue
 		}
-		next := batch{upTo: answer.Header.Revision}
+		next := batch{upTo: answer.Header.GetRevision()}
 		for _, event := range answer.Events {
 			next.events = append(next.events, eventFromWire(event))
 			next.upTo = event.Kv.ModRevision

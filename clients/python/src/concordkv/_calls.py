@@ -127,7 +127,7 @@ class Calls:
     async def _token(self, login: _Login, deadline: float) -> str:
         async with login.turn:
             if login.token is None:
-                secret = login.password if isinstance(login.password, str) else await asyncio.to_thread(login.password)
+                secret = await _password(login, deadline)
                 request = AuthenticateRequest(name=login.user, password=secret)
                 try:
                     headers = _selection(login.keyspace)
@@ -137,6 +137,15 @@ class Calls:
                         raise
                     login.token = ""
             return login.token
+
+
+async def _password(login: _Login, deadline: float) -> str:
+    if isinstance(login.password, str):
+        return login.password
+    try:
+        return await asyncio.wait_for(asyncio.to_thread(login.password), deadline - time.monotonic())
+    except TimeoutError:
+        raise OverdueError(f"the function for the password of {login.user} has not returned in time") from None
 
 
 def refuses_token(error: RejectedError) -> bool:

@@ -254,7 +254,11 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
         pass(response);
       } else if (response.getEventsCount() > 0) {
         // The Go client of etcd crashes at an answer without a header.
-        pass(response.toBuilder().setHeader(ResponseHeader.getDefaultInstance()).clearFragment().build());
+        pass(
+            response.toBuilder()
+                .setHeader(ResponseHeader.getDefaultInstance())
+                .clearFragment()
+                .build());
       }
     }
 

@@ -60,7 +60,7 @@ final class CacheCodec {
   /// The text of a key is ambiguous: the arguments ("a, b") and ("a", "b") have the same.
   static String key(Object key) {
     var type = key.getClass();
-    return (type.getName().startsWith("java.") ? "" : type.getSimpleName())
+    return (type.getName().startsWith("java.") ? "" : type.getName())
         + KEYS.writeValueAsString(key);
   }
 

@@ -3,6 +3,7 @@ package io.concordkv.spring.coordination;
 import io.concordkv.client.coordination.Leadership;
 import io.concordkv.spring.support.RepeatedTask;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.springframework.integration.leader.Candidate;
 import org.springframework.integration.leader.Context;
@@ -18,6 +19,8 @@ final class GrantedLeadership implements Context {
   private final Leadership leadership;
   private final LeaderEventPublisher events;
   private final CountDownLatch ended = new CountDownLatch(1);
+  private final CountDownLatch announced = new CountDownLatch(1);
+  private final CountDownLatch returned = new CountDownLatch(1);
   private volatile @Nullable RuntimeException failure;
 
   GrantedLeadership(Candidate candidate, Leadership leadership, LeaderEventPublisher events) {
@@ -65,19 +68,24 @@ final class GrantedLeadership implements Context {
   private void grant() {
     try {
       events.publishOnGranted(this, this, getRole());
+      announced.countDown();
       candidate.onGranted(this);
     } catch (InterruptedException revoked) {
       ended.countDown();
     } catch (RuntimeException e) {
       failure = isLeader() ? e : null;
       ended.countDown();
+    } finally {
+      returned.countDown();
     }
   }
 
   private void revoke(Thread work) throws InterruptedException {
     work.interrupt();
     try {
-      work.join(GRACE_MILLIS);
+      // After a loss, another instance may lead at any moment. So it awaits only the first event.
+      var unused =
+          (leadership.held() ? returned : announced).await(GRACE_MILLIS, TimeUnit.MILLISECONDS);
     } finally {
       try {
         candidate.onRevoked(this);
