@@ -25,6 +25,7 @@ public final class SimDisk {
   private final TreeSet<String> directories = new TreeSet<>();
   private final TreeMap<String, SimInode> names = new TreeMap<>();
   private final TreeMap<String, SimInode> durableNames = new TreeMap<>();
+  private final SimMedium medium = new SimMedium(this, directories, durableNames);
   private final List<NameChange> changes = new ArrayList<>();
   private final TreeSet<String> locks = new TreeSet<>();
 
@@ -253,7 +254,7 @@ public final class SimDisk {
   /// A read-only view of the durable data: the minimum that survives a power failure at this
   /// moment.
   public FileSystem medium() {
-    return new SimMedium(this, directories, durableNames);
+    return medium;
   }
 
   // The operations of the simulated file system.
@@ -315,6 +316,7 @@ public final class SimDisk {
         throw new FileException(Kind.EXISTS, "create directory", path, null);
       }
       directories.add(at);
+      medium.namesChanged();
     }
   }
 
@@ -368,6 +370,7 @@ public final class SimDisk {
         throw new FileException(Kind.EXISTS, "delete the full directory", path, null);
       }
       directories.remove(path);
+      medium.namesChanged();
       return;
     }
     var inode = inode("delete", path);
@@ -473,9 +476,11 @@ public final class SimDisk {
   private void apply(NameChange change) {
     if (change.to != null) {
       durableNames.put(change.to, change.inode);
+      medium.namesChanged();
     }
     if (change.from != null) {
       durableNames.remove(change.from, change.inode);
+      medium.namesChanged();
     }
   }
 

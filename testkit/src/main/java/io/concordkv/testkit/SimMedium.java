@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /// The durable names and contents of a [SimDisk]. Reads here are no operations of the node and draw
@@ -16,6 +17,9 @@ final class SimMedium implements FileSystem {
   private final SimDisk disk;
   private final SortedSet<String> directories;
   private final NavigableMap<String, SimInode> names;
+
+  /// The checks list the directory of the log for each frame.
+  private final TreeMap<String, List<String>> listings = new TreeMap<>();
 
   SimMedium(SimDisk disk, SortedSet<String> directories, NavigableMap<String, SimInode> names) {
     this.disk = disk;
@@ -49,6 +53,14 @@ final class SimMedium implements FileSystem {
 
   @Override
   public List<String> list(String directory) {
+    return listings.computeIfAbsent(directory, this::children);
+  }
+
+  void namesChanged() {
+    listings.clear();
+  }
+
+  private List<String> children(String directory) {
     var found = new TreeSet<String>();
     SimDisk.addChildren(directory, names.navigableKeySet(), found);
     SimDisk.addChildren(directory, directories, found);

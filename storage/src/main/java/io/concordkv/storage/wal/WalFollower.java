@@ -1,6 +1,7 @@
 package io.concordkv.storage.wal;
 
 import io.concordkv.base.env.FileSystem;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -19,6 +20,8 @@ public final class WalFollower {
   private final FileSystem files;
   private final String directory;
   private final GroupChain chain = new GroupChain();
+  private final NavigableSet<Long> firsts = new TreeSet<>();
+  private List<String> listed = List.of();
   private boolean begun;
 
   public WalFollower(FileSystem files, String directory) {
@@ -36,7 +39,7 @@ public final class WalFollower {
     if (!files.exists(directory)) {
       return;
     }
-    var firsts = firsts();
+    findSegments();
     while (!firsts.isEmpty()) {
       Long first = begun ? firsts.floor(chain.end()) : null;
       if (first == null) {
@@ -51,14 +54,18 @@ public final class WalFollower {
     }
   }
 
-  private NavigableSet<Long> firsts() {
-    var firsts = new TreeSet<Long>();
-    for (var name : files.list(directory)) {
+  private void findSegments() {
+    var names = files.list(directory);
+    if (names.equals(listed)) {
+      return;
+    }
+    firsts.clear();
+    for (var name : names) {
       if (name.endsWith(WalFormat.SEGMENT_SUFFIX)) {
         firsts.add(WalRecovery.first(directory, name));
       }
     }
-    return firsts;
+    listed = names;
   }
 
   private void read(long first, long before, Consumer<WalRecord> replay) {
