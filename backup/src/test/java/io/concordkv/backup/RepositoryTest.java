@@ -135,6 +135,15 @@ final class RepositoryTest {
     world.verify();
   }
 
+  @Test
+  void a_damaged_backup_replaces_no_older_one() {
+    world.run(5000, () -> {});
+    world.store.delete(world.store.list(world.state.current()).getFirst());
+    var pruner = new BackupPruner(world.repository, Duration.ZERO, world.cluster.now());
+    assertThatThrownBy(pruner::step).hasMessageContaining("older backups are not pruned");
+    assertThat(world.repository.backups()).hasSize(2);
+  }
+
   private void followAdvice(Throwable damage) {
     var parts = String.valueOf(damage.getMessage()).split("--time=", 2);
     if (parts.length == 2) {

@@ -45,12 +45,15 @@ public final class BackupHistory {
 
   /// @param millis the time whose settings of keyspaces count
   BackupHistory(Repository repository, String id, long millis) {
+    this(repository, id, millis, repository.chain(id));
+  }
+
+  BackupHistory(Repository repository, String id, long millis, IndexChain chain) {
     this.repository = repository;
     this.id = id;
     newest = repository.first(id);
     reached = newest;
     catalog = newest.catalogs().getLast();
-    var chain = repository.chain(id);
     try {
       for (var link : chain.links()) {
         add(link.run(), link.number() == 0 ? newest : repository.index(id, link), millis);

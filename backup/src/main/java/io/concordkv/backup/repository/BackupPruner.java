@@ -1,10 +1,12 @@
 package io.concordkv.backup.repository;
 
+import io.concordkv.backup.store.BackupException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Deletes the backups that no time of the retained period needs, and interrupted ones after a day.
 ///
@@ -18,6 +20,9 @@ public final class BackupPruner {
   private final ArrayDeque<String> backups = new ArrayDeque<>();
   private final ArrayDeque<String> objects = new ArrayDeque<>();
 
+  /// Checks the backup that takes the place of the expired ones, before any deletion.
+  private @Nullable ChainVerifier successor;
+
   /// Chooses the backups; it deletes nothing yet.
   public BackupPruner(Repository repository, Duration keep, long nowMillis) {
     this.repository = repository;
@@ -25,6 +30,7 @@ public final class BackupPruner {
     long since = Math.max(0, nowMillis - keep.toMillis());
     // The time of the newest state before the period, in a backup with all keyspaces.
     long covered = -1;
+    var covering = "";
     for (var id : complete.reversed()) {
       var summary =
           id.compareTo(Repository.idAt(since + 1)) < 0
@@ -35,9 +41,11 @@ public final class BackupPruner {
       } else if (summary != null
           && summary.first().millis() <= since
           && summary.first().skipped().isEmpty()) {
+        covering = id;
         covered = Math.min(since, summary.last().millis());
       }
     }
+    successor = expired.isEmpty() ? null : ChainVerifier.ofFirstState(repository, covering);
     backups.addAll(expired);
     var old = Repository.idAt(Math.max(0, nowMillis - LONGEST_SAVE.toMillis()));
     repository.ids(Repository.STARTED).stream()
@@ -50,9 +58,11 @@ public final class BackupPruner {
     return Collections.unmodifiableList(expired);
   }
 
-  /// Deletes one object. Returns false when none is left.
+  /// Checks or deletes one object. Returns false when none is left.
   public boolean step() {
-    if (!objects.isEmpty()) {
+    if (successor != null) {
+      check(successor);
+    } else if (!objects.isEmpty()) {
       repository.store.delete(objects.remove());
     } else if (!backups.isEmpty()) {
       var id = backups.remove();
@@ -62,5 +72,14 @@ public final class BackupPruner {
       return false;
     }
     return true;
+  }
+
+  private void check(ChainVerifier verifier) {
+    try {
+      successor = verifier.step() ? verifier : null;
+    } catch (BackupException failed) {
+      throw new BackupException(
+          failed.kind(), "older backups are not pruned, because " + failed.reason());
+    }
   }
 }

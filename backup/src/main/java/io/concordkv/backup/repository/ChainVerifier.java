@@ -3,6 +3,7 @@ package io.concordkv.backup.repository;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.backup.store.BackupException;
+import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 
@@ -18,7 +19,17 @@ public final class ChainVerifier {
   private int checked;
 
   public ChainVerifier(Repository repository, String id) {
-    history = new BackupHistory(repository, id, RestorePoint.LATEST);
+    this(new BackupHistory(repository, id, RestorePoint.LATEST));
+  }
+
+  private ChainVerifier(BackupHistory history) {
+    this.history = history;
+  }
+
+  /// Checks only the first state of a backup, without its later changes.
+  public static ChainVerifier ofFirstState(Repository repository, String id) {
+    return new ChainVerifier(
+        new BackupHistory(repository, id, RestorePoint.LATEST, IndexChain.of(List.of())));
   }
 
   /// The number of data objects.

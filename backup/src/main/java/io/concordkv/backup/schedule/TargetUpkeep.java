@@ -79,7 +79,7 @@ final class TargetUpkeep {
               fail(failure);
             });
     worker.run(
-        () -> new ChainVerifier(worker.repository(), id),
+        () -> ChainVerifier.ofFirstState(worker.repository(), id),
         verified.after(verifier -> worker.repeat(verifier::step, () -> !stopped, verified)));
   }
 
@@ -114,7 +114,7 @@ final class TargetUpkeep {
   private void fail(ConcordException failure) {
     error = String.valueOf(failure.getMessage());
     busy = false;
-    dueIn(RETRY);
+    dueIn(failure.code() == ErrorCode.BACKUP_DAMAGED && unverified.isEmpty() ? PERIOD : RETRY);
   }
 
   private void dueIn(Duration delay) {

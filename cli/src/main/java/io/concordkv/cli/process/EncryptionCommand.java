@@ -26,7 +26,7 @@ public final class EncryptionCommand {
 
       status lists the keys of the files in DIR, a data directory, store or backup, with their
       number and size. It needs no key and changes nothing. A key that is not listed for any
-      directory or backup may be deleted.
+      directory or backup may be deleted, unless a repository of `concord backup` has used it.
 
       renew encrypts all files in DIR that are plain or have an older key with the newest key. No
       program may use DIR. The variable CONCORD_ENCRYPTION_KEY_FILE names the file with all keys.
@@ -62,6 +62,11 @@ public final class EncryptionCommand {
       if (!Files.isDirectory(directory)) {
         System.err.println("Error: " + DirectoryProblem.missing(directory));
         return ExitCode.IO.number();
+      }
+      if (Files.exists(directory.resolve("REPOSITORY"))) {
+        System.err.println(
+            "Error: this is a repository of `concord backup`. Its objects never change: keep all keys that it has used");
+        return ExitCode.ERROR.number();
       }
       return switch (arguments.getFirst()) {
         case "status" -> status(directory);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.crypt.Encryption;
 import io.concordkv.cli.Eventually;
+import io.concordkv.cli.process.EncryptionCommand;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.Watcher;
 import io.concordkv.testkit.SimEncryption;
@@ -144,6 +145,7 @@ final class BackupIT {
       assertThat(member.ok("backup status --wait=1m")).contains("(encrypted)");
       member.client.keyspaces().drop("team");
       member.ok("backup status --wait=1m");
+      assertThat(EncryptionCommand.run(List.of("status", repository.toString()))).isOne();
       assertThat(member.refused("backup list", repository)).contains("encrypted with the key k1");
       member.environment.put("CONCORD_BACKUP_KEY_FILE", keys.toString());
       assertThat(member.refused("backup restore --keyspace=team", repository))

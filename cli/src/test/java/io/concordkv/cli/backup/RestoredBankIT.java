@@ -44,7 +44,7 @@ final class RestoredBankIT {
               Long.getLong("bank.seed", 1),
               Duration.ofSeconds(Long.getLong("bank.seconds", 10)));
       System.out.println(
-          run.run(client -> {
+          run.runWithBackups(client -> {
             client
                 .backups()
                 .schedule(

@@ -16,6 +16,7 @@ import io.concordkv.proto.v1.BackupsGrpc;
 import io.concordkv.proto.v1.RecordBackupRequest;
 import io.concordkv.proto.v1.ScheduleBackupRequest;
 import io.concordkv.proto.v1.UnscheduleBackupRequest;
+import io.concordkv.server.auth.CallPermission;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.spec.MethodSpec;
@@ -28,13 +29,17 @@ public record BackupService(Node node) {
   private static final MethodSpec<BackupStatusRequest, BackupStatusResponse> STATUS =
       MethodSpec.reads(BackupsGrpc.getStatusMethod(), ROOT).in(CLUSTER);
   private static final MethodSpec<ScheduleBackupRequest, BackupChangeResponse> SCHEDULE =
-      MethodSpec.writes(BackupsGrpc.getScheduleMethod(), ROOT)
+      MethodSpec.writes(BackupsGrpc.getScheduleMethod(), CallPermission.LATEST_ROOT)
           .in(CLUSTER)
           .audits("name", "every_millis", "keep_millis", "upload_millis", "now");
   private static final MethodSpec<UnscheduleBackupRequest, BackupChangeResponse> UNSCHEDULE =
-      MethodSpec.writes(BackupsGrpc.getUnscheduleMethod(), ROOT).in(CLUSTER).audits("name");
+      MethodSpec.writes(BackupsGrpc.getUnscheduleMethod(), CallPermission.LATEST_ROOT)
+          .in(CLUSTER)
+          .audits("name");
   private static final MethodSpec<RecordBackupRequest, BackupChangeResponse> RECORD =
-      MethodSpec.writes(BackupsGrpc.getRecordMethod(), ROOT).in(CLUSTER).audits("location");
+      MethodSpec.writes(BackupsGrpc.getRecordMethod(), CallPermission.LATEST_ROOT)
+          .in(CLUSTER)
+          .audits("location");
 
   public ServerServiceDefinition bind(ServiceBuilder service) {
     return service

@@ -34,6 +34,8 @@ public final class BankRun {
   private final KeyspaceTransfers transfers = new KeyspaceTransfers();
   private final TreeMap<String, Integer> faults = new TreeMap<>();
   private int drops;
+  private int rounds;
+  private boolean killsLeaders;
   private volatile boolean over;
 
   /// Result of a run.
@@ -94,10 +96,15 @@ public final class BankRun {
     new KeyspaceTransfers().check(client);
   }
 
-  /// As [#run()].
+  /// As [#run()]. Each second fault kills the member that runs the schedules.
   ///
   /// @param opened runs when the accounts exist, before the first transfer
-  public Report run(Consumer<ConcordClient> opened) {
+  public Report runWithBackups(Consumer<ConcordClient> opened) {
+    killsLeaders = true;
+    return run(opened);
+  }
+
+  private Report run(Consumer<ConcordClient> opened) {
     try {
       ChaosSeries.delete(directory);
       Files.createDirectories(directory);
@@ -153,6 +160,10 @@ public final class BankRun {
   }
 
   private void disturb(RealCluster cluster, ConcordClient client) {
+    if (killsLeaders && rounds++ % 2 == 0) {
+      RealCluster.eventually("a leader", () -> killLeader(cluster, client));
+      return;
+    }
     int victim = chance.nextInt(cluster.size());
     switch (chance.nextInt(7)) {
       case 0, 1 -> {
@@ -175,6 +186,22 @@ public final class BankRun {
       default ->
           note(
               new DeadKeyspaceDrop(cluster, transfers, "transient-" + ++drops).run(client, chance));
+    }
+  }
+
+  private boolean killLeader(RealCluster cluster, ConcordClient client) {
+    try {
+      long leader = client.placement().shards().getFirst().getLeader();
+      for (int i = 0; i < cluster.size(); i++) {
+        if (cluster.id(i) == leader) {
+          note("kill leader");
+          cluster.node(i).kill();
+          return true;
+        }
+      }
+      return false;
+    } catch (ClientException notNow) {
+      return false;
     }
   }
 
