@@ -100,7 +100,9 @@ public final class SplitWorkload {
   }
 
   private void act(Node node, ShardRouter router) {
-    long shard = keyspace.any(router.all()).id();
+    // The last shard coordinates most commits.
+    long shard =
+        (keyspace.chance.nextBoolean() ? router.all().getLast() : keyspace.any(router.all())).id();
     var replica = node.hosted(shard);
     int kind = keyspace.chance.nextInt(100);
     if (kind < 8 && router.all().size() < MAX_SHARDS) {
