@@ -297,6 +297,9 @@ bench-keyspaces: cache ## measure COUNT=1000 small keyspaces on three nodes; wit
 bench-shards: cache ## measure COUNT=64 shards beside one, and the balancing after a fourth node joins
 	@export COUNT='$(COUNT)' && $(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.ShardsBench
 
+bench-standby: cache ## measure the lag of a standby at a round trip of 150 ms
+	@bench/standby-lag.sh
+
 bench-backups: MIB = 1024
 bench-backups: cache ## measure save and restore of MIB=1024, and puts with a continuous schedule; ONLY=size or cost
 	@export MIB='$(MIB)' ONLY='$(ONLY)' CONCORD_BACKUP_TARGET="bench=$$PWD/bench/target/scheduled" && \

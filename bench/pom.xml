@@ -26,6 +26,7 @@
 
   <dependencies>
     <dependency><groupId>io.concordkv</groupId><artifactId>proto</artifactId></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>client</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>replica</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>embedded</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty</artifactId></dependency>

@@ -1,0 +1,82 @@
+package io.concordkv.bench.stalls;
+
+import io.concordkv.client.ConcordClient;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Locale;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+
+/// Measures the lag of a running pair under puts of 256 bytes to one shard: `StandbyLagBench
+/// PRIMARY STANDBY SECONDS`. bench/standby-lag.sh starts the pair.
+public record StandbyLagBench(ConcordClient primary, ConcordClient standby, Duration phase) {
+  private static final int CLIENTS = 100;
+  private static final int KEYS = 100_000;
+  private static final String VALUE = "v".repeat(256);
+  private static final Duration SAMPLE = Duration.ofMillis(200);
+  private static final long CAUGHT_UP_MILLIS = 1500;
+
+  public static void main(String[] arguments) throws InterruptedException, ExecutionException {
+    try (var primary = ConcordClient.open(arguments[0]);
+        var standby = ConcordClient.open(arguments[1])) {
+      var bench =
+          new StandbyLagBench(primary, standby, Duration.ofSeconds(Long.parseLong(arguments[2])));
+      System.out.println(
+          "| load | puts a second | median lag, ms | highest lag, ms |\n|---|---|---|---|");
+      var _ = bench.measure("warm-up", Double.POSITIVE_INFINITY);
+      var _ = bench.measure("half", bench.measure("highest", Double.POSITIVE_INFINITY) / 2);
+    }
+  }
+
+  private long lagMillis() throws InterruptedException {
+    Thread.sleep(SAMPLE);
+    return standby.standby().status().getLagMillis();
+  }
+
+  /// Prints a row, and returns the puts a second.
+  private double measure(String name, double rate) throws InterruptedException, ExecutionException {
+    long lag;
+    do {
+      lag = lagMillis();
+    } while (lag <= 0 || lag > CAUGHT_UP_MILLIS);
+    var puts = new AtomicLong();
+    var lags = new ArrayList<Long>();
+    long start = System.nanoTime();
+    BooleanSupplier runs = () -> System.nanoTime() - start < phase.toNanos();
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      var clients = new ArrayList<Future<Boolean>>();
+      for (int i = 0; i < CLIENTS; i++) {
+        clients.add(
+            threads.submit(() -> {
+              while (runs.getAsBoolean()) {
+                long number = puts.getAndIncrement();
+                Thread.sleep(
+                    Duration.ofNanos(start + (long) (number * 1e9 / rate) - System.nanoTime()));
+                var _ = primary.kv().put("key/" + number % KEYS, VALUE);
+              }
+              return true;
+            }));
+      }
+      while (runs.getAsBoolean()) {
+        lags.add(lagMillis());
+      }
+      for (var client : clients) {
+        var _ = client.get();
+      }
+    }
+    double reached = puts.get() * 1e9 / (System.nanoTime() - start);
+    Collections.sort(lags);
+    System.out.printf(
+        Locale.ROOT,
+        "| %s | %.0f | %d | %d |%n",
+        name,
+        reached,
+        lags.get(lags.size() / 2),
+        lags.getLast());
+    return reached;
+  }
+}
