@@ -22,6 +22,7 @@ import org.apache.lucene.index.Term;
 import org.apache.lucene.index.Terms;
 import org.apache.lucene.index.TieredMergePolicy;
 import org.apache.lucene.search.DocIdSetIterator;
+import org.apache.lucene.store.IOContext;
 import org.apache.lucene.store.NRTCachingDirectory;
 import org.apache.lucene.util.FixedBitSet;
 import org.apache.lucene.util.IOUtils;
@@ -46,6 +47,8 @@ public final class ReplicaIndex implements AutoCloseable {
 
   /// Small new segments stay in memory up to this size, so a query after a write creates no file.
   private static final int CACHED_BYTES = 512 << 10;
+
+  private static final int CACHED_KEYS = 64;
 
   private final IndexSchema schema;
   private final IndexWriter writer;
@@ -74,9 +77,7 @@ public final class ReplicaIndex implements AutoCloseable {
             .setMergeScheduler(new SharedMerges(merges))
             .setMaxFullFlushMergeWaitMillis(0)
             .setCommitOnClose(false);
-    writer =
-        new IndexWriter(
-            new NRTCachingDirectory(stored, CACHED_BYTES / MIB, CACHED_BYTES / MIB), config);
+    writer = new IndexWriter(caching(stored), config);
     try {
       writer.setLiveCommitData(FORMAT.entrySet(), false);
       reader = DirectoryReader.open(writer);
@@ -84,6 +85,19 @@ public final class ReplicaIndex implements AutoCloseable {
       IOUtils.closeWhileHandlingException(writer);
       throw e;
     }
+  }
+
+  private static NRTCachingDirectory caching(StoredDirectory stored) {
+    return new NRTCachingDirectory(stored, CACHED_BYTES / MIB, CACHED_BYTES / MIB) {
+      @Override
+      protected boolean doCacheWrite(String name, IOContext context) {
+        var flush = context.flushInfo();
+        var merge = context.mergeInfo();
+        return (flush == null || flush.numDocs() <= CACHED_KEYS)
+            && (merge == null || merge.totalMaxDoc() <= CACHED_KEYS)
+            && super.doCacheWrite(name, context);
+      }
+    };
   }
 
   public void put(Bytes key, Bytes value) throws IOException {
@@ -109,7 +123,7 @@ public final class ReplicaIndex implements AutoCloseable {
     long cached = 0;
     for (var leaf : reader.leaves()) {
       long size = ((SegmentReader) leaf.reader()).getSegmentInfo().sizeInBytes();
-      cached += size < CACHED_BYTES ? size : 0;
+      cached += size < CACHED_BYTES && leaf.reader().maxDoc() <= CACHED_KEYS ? size : 0;
     }
     long segmentBytes = SEGMENT_BYTES + (long) FIELD_BYTES * schema.columns().size();
     return writer.ramBytesUsed()

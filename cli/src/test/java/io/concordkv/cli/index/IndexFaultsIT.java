@@ -18,6 +18,7 @@ import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.Partitioning;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +29,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 @Tag("long")
 final class IndexFaultsIT {
@@ -111,6 +113,45 @@ final class IndexFaultsIT {
       broken.kv().put("key", "word");
       assertThat(broken.index("all").search(IndexSearch.text("word")).getHitsCount()).isOne();
       assertThat(broken.index("all").describe().getStatus().getProblem()).contains("indexes");
+    }
+  }
+
+  @Test
+  void a_standby_follows_the_indexes_and_serves_them_after_a_failover(@TempDir Path directory)
+      throws Exception {
+    try (var east = new IndexedServer(directory.resolve("east"), "--initial-cluster-token=east")) {
+      east.client().kv().put("a", "word");
+      east.client().index("all").create("", IndexFields.text("$"));
+      try (var west =
+          new IndexedServer(
+              directory.resolve("west"),
+              "--initial-cluster-token=west",
+              "--peer-cluster=east=http://" + east.address())) {
+        east.close();
+        east.restart(
+            "--initial-cluster-token=east", "--peer-cluster=west=http://" + west.address());
+        east.client().kv().put("b", "word");
+        west.concord("standby follow east").succeeded();
+        var search = "index search all word --keys-only --all";
+        Eventually.holds(
+            "the standby has the index",
+            PATIENCE,
+            () -> west.concord(search + " --serializable").out().equals("a\nb\n"));
+        east.client().kv().delete("a");
+        Eventually.holds(
+            "it follows",
+            PATIENCE,
+            () -> west.concord(search + " --serializable").out().equals("b\n"));
+        assertThat(west.concord(search + " --command-timeout=2s").exit()).isNotZero();
+        assertThat(west.concord("index drop all --command-timeout=2s").exit()).isNotZero();
+
+        east.close();
+        west.concord("standby failover --yes --primary-is-stopped").succeeded();
+
+        assertThat(west.concord(search).succeeded()).isEqualTo("b\n");
+        west.client().kv().put("c", "word");
+        assertThat(west.concord(search).succeeded()).isEqualTo("b\nc\n");
+      }
     }
   }
 

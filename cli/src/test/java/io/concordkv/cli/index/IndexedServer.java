@@ -36,9 +36,9 @@ final class IndexedServer implements AutoCloseable {
   private final List<ConcordClient> clients = new ArrayList<>();
   private RunningServer server;
 
-  IndexedServer(Path directory) throws Exception {
+  IndexedServer(Path directory, String... flags) throws Exception {
     this.directory = directory;
-    server = start();
+    server = start(flags);
   }
 
   private RunningServer start(String... more) {

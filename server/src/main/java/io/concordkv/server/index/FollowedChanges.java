@@ -1,6 +1,5 @@
 package io.concordkv.server.index;
 
-import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.mvcc.Event;
 import io.concordkv.mvcc.watch.WatchAnswer;
 import io.concordkv.mvcc.watch.WatchRequest;
@@ -20,9 +19,9 @@ final class FollowedChanges implements WatchSink, AutoCloseable {
   /// Limit of the events that are measured on the loop. A deletion of more keys ends the watch.
   private static final int MAX_EVENTS = 50_000;
 
-  private final MemoryReservation memory;
+  private final IndexMemory.Held memory;
   private final Runnable arrived;
-  private final IndexResources shared;
+
   private final WatchHandle handle;
 
   // Guarded by `this`.
@@ -36,10 +35,9 @@ final class FollowedChanges implements WatchSink, AutoCloseable {
 
   /// @param after the revision behind which the changes begin
   /// @param arrived runs on the loop when [#take] has news
-  FollowedChanges(IndexedKeys keys, long after, IndexResources shared, Runnable arrived) {
+  FollowedChanges(IndexedKeys keys, long after, IndexMemory shared, Runnable arrived) {
     this.arrived = arrived;
-    this.shared = shared;
-    memory = shared.account().open();
+    memory = shared.open(keys.keyspace());
     revision = after;
     handle = keys.replica().watch(this, Caller.CLUSTER);
     handle.create(new WatchRequest(keys.span(), after + 1, 0, false, false, false, false, false));
@@ -59,9 +57,9 @@ final class FollowedChanges implements WatchSink, AutoCloseable {
         bytes += EVENT_BYTES + event.pair().key().length() + event.pair().value().length();
       }
       if (bytes < FULL_BYTES) {
-        memory.charge(bytes);
+        memory.add(bytes);
       } else {
-        lost = !shared.grow(memory, bytes);
+        lost = !memory.tryAdd(bytes);
       }
       events.addAll(lost ? List.of() : answer.events());
       waitingBytes += bytes;
@@ -73,16 +71,18 @@ final class FollowedChanges implements WatchSink, AutoCloseable {
   /// Null: changes are missing, because of a compaction or of their size.
   synchronized @Nullable Batch take() {
     var batch = lost ? null : new Batch(events, revision, waitingBytes);
-    if (waitingBytes >= FULL_BYTES) {
-      handle.drained();
-    }
+
     events = new ArrayList<>();
-    waitingBytes = 0;
     return batch;
   }
 
-  void applied(Batch batch) {
-    memory.release(batch.bytes);
+  /// Call it for a batch with events before the next [#take].
+  synchronized void applied(Batch batch) {
+    if (waitingBytes >= FULL_BYTES) {
+      handle.drained();
+    }
+    waitingBytes -= batch.bytes;
+    memory.add(-batch.bytes);
   }
 
   /// Asks for the revision of the store. A lagging watch does not answer.

@@ -3,7 +3,6 @@ package io.concordkv.server.index;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.index.IndexSchema;
 import io.concordkv.index.ReplicaIndex;
 import io.concordkv.node.api.Caller;
@@ -119,12 +118,10 @@ final class IndexFollower {
 
   /// Runs until the stop or a failure. Returns the longest pause before the next attempt.
   private Duration attempt() throws InterruptedException {
-    try (var memory = shared.account().open()) {
+    try (var memory = shared.memory.open(keys.keyspace())) {
       // A replica without data fails here, before it has any file.
       var _ = keys.mark(answers, true);
-      if (!shared.grow(memory, OPEN_BYTES)) {
-        throw shared.account().refusal(OPEN_BYTES);
-      }
+      memory.resize(OPEN_BYTES);
       new OpenIndex(memory).serve();
     } catch (ConcordException e) {
       problem = String.valueOf(e.getMessage());
@@ -156,13 +153,13 @@ final class IndexFollower {
 
   /// The index from its opening to its closing.
   private final class OpenIndex {
-    private final MemoryReservation memory;
+    private final IndexMemory.Held memory;
     private final ReplicaIndex index;
     private long viewNanos;
     private long commitNanos = System.nanoTime();
     private boolean uncommitted;
 
-    OpenIndex(MemoryReservation memory) throws IOException {
+    OpenIndex(IndexMemory.Held memory) throws IOException {
       this.memory = memory;
       index =
           shared.threads.index(() ->
@@ -170,7 +167,7 @@ final class IndexFollower {
                   new IndexSchema(declaration),
                   shared.files,
                   directory,
-                  shared.bufferBytes(),
+                  shared.memory.bufferBytes(),
                   shared::merge));
     }
 
@@ -179,7 +176,8 @@ final class IndexFollower {
         while (!isStopped()) {
           var start = keys.mark(answers, true);
           long ready = compare();
-          try (var changes = new FollowedChanges(keys, start.revision(), shared, news::release)) {
+          try (var changes =
+              new FollowedChanges(keys, start.revision(), shared.memory, news::release)) {
             follow(changes, start.era(), ready);
           }
           views.publish(null);
@@ -291,7 +289,7 @@ final class IndexFollower {
       shared.threads.change(() -> {
         step.run();
         countMemory();
-        if (shared.isTight()) {
+        if (shared.memory.isTight()) {
           index.flush();
           countMemory();
         }
@@ -300,15 +298,10 @@ final class IndexFollower {
 
     /// An index that does not fit closes, and tries again later.
     private void countMemory() throws IOException {
-      long more = OPEN_BYTES + index.memoryBytes() - memory.bytes();
-      if (more > 0 && !memory.tryAdd(more)) {
+      if (!memory.tryResize(OPEN_BYTES + index.memoryBytes())) {
         index.flush();
-        more = OPEN_BYTES + index.memoryBytes() - memory.bytes();
-        if (more > 0 && !shared.grow(memory, more)) {
-          throw shared.account().refusal(more);
-        }
+        memory.resize(OPEN_BYTES + index.memoryBytes());
       }
-      memory.release(Math.max(0, -more));
     }
   }
 }

@@ -12,7 +12,7 @@ import io.concordkv.proto.v1.IndexDeclaration;
 import io.concordkv.server.wire.ByteStrings;
 
 /// The keys of an index in one replica. The methods block, and throw the errors of the node.
-record IndexedKeys(Node node, HostedShard replica, Span span) {
+record IndexedKeys(Node node, int keyspace, HostedShard replica, Span span) {
   private static final int PAGE_KEYS = 2048;
   private static final int PAGE_BYTES = 1 << 20;
 

@@ -108,7 +108,7 @@ public final class LocalIndexes implements MetricSource {
       var follower =
           new IndexFollower(
               index,
-              new IndexedKeys(node, replica, IndexedKeys.spanOf(index)),
+              new IndexedKeys(node, declared.keyspace(), replica, IndexedKeys.spanOf(index)),
               shared(),
               directory);
       followers.put(directory, follower);

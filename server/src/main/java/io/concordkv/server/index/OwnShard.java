@@ -8,6 +8,7 @@ import io.concordkv.proto.v1.ShardQueryRequest;
 import io.concordkv.proto.v1.ShardQueryResponse;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.wire.ErrorStatuses;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.util.List;
@@ -60,8 +61,10 @@ record OwnShard(ReplicaQuery query, Supplier<List<LocalMethods>> others)
     var client = query.call().client;
     var passed = request.toBuilder().setPassed(true).build();
     for (var other : others.get()) {
+      var headers = new Metadata();
+      headers.merge(client.headers());
       try (var answers =
-          query.call().passed.open(other, method, client.headers(), client.attributes(), passed)) {
+          query.call().passed.open(other, method, headers, client.attributes(), passed)) {
         return answers.next(method);
       } catch (StatusException _) {
         // The error of this member names the cause.
