@@ -1,5 +1,9 @@
 package io.concordkv.cli.plugin;
 
+import io.concordkv.client.transaction.TransactionIsolation;
+import java.time.Duration;
+import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -259,6 +263,37 @@ class ExternalLoginsIT {
     assertThat(members.run("get a --user=corp/ann:secret --keyspace=team").err())
         .contains("no existing role in the keyspace team");
   }
+
+@Test
+void a_sharded_keyspace_checks_the_permission_of_an_external_user_and_then_the_value() {
+for (var command : List.of("role grant-permission app write own", "validator create v --prefix=o --set=schema={}")) {
+members.run(command + " --user=corp/ann:secret --keyspace=wide").succeeded();
+}
+var bob = user("corp/bob", "secret");
+BiConsumer<String, String> commit = (name, value) -> bob.transact(TransactionIsolation.SERIALIZABLE, tx -> {
+tx.put("wide", name, value);
+return true;
+});
+commit.accept("own", "1");
+assertThatThrownBy(() -> commit.accept("own", "x")).hasMessageContaining("not JSON");
+assertThatThrownBy(() -> commit.accept("other", "x")).hasMessageContaining("permission denied");
+assertThat(members.run("validator drop v --user=corp/bob:secret --keyspace=wide").err()).contains("permission denied");
+}
+
+@Test
+@Tag("long")
+void a_signed_token_of_an_external_user_ends_early(@TempDir Path other) throws Exception {
+var secret = Files.writeString(other.resolve("secret"), "s".repeat(32));
+try (var signing = new PluginMembers(other, 1)) {
+FaultyPlugin.install(signing.plugins(0).resolve("faulty"), 1);
+signing.start(0, "--config-file=" + directory.resolve("c.yaml"), "--auth-token=jwt,sign-method=HS256,ttl=10h,priv-key=" + secret);
+for (var command : List.of("user add root:r", "auth enable", "put a 1 --user=corp/ANN:secret")) {
+signing.run(command).succeeded();
+}
+var token = SignedJWT.parse(signing.client(signing.options(0)).auth().login("corp/ann", "secret"));
+assertThat(token.getJWTClaimsSet().getExpirationTime()).isBefore(Instant.now().plus(Duration.ofMinutes(16)));
+}
+}
 
   @Test
   void a_login_removes_the_roles_of_a_left_group() throws Exception {

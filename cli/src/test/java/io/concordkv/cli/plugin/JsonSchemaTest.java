@@ -98,6 +98,14 @@ class JsonSchemaTest {
     assertThat(verdict(schema.replace('\'', '"'), "1")).contains("too many steps");
   }
 
+@Test
+void copies_of_long_texts_count() throws Exception {
+var text = "a".repeat(30_000);
+assertThatThrownBy(() -> validator("{\"$id\":\"urn:" + text + "\"}")).hasMessageContaining("1000 characters");
+var schema = "{\"anyOf\":[{\"items\":{\"not\":{\"title\":\"" + text + "\"}}}]}";
+assertThat(verdict(schema, "[" + "1,".repeat(3000) + "1]")).contains("too many steps");
+}
+
   @Test
   void a_value_has_limits() throws Exception {
     assertThat(verdict("{}", "[".repeat(100) + "]".repeat(100))).contains("too large");

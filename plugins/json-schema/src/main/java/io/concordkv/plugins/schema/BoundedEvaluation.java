@@ -1,5 +1,6 @@
 package io.concordkv.plugins.schema;
 
+import java.util.Objects;
 import com.networknt.schema.ExecutionConfig;
 import com.networknt.schema.ExecutionContext;
 import com.networknt.schema.OutputFormat;
@@ -85,6 +86,10 @@ final class BoundedEvaluation extends ExecutionContext {
   @Override
   public void addError(com.networknt.schema.Error error) {
     note(1);
+// An argument may be a copy of a large part of the schema or the value.
+for (var argument : Objects.requireNonNullElse(error.getArguments(), new Object[0])) {
+note(argument instanceof String text ? (int) (2L * text.length() / NOTE_BYTES) : 0);
+}
     super.addError(error);
   }
 

@@ -1,5 +1,8 @@
 package io.concordkv.plugins.schema;
 
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaException;
 import com.networknt.schema.SchemaLocation;
@@ -20,13 +23,19 @@ final class SchemaValidator implements WriteValidator {
   private static final Pattern DRAFTS =
       Pattern.compile("https?://json-schema\\.org/draft[-/][0-9-]+/(schema|meta/[a-z-]+)#?");
 
-  private static final SchemaRegistry META = registry(new LinearPatterns());
+  private static final SchemaRegistry META = registry(new LinearPatterns(), () -> {});
 
   /// The heap of a compiled schema for each character of its text, and without them.
   private static final long CHAR_BYTES = 150;
 
   private static final long BASE_BYTES = 64 << 10;
 
+/// The heap of a draft that a schema refers to.
+private static final long DRAFT_BYTES = 256 << 10;
+
+private static final int MAX_PATH_CHARS = 1000;
+
+private final AtomicInteger drafts = new AtomicInteger();
   private final LinearPatterns patterns = new LinearPatterns();
   private final Schema schema;
   private final int chars;
@@ -35,13 +44,14 @@ final class SchemaValidator implements WriteValidator {
     chars = text.length();
     try {
       var tree = StrictJson.parse(text);
+checkPaths(tree, 0);
       var draft = tree.path("$schema").asString(SpecificationVersion.DRAFT_2020_12.getDialectId());
       if (!DRAFTS.matcher(draft).matches()) {
         throw new IllegalArgumentException(
             "this $schema is not allowed; name a draft, or leave it out: " + draft);
       }
       BoundedEvaluation.check(META.getSchema(SchemaLocation.of(draft)), tree, chars);
-      schema = registry(patterns).getSchema(tree);
+      schema = registry(patterns, drafts::incrementAndGet).getSchema(tree);
       schema.initializeValidators();
     } catch (SchemaException | IllegalArgumentException e) {
       var reason = e.getCause() instanceof IllegalArgumentException own ? own : e;
@@ -49,11 +59,24 @@ final class SchemaValidator implements WriteValidator {
     }
   }
 
+/// The library copies the names and ids above a part of the schema for each such part.
+private static void checkPaths(JsonNode node, int above) {
+int chars = above + Stream.of("$id", "id").map(node::path).filter(JsonNode::isString).mapToInt(id -> id.asString().length()).sum();
+if (chars > MAX_PATH_CHARS) {
+throw new IllegalArgumentException("nested names and ids have more than " + MAX_PATH_CHARS + " characters");
+}
+if (node.isArray()) {
+node.forEach(item -> checkPaths(item, chars));
+} else {
+node.properties().forEach(each -> checkPaths(each.getValue(), chars + each.getKey().length()));
+}
+}
+
   static long creationBytes(String text) {
     return BASE_BYTES + CHAR_BYTES * text.length() + LinearPatterns.MAX_BYTES;
   }
 
-  private static SchemaRegistry registry(LinearPatterns patterns) {
+  private static SchemaRegistry registry(LinearPatterns patterns, Runnable loading) {
     var config =
         SchemaRegistryConfig.builder()
             .locale(Locale.ENGLISH)
@@ -65,7 +88,10 @@ final class SchemaValidator implements WriteValidator {
             registry
                 .schemaRegistryConfig(config)
                 .schemaLoader(
-                    loader -> loader.allow(iri -> DRAFTS.matcher(iri.toString()).matches())));
+                    loader -> loader.allow(iri -> {
+loading.run();
+return DRAFTS.matcher(iri.toString()).matches();
+})));
   }
 
   @Override
@@ -88,6 +114,6 @@ final class SchemaValidator implements WriteValidator {
 
   @Override
   public long retainedBytes() {
-    return BASE_BYTES + CHAR_BYTES * chars + patterns.memoryBytes();
+    return BASE_BYTES + CHAR_BYTES * chars + patterns.memoryBytes() + DRAFT_BYTES * drafts.get();
   }
 }
