@@ -11,8 +11,8 @@ public interface WriteValidator extends AutoCloseable {
   /// @throws Exception if the result is unknown; the write then fails
   Optional<String> validate(byte[] key, byte[] value) throws Exception;
 
-  /// The most heap that the check of a value of this size needs. The member reserves it first.
-  default long memoryBytes(int valueBytes) {
+  /// The most heap that the check of this value needs. The member reserves it first.
+  default long memoryBytes(byte[] value) {
     return 0;
   }
 

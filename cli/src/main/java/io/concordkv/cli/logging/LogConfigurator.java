@@ -33,6 +33,8 @@ public final class LogConfigurator extends ContextAwareBase implements Configura
     context.getLogger("io.grpc").setLevel(Level.WARN);
     // The producer of a sink would log all its settings after each failure.
     context.getLogger("org.apache.kafka").setLevel(Level.WARN);
+    // It would log the text of schemas from tenants, who get these errors themselves.
+    context.getLogger("com.networknt").setLevel(Level.OFF);
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 

@@ -1,9 +1,5 @@
 package io.concordkv.cli.plugin;
 
-import io.concordkv.client.transaction.TransactionIsolation;
-import java.time.Duration;
-import java.util.function.BiConsumer;
-import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -28,6 +24,7 @@ import io.concordkv.cli.Etcdctl;
 import io.concordkv.cli.Eventually;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Credentials;
+import io.concordkv.client.transaction.TransactionIsolation;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;
@@ -41,6 +38,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
@@ -48,11 +46,13 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -264,36 +264,50 @@ class ExternalLoginsIT {
         .contains("no existing role in the keyspace team");
   }
 
-@Test
-void a_sharded_keyspace_checks_the_permission_of_an_external_user_and_then_the_value() {
-for (var command : List.of("role grant-permission app write own", "validator create v --prefix=o --set=schema={}")) {
-members.run(command + " --user=corp/ann:secret --keyspace=wide").succeeded();
-}
-var bob = user("corp/bob", "secret");
-BiConsumer<String, String> commit = (name, value) -> bob.transact(TransactionIsolation.SERIALIZABLE, tx -> {
-tx.put("wide", name, value);
-return true;
-});
-commit.accept("own", "1");
-assertThatThrownBy(() -> commit.accept("own", "x")).hasMessageContaining("not JSON");
-assertThatThrownBy(() -> commit.accept("other", "x")).hasMessageContaining("permission denied");
-assertThat(members.run("validator drop v --user=corp/bob:secret --keyspace=wide").err()).contains("permission denied");
-}
+  @Test
+  void a_sharded_keyspace_checks_the_permission_of_an_external_user_and_then_the_value() {
+    for (var command :
+        List.of(
+            "role grant-permission app write own",
+            "validator create v --prefix=o --set=schema={}")) {
+      members.run(command + " --user=corp/ann:secret --keyspace=wide").succeeded();
+    }
+    var bob = user("corp/bob", "secret");
+    BiConsumer<String, String> commit =
+        (name, value) ->
+            bob.transact(
+                TransactionIsolation.SERIALIZABLE,
+                tx -> {
+                  tx.put("wide", name, value);
+                  return true;
+                });
+    commit.accept("own", "1");
+    assertThatThrownBy(() -> commit.accept("own", "x")).hasMessageContaining("not JSON");
+    assertThatThrownBy(() -> commit.accept("other", "x")).hasMessageContaining("permission denied");
+    assertThat(members.run("validator drop v --user=corp/bob:secret --keyspace=wide").err())
+        .contains("permission denied");
+  }
 
-@Test
-@Tag("long")
-void a_signed_token_of_an_external_user_ends_early(@TempDir Path other) throws Exception {
-var secret = Files.writeString(other.resolve("secret"), "s".repeat(32));
-try (var signing = new PluginMembers(other, 1)) {
-FaultyPlugin.install(signing.plugins(0).resolve("faulty"), 1);
-signing.start(0, "--config-file=" + directory.resolve("c.yaml"), "--auth-token=jwt,sign-method=HS256,ttl=10h,priv-key=" + secret);
-for (var command : List.of("user add root:r", "auth enable", "put a 1 --user=corp/ANN:secret")) {
-signing.run(command).succeeded();
-}
-var token = SignedJWT.parse(signing.client(signing.options(0)).auth().login("corp/ann", "secret"));
-assertThat(token.getJWTClaimsSet().getExpirationTime()).isBefore(Instant.now().plus(Duration.ofMinutes(16)));
-}
-}
+  @Test
+  @Tag("long")
+  void a_signed_token_of_an_external_user_ends_early(@TempDir Path other) throws Exception {
+    var secret = Files.writeString(other.resolve("secret"), "s".repeat(32));
+    try (var signing = new PluginMembers(other, 1)) {
+      FaultyPlugin.install(signing.plugins(0).resolve("faulty"), 1);
+      signing.start(
+          0,
+          "--config-file=" + directory.resolve("c.yaml"),
+          "--auth-token=jwt,sign-method=HS256,ttl=10h,priv-key=" + secret);
+      for (var command :
+          List.of("user add root:r", "auth enable", "put a 1 --user=corp/ANN:secret")) {
+        signing.run(command).succeeded();
+      }
+      var token =
+          SignedJWT.parse(signing.client(signing.options(0)).auth().login("corp/ann", "secret"));
+      assertThat(token.getJWTClaimsSet().getExpirationTime())
+          .isBefore(Instant.now().plus(Duration.ofMinutes(16)));
+    }
+  }
 
   @Test
   void a_login_removes_the_roles_of_a_left_group() throws Exception {

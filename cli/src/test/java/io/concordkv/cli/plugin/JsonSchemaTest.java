@@ -98,13 +98,22 @@ class JsonSchemaTest {
     assertThat(verdict(schema.replace('\'', '"'), "1")).contains("too many steps");
   }
 
-@Test
-void copies_of_long_texts_count() throws Exception {
-var text = "a".repeat(30_000);
-assertThatThrownBy(() -> validator("{\"$id\":\"urn:" + text + "\"}")).hasMessageContaining("1000 characters");
-var schema = "{\"anyOf\":[{\"items\":{\"not\":{\"title\":\"" + text + "\"}}}]}";
-assertThat(verdict(schema, "[" + "1,".repeat(3000) + "1]")).contains("too many steps");
-}
+  @Test
+  void copies_of_long_texts_count() throws Exception {
+    var text = "a".repeat(30_000);
+    assertThatThrownBy(() -> validator("{\"$id\":\"urn:" + text + "\"}"))
+        .hasMessageContaining("1000 characters");
+    var schema = "{\"anyOf\":[{\"items\":{\"not\":{\"title\":\"" + text + "\"}}}]}";
+    assertThat(verdict(schema, "[" + "1,".repeat(3000) + "1]")).contains("too many steps");
+  }
+
+  @Test
+  void a_long_text_reserves_less_than_many_items() {
+    var text = ("\"" + "a".repeat(300_000) + "\"").getBytes(StandardCharsets.UTF_8);
+    var items = ("[" + "{},".repeat(40_000) + "1]").getBytes(StandardCharsets.UTF_8);
+    assertThat(validator("{}").memoryBytes(text)).isLessThan(5 << 20);
+    assertThat(validator("{}").memoryBytes(items)).isGreaterThan(20 << 20);
+  }
 
   @Test
   void a_value_has_limits() throws Exception {

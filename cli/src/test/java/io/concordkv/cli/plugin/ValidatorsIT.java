@@ -1,6 +1,5 @@
 package io.concordkv.cli.plugin;
 
-import java.util.concurrent.CompletableFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,6 +23,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
@@ -160,7 +160,7 @@ class ValidatorsIT {
   }
 
   @Test
-@Tag("long")
+  @Tag("long")
   void the_permission_is_checked_first() {
     for (var command :
         List.of(
@@ -219,26 +219,26 @@ class ValidatorsIT {
     lacking.put("f/a", "java.lang.String");
   }
 
-@Test
-@Tag("long")
-void a_validator_outlives_a_split_and_a_restoration() {
-members.run("keyspace create grown --shards=1").succeeded();
-members.run("validator create v --prefix=n/ --keyspace=grown" + NUMBERS).succeeded();
-var client = client(1, "");
-long shard = client.keyspaces().describe("grown").getShards(0).getId();
-var split = CompletableFuture.supplyAsync(() -> members.run("shard split " + shard));
-do {
-commit(client, "grown", "n/a", "1");
-refused("validator v refuses", () -> commit(client, "grown", "n/a", "x"));
-} while (!split.isDone());
-split.join().succeeded();
-var backups = directory.resolve("backups");
-members.run("backup save --yes " + backups).succeeded();
-members.run("backup restore --keyspace=grown --as=copy " + backups).succeeded();
-for (var keyspace : List.of("grown", "copy")) {
-refused("validator v refuses", () -> client(2, keyspace).kv().put("n/a", "x"));
-}
-}
+  @Test
+  @Tag("long")
+  void a_validator_outlives_a_split_and_a_restoration() {
+    members.run("keyspace create grown --shards=1").succeeded();
+    members.run("validator create v --prefix=n/ --keyspace=grown" + NUMBERS).succeeded();
+    var client = client(1, "");
+    long shard = client.keyspaces().describe("grown").getShards(0).getId();
+    var split = CompletableFuture.supplyAsync(() -> members.run("shard split " + shard));
+    do {
+      commit(client, "grown", "n/a", "1");
+      refused("validator v refuses", () -> commit(client, "grown", "n/a", "x"));
+    } while (!split.isDone());
+    split.join().succeeded();
+    var backups = directory.resolve("backups");
+    members.run("backup save --yes " + backups).succeeded();
+    members.run("backup restore --keyspace=grown --as=copy " + backups).succeeded();
+    for (var keyspace : List.of("grown", "copy")) {
+      refused("validator v refuses", () -> client(2, keyspace).kv().put("n/a", "x"));
+    }
+  }
 
   /// The write waits at the member while it has no leader, and so cannot know the validator.
   @Test

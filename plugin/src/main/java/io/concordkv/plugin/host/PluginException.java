@@ -7,9 +7,4 @@ public final class PluginException extends RuntimeException {
   PluginException(String plugin, String problem, @Nullable Throwable cause) {
     super("plugin " + plugin + ": " + problem, cause);
   }
-
-  /// Whether the plugin has refused its input, such as a setting.
-  public boolean isRefusal() {
-    return getCause() instanceof IllegalArgumentException;
-  }
 }

@@ -12,6 +12,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// One configured [Authenticator], with its threads and the roles of its groups. Any thread may
 /// call it.
@@ -28,6 +30,7 @@ public final class ExternalLogins implements AutoCloseable {
   private final List<Grant> grants;
   private final Duration timeout;
   private final PluginThreads threads;
+  private final AtomicLong warnedSecond = new AtomicLong(Long.MIN_VALUE);
 
   /// Gives the members of a group a role in a keyspace.
   public record Grant(String keyspace, String group, String role) {}
@@ -70,6 +73,12 @@ public final class ExternalLogins implements AutoCloseable {
     return threads.call(
         timeout,
         () -> plugin.call(() -> Objects.requireNonNull(authenticator.authenticate(user, secret))));
+  }
+
+  /// True once a second. During an outage, clients repeat their logins much more often.
+  public boolean mayWarn() {
+    long second = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime());
+    return warnedSecond.getAndSet(second) != second;
   }
 
   /// The roles that `groups` have in a keyspace.

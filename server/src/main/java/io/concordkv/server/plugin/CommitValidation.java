@@ -23,7 +23,7 @@ import java.util.function.Function;
 /// Validates the puts of a commit over several keyspaces. A replica of each keyspace does it,
 /// because only it knows the permissions of the user.
 public record CommitValidation(KnownValidators known) {
-  /// Runs `commit` if all values are valid, otherwise fails `call`. ///
+  /// Runs `commit` if all values are valid, otherwise fails `call`.
   ///
   /// @param callsOf creates the calls of the client, with a receiver of their failure
   public void admit(

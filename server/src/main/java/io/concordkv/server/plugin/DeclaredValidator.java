@@ -103,14 +103,11 @@ final class DeclaredValidator {
 
   private Optional<String> check(LoadedPlugin plugin, WriteValidator started, KeyValue pair) {
     try (var memory = work.open()) {
-      reserve(
-          work,
-          memory,
-          pair.getSerializedSize()
-              + Math.max(0, plugin.call(() -> started.memoryBytes(pair.getValue().size()))));
-      return plugin.call(() ->
-          Objects.requireNonNull(
-              started.validate(pair.getKey().toByteArray(), pair.getValue().toByteArray())));
+      reserve(work, memory, pair.getSerializedSize());
+      var value = pair.getValue().toByteArray();
+      reserve(work, memory, plugin.call(() -> started.memoryBytes(value)));
+      return plugin.call(
+          () -> Objects.requireNonNull(started.validate(pair.getKey().toByteArray(), value)));
     }
   }
 

@@ -67,7 +67,9 @@ public record ExternalLoginCall(
         failure instanceof CancellationException
             ? "the client gave up before the plugin answered"
             : failure.getMessage();
-    LOG.warn("login failed authenticator={}: {}", system.name(), PluginText.line(problem));
+    if (system.mayWarn()) {
+      LOG.warn("login failed authenticator={}: {}", system.name(), PluginText.line(problem));
+    }
     call.fail(
         Status.UNAVAILABLE.withDescription(
             "concordkv: authenticator %s: plugin %s failed or did not answer: see the log of the member"

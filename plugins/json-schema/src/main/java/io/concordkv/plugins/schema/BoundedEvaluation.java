@@ -1,6 +1,5 @@
 package io.concordkv.plugins.schema;
 
-import java.util.Objects;
 import com.networknt.schema.ExecutionConfig;
 import com.networknt.schema.ExecutionContext;
 import com.networknt.schema.OutputFormat;
@@ -10,6 +9,7 @@ import com.networknt.schema.annotation.Annotation;
 import com.networknt.schema.annotation.Annotations;
 import java.util.Collection;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import tools.jackson.databind.JsonNode;
 
@@ -42,23 +42,23 @@ final class BoundedEvaluation extends ExecutionContext {
         }
       };
 
-  private BoundedEvaluation(int valueBytes) {
+  private BoundedEvaluation(byte[] text) {
     super(LIMITS);
-    notesLeft = maxNotes(valueBytes);
+    notesLeft = maxNotes(text);
   }
 
-  private static int maxNotes(int valueBytes) {
-    return Math.min(4000 + valueBytes / 2, 50_000);
+  private static int maxNotes(byte[] text) {
+    return Math.min(4000 + 4 * StrictJson.maxTokens(text) + text.length / 100, 50_000);
   }
 
-  static long memoryBytes(int valueBytes) {
-    return NOTE_BYTES * maxNotes(valueBytes);
+  static long memoryBytes(byte[] text) {
+    return NOTE_BYTES * maxNotes(text);
   }
 
   /// @throws IllegalArgumentException with the first mismatch, or at a limit
-  static void check(Schema schema, JsonNode value, int valueBytes) {
+  static void check(Schema schema, JsonNode value, byte[] text) {
     try {
-      var errors = schema.validate(new BoundedEvaluation(valueBytes), value, OutputFormat.DEFAULT);
+      var errors = schema.validate(new BoundedEvaluation(text), value, OutputFormat.DEFAULT);
       if (!errors.isEmpty()) {
         var place = errors.getFirst().getInstanceLocation().toString();
         throw new IllegalArgumentException(
@@ -86,10 +86,10 @@ final class BoundedEvaluation extends ExecutionContext {
   @Override
   public void addError(com.networknt.schema.Error error) {
     note(1);
-// An argument may be a copy of a large part of the schema or the value.
-for (var argument : Objects.requireNonNullElse(error.getArguments(), new Object[0])) {
-note(argument instanceof String text ? (int) (2L * text.length() / NOTE_BYTES) : 0);
-}
+    // An argument may be a copy of a large part of the schema or the value.
+    for (var argument : Objects.requireNonNullElse(error.getArguments(), new Object[0])) {
+      note(argument instanceof String text ? (int) (2L * text.length() / NOTE_BYTES) : 0);
+    }
     super.addError(error);
   }
 

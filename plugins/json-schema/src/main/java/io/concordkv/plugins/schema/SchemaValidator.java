@@ -1,8 +1,5 @@
 package io.concordkv.plugins.schema;
 
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
-import tools.jackson.databind.JsonNode;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaException;
 import com.networknt.schema.SchemaLocation;
@@ -15,7 +12,10 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import tools.jackson.databind.JsonNode;
 
 /// Accepts the values that are JSON and match one schema.
 final class SchemaValidator implements WriteValidator {
@@ -30,12 +30,12 @@ final class SchemaValidator implements WriteValidator {
 
   private static final long BASE_BYTES = 64 << 10;
 
-/// The heap of a draft that a schema refers to.
-private static final long DRAFT_BYTES = 256 << 10;
+  /// The heap of a draft that a schema refers to.
+  private static final long DRAFT_BYTES = 256 << 10;
 
-private static final int MAX_PATH_CHARS = 1000;
+  private static final int MAX_PATH_CHARS = 1000;
 
-private final AtomicInteger drafts = new AtomicInteger();
+  private final AtomicInteger drafts = new AtomicInteger();
   private final LinearPatterns patterns = new LinearPatterns();
   private final Schema schema;
   private final int chars;
@@ -44,13 +44,14 @@ private final AtomicInteger drafts = new AtomicInteger();
     chars = text.length();
     try {
       var tree = StrictJson.parse(text);
-checkPaths(tree, 0);
+      checkPaths(tree, 0);
       var draft = tree.path("$schema").asString(SpecificationVersion.DRAFT_2020_12.getDialectId());
       if (!DRAFTS.matcher(draft).matches()) {
         throw new IllegalArgumentException(
             "this $schema is not allowed; name a draft, or leave it out: " + draft);
       }
-      BoundedEvaluation.check(META.getSchema(SchemaLocation.of(draft)), tree, chars);
+      BoundedEvaluation.check(
+          META.getSchema(SchemaLocation.of(draft)), tree, text.getBytes(StandardCharsets.UTF_8));
       schema = registry(patterns, drafts::incrementAndGet).getSchema(tree);
       schema.initializeValidators();
     } catch (SchemaException | IllegalArgumentException e) {
@@ -59,18 +60,26 @@ checkPaths(tree, 0);
     }
   }
 
-/// The library copies the names and ids above a part of the schema for each such part.
-private static void checkPaths(JsonNode node, int above) {
-int chars = above + Stream.of("$id", "id").map(node::path).filter(JsonNode::isString).mapToInt(id -> id.asString().length()).sum();
-if (chars > MAX_PATH_CHARS) {
-throw new IllegalArgumentException("nested names and ids have more than " + MAX_PATH_CHARS + " characters");
-}
-if (node.isArray()) {
-node.forEach(item -> checkPaths(item, chars));
-} else {
-node.properties().forEach(each -> checkPaths(each.getValue(), chars + each.getKey().length()));
-}
-}
+  /// The library copies the names and ids above a part of the schema for each such part.
+  private static void checkPaths(JsonNode node, int above) {
+    int chars =
+        above
+            + Stream.of("$id", "id")
+                .map(node::path)
+                .filter(JsonNode::isString)
+                .mapToInt(id -> id.asString().length())
+                .sum();
+    if (chars > MAX_PATH_CHARS) {
+      throw new IllegalArgumentException(
+          "nested names and ids have more than " + MAX_PATH_CHARS + " characters");
+    }
+    if (node.isArray()) {
+      node.forEach(item -> checkPaths(item, chars));
+    } else {
+      node.properties()
+          .forEach(each -> checkPaths(each.getValue(), chars + each.getKey().length()));
+    }
+  }
 
   static long creationBytes(String text) {
     return BASE_BYTES + CHAR_BYTES * text.length() + LinearPatterns.MAX_BYTES;
@@ -87,18 +96,18 @@ node.properties().forEach(each -> checkPaths(each.getValue(), chars + each.getKe
         registry ->
             registry
                 .schemaRegistryConfig(config)
-                .schemaLoader(
-                    loader -> loader.allow(iri -> {
-loading.run();
-return DRAFTS.matcher(iri.toString()).matches();
-})));
+                .schemaLoader(loader ->
+                    loader.allow(iri -> {
+                      loading.run();
+                      return DRAFTS.matcher(iri.toString()).matches();
+                    })));
   }
 
   @Override
   public Optional<String> validate(byte[] key, byte[] value) {
     try {
       var text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(value)).toString();
-      BoundedEvaluation.check(schema, StrictJson.parse(text), value.length);
+      BoundedEvaluation.check(schema, StrictJson.parse(text), value);
       return Optional.empty();
     } catch (CharacterCodingException e) {
       return Optional.of("not JSON: it is not UTF-8");
@@ -108,8 +117,8 @@ return DRAFTS.matcher(iri.toString()).matches();
   }
 
   @Override
-  public long memoryBytes(int valueBytes) {
-    return StrictJson.memoryBytes(valueBytes) + BoundedEvaluation.memoryBytes(valueBytes);
+  public long memoryBytes(byte[] value) {
+    return StrictJson.memoryBytes(value) + BoundedEvaluation.memoryBytes(value);
   }
 
   @Override

@@ -38,8 +38,17 @@ final class StrictJson {
   private StrictJson() {}
 
   /// The most heap for the text and the tree of a value.
-  static long memoryBytes(int textBytes) {
-    return 8L * textBytes + TOKEN_BYTES * Math.min(textBytes, MAX_TOKENS);
+  static long memoryBytes(byte[] text) {
+    return 8L * text.length + TOKEN_BYTES * maxTokens(text);
+  }
+
+  /// An upper bound of the names and values in a text: a separator precedes all but the first.
+  static int maxTokens(byte[] text) {
+    int tokens = 1;
+    for (byte each : text) {
+      tokens += each == ',' || each == ':' || each == '[' || each == '{' ? 1 : 0;
+    }
+    return Math.min(tokens, MAX_TOKENS);
   }
 
   /// @throws IllegalArgumentException with the reason
