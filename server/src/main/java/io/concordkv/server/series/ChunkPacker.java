@@ -13,7 +13,6 @@ import io.concordkv.server.points.PointCodec;
 import io.concordkv.server.points.SeriesKeys;
 import io.concordkv.server.points.SortedPoints;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -22,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /// Moves points from tails into chunks, and deletes expired chunks. One thread uses it for one run.
 ///
-/// 1. Read all tails of a series, and merge them.
+/// 1. Read the tails of a series, and merge the oldest ones: as many as the memory permits.
 /// 2. Write their points into the chunks, in commits of a bounded size. Readers see no change,
 ///    since the tails still win.
 /// 3. The last commit deletes the tails. Small series share a commit.
@@ -94,18 +93,34 @@ final class ChunkPacker implements AutoCloseable {
   /// Packs one series. Its last commit waits for [#flush].
   void pack(SeriesKeys series) {
     var found = store.read(RangeQuery.of(series.tails()).limit(TailWriter.MAX_TAILS));
-    var tails = found.pairs();
     if (found.more()) {
       throw SeriesKeys.foreign(series.tails().key());
-    } else if (tails.isEmpty()) {
-      return;
     }
-    reserve(
-        PointCodec.mergeBytes(tails)
-            + tails.stream().mapToLong(each -> each.value().length()).sum());
-    var oldest =
-        Collections.min(
-            tails, Comparator.comparingLong(KeyValue::createRevision).thenComparing(KeyValue::key));
+    var rest =
+        found.pairs().stream().sorted(Comparator.comparingLong(KeyValue::createRevision)).toList();
+    long readBytes = rest.stream().mapToLong(each -> each.value().length()).sum();
+    while (!rest.isEmpty()) {
+      int count = rest.size();
+      while (count > 1 && !tryReserve(readBytes + PointCodec.mergeBytes(rest.subList(0, count)))) {
+        count /= 2;
+      }
+      var tails = rest.subList(0, count);
+      rest = rest.subList(count, rest.size());
+      reserve(readBytes + PointCodec.mergeBytes(tails));
+      pack(series, tails);
+      if (!rest.isEmpty()) {
+        flush();
+        // Another packer may have taken over. Newer tails must not overtake those that it has left.
+        if (store.first(Span.of(tails.getLast().key())) != null) {
+          return;
+        }
+      }
+    }
+  }
+
+  /// @param tails the oldest ones of the series, in their order
+  private void pack(SeriesKeys series, List<KeyValue> tails) {
+    var oldest = tails.getFirst();
     long revision = oldest.modRevision();
     var changes = new ArrayList<Operation>();
     long bytes = 0;
@@ -180,10 +195,18 @@ final class ChunkPacker implements AutoCloseable {
     }
   }
 
+  private long missingBytes(long tailBytes) {
+    return tailBytes + 2L * PointCodec.WORKING_BYTES + 3L * commitBytes - memory.bytes();
+  }
+
+  private boolean tryReserve(long tailBytes) {
+    long missing = missingBytes(tailBytes);
+    return missing <= 0 || memory.tryAdd(missing);
+  }
+
   private void reserve(long tailBytes) {
-    long missing = tailBytes + 2L * PointCodec.WORKING_BYTES + 3L * commitBytes - memory.bytes();
-    if (missing > 0 && !memory.tryAdd(missing)) {
-      throw account.refusal(missing);
+    if (!tryReserve(tailBytes)) {
+      throw account.refusal(missingBytes(tailBytes));
     }
   }
 

@@ -12,6 +12,8 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.proto.v1.SeriesSettings;
 import io.concordkv.server.points.SeriesKeys;
+import java.util.EnumSet;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -30,6 +32,11 @@ final class SeriesReplica implements SeriesStore {
   private long notedRevision;
 
   private long compactedRevision;
+
+  /// The failures of upkeep since the last round without one. Each kind is logged once.
+  private final Set<ErrorCode> reported = EnumSet.noneOf(ErrorCode.class);
+
+  private boolean failed;
 
   SeriesReplica(Node node, HostedShard shard, LongSupplier maxTails) {
     this.node = node;
@@ -68,6 +75,10 @@ final class SeriesReplica implements SeriesStore {
       attempt(() -> expire(keyspace));
     }
     attempt(this::compact);
+    if (!failed) {
+      reported.clear();
+    }
+    failed = false;
   }
 
   /// Reads the latest retention: this member may have missed that it became longer.
@@ -96,7 +107,13 @@ final class SeriesReplica implements SeriesStore {
     try {
       step.run();
     } catch (ConcordException e) {
-      LOG.debug("upkeep of series postponed shard={} cause={}", shard.id(), e.getMessage());
+      failed = true;
+      if (reported.add(e.code())) {
+        LOG.warn(
+            "packing or retention of series postponed shard={} cause={}",
+            shard.id(),
+            e.getMessage());
+      }
     }
   }
 }

@@ -91,7 +91,7 @@ public final class SeriesService {
   }
 
   private interface Reading<A> {
-    A run(SeriesReader reader, AssembledAnswer memory, long oldestMillis) throws StatusException;
+    A run(SeriesReader reader, AssembledAnswer memory) throws StatusException;
   }
 
   /// @param closeNew whether new keyspaces are closed while the default one has authentication
@@ -124,15 +124,16 @@ public final class SeriesService {
                 read(
                     call,
                     memory,
-                    (reader, answer, oldest) ->
-                        new SeriesPage(request, reader, answer).range(oldest)))
+                    (reader, answer) ->
+                        new SeriesPage(request, reader, answer)
+                            .range(oldestMillis(memory.keyspace(), request.getFromMillis()))))
         .unary(
             LIST,
             (request, call) ->
                 read(
                     call,
                     memory,
-                    (reader, answer, _) -> new SeriesPage(asRange(request), reader, answer).list()))
+                    (reader, answer) -> new SeriesPage(asRange(request), reader, answer).list()))
         .unary(DELETE, (request, call) -> delete(request, call, memory))
         .build();
   }
@@ -220,9 +221,13 @@ public final class SeriesService {
               throw memory.requests().refusal(bytes);
             }
             SeriesAppends.checkShard(request, router(keyspace), replica.id());
+            long first =
+                request.getSeriesList().stream()
+                    .flatMap(each -> each.getTimesList().stream())
+                    .reduce(Long.MAX_VALUE, Math::min);
             return SeriesAppends.write(
                 request,
-                oldestMillis(keyspace, request),
+                oldestMillis(keyspace, first),
                 upkeep.replica(replica).writer(),
                 call::ended);
           }
@@ -252,18 +257,16 @@ public final class SeriesService {
             });
   }
 
-  /// Points are dropped only by the latest retention: it may just have become longer.
-  private long oldestMillis(String keyspace, AppendSeriesRequest request) {
-    long oldest =
-        SeriesDeclarations.oldestMillis(SeriesDeclarations.settings(keyspaces.map(), keyspace));
-    boolean drops =
-        request.getSeriesList().stream()
-            .flatMap(each -> each.getTimesList().stream())
-            .anyMatch(time -> time < oldest);
-    return drops
-        ? SeriesDeclarations.oldestMillis(
-            SeriesDeclarations.settings(AwaitedReply.<ShardMap>of(node.keyspaces()::map), keyspace))
-        : oldest;
+  /// Returns the time of the oldest point that has not expired. If that hides a point from
+  /// `firstMillis` on, it reads the latest retention, which may just have become longer. Blocks.
+  private long oldestMillis(String keyspace, long firstMillis) {
+    var settings = SeriesDeclarations.settings(keyspaces.map(), keyspace);
+    if (settings.getRetentionMillis() > 0
+        && firstMillis < SeriesDeclarations.oldestMillis(settings)) {
+      settings =
+          SeriesDeclarations.settings(AwaitedReply.<ShardMap>of(node.keyspaces()::map), keyspace);
+    }
+    return SeriesDeclarations.oldestMillis(settings);
   }
 
   private static RangeSeriesRequest asRange(ListSeriesRequest request) {
@@ -280,7 +283,7 @@ public final class SeriesService {
     read(
         call,
         memory,
-        (reader, answer, _) -> {
+        (reader, answer) -> {
           var selector =
               new SeriesSelector(
                   request.getSelector(), request.getMatchersList(), answer.part()::resize);
@@ -304,8 +307,7 @@ public final class SeriesService {
   /// Runs `reading` again with more memory as long as it lacks some.
   private <A> void read(UnaryCall<A> call, KeyspaceMemory memory, Reading<A> reading) {
     var keyspace = memory.keyspace();
-    long oldestMillis =
-        SeriesDeclarations.oldestMillis(SeriesDeclarations.settings(keyspaces.map(), keyspace));
+    var _ = SeriesDeclarations.settings(keyspaces.map(), keyspace);
     var requests = new ShardedCalls(methods, keyspace).of(call);
     var answer = call.assemble();
     answer(
@@ -315,8 +317,7 @@ public final class SeriesService {
           while (true) {
             try {
               var result =
-                  reading.run(
-                      new SeriesReader(requests, router(keyspace), answer), answer, oldestMillis);
+                  reading.run(new SeriesReader(requests, router(keyspace), answer), answer);
               answer.trim();
               return result;
             } catch (StatusException e) {

@@ -30,13 +30,20 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/// Appends, deletions, crashes and other packers come between any two steps of a packer. After each
-/// commit, the stored points must equal those of a map.
+/// Appends, crashes and other packers come between any two steps of a packer. After each commit,
+/// the stored points must equal those of a map.
 final class ChunkPackerProperty {
   private static final SeriesName NAME = new SeriesName("a", Map.of());
   private static final SeriesKeys KEYS = NAME.keys();
   private static final MemoryAccount MEMORY =
       MemoryBudget.ofHeap(1L << 30).account(MemoryUse.REQUESTS, "");
+
+  /// Has room for about one full tail, so that a packer takes a series in parts.
+  private static MemoryAccount scarce() {
+    var account = MemoryBudget.ofHeap(1L << 30).account(MemoryUse.REQUESTS, "");
+    account.open().charge(account.freeBytes() - 2 * PointCodec.WORKING_BYTES - 90_000);
+    return account;
+  }
 
   private static final class DisturbedStore implements SeriesStore {
     private final Engine engine =
@@ -99,10 +106,13 @@ final class ChunkPackerProperty {
 
     void pack() {
       depth++;
-      try (var packer = new ChunkPacker(this, MEMORY, random.nextBoolean() ? 4000 : COMMIT_BYTES)) {
+      try (var packer =
+          random.nextInt(3) == 0
+              ? new ChunkPacker(this, MEMORY, COMMIT_BYTES)
+              : new ChunkPacker(this, scarce(), 4000)) {
         packer.packAll();
       } catch (ConcordException crash) {
-        assertThat(crash.code()).isEqualTo(ErrorCode.TIMEOUT);
+        assertThat(crash.code()).isIn(ErrorCode.TIMEOUT, ErrorCode.TOO_MANY_REQUESTS);
       }
       depth--;
     }
@@ -111,7 +121,11 @@ final class ChunkPackerProperty {
       var all = SortedPoints.NONE;
       long bound = Long.MIN_VALUE;
       for (var chunk : store.range(RangeQuery.of(KEYS.chunks())).run().pairs()) {
-        all = all.with(codec.decode(chunk).after(bound).upTo(SeriesKeys.bound(chunk.key())));
+        var points = codec.decode(chunk);
+        assertThat(points.after(bound).upTo(SeriesKeys.bound(chunk.key())).size())
+            .as("points within the bounds")
+            .isEqualTo(points.size());
+        all = all.with(points);
         bound = SeriesKeys.bound(chunk.key());
       }
       all = all.with(codec.merge(store.range(RangeQuery.of(KEYS.tails())).run().pairs()));
@@ -157,6 +171,25 @@ final class ChunkPackerProperty {
             () -> false);
         assertThat(store.keys(SeriesKeys.TAILS, 1).count()).isBetween(1L, names == 1 ? 64L : 100L);
       }
+    }
+  }
+
+  @Test
+  void a_packer_fails_after_a_step_of_another_one() {
+    var store = new DisturbedStore(0);
+    while (store.model.size() < 1500) {
+      store.append();
+    }
+    try (var slow = new ChunkPacker(store, MEMORY, SeriesStore.COMMIT_BYTES);
+        var other = new ChunkPacker(store, MEMORY, 4000)) {
+      slow.pack(KEYS);
+      other.pack(KEYS);
+      long revision = store.store.revision();
+      slow.flush();
+      assertThat(store.store.revision()).isEqualTo(revision);
+      other.flush();
+      store.check();
+      assertThat(store.first(SeriesKeys.TAILS)).isNull();
     }
   }
 }
