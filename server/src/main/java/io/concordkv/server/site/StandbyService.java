@@ -16,6 +16,7 @@ import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.spec.MethodScope;
 import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import java.time.Duration;
@@ -55,7 +56,7 @@ public final class StandbyService {
             (_, call) -> standby.lost(MAX_LOST, call.reply(StandbyService::loss)))
         .unary(
             reads(StandbyGrpc.getVerifyMethod()),
-            (_, call) -> standby.verify(call.reply(StandbyService::comparisons)))
+            (_, call) -> standby.verify(reply(call, StandbyService::comparisons)))
         .build();
   }
 
@@ -77,7 +78,14 @@ public final class StandbyService {
   }
 
   private static Reply<StandbyStatus> status(UnaryCall<PairStatus> call) {
-    return call.reply(StandbyService::message);
+    return reply(call, StandbyService::message);
+  }
+
+  /// Keeps the whole text of an error, which tells why the other cluster is unreachable.
+  private static <T, A> Reply<T> reply(UnaryCall<A> call, Function<T, A> message) {
+    return call.handle(
+        result -> call.answer(message.apply(result)),
+        error -> call.fail(ErrorStatuses.of(error).withDescription(error.getMessage())));
   }
 
   private static PairStatus message(StandbyStatus status) {
