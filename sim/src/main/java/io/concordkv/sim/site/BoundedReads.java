@@ -58,7 +58,14 @@ final class BoundedReads {
         history(shard)
             .merge(simulation.nanos(), shard.stateMachine().store().revision(), Math::max));
     if (!replicas.isEmpty()) {
-      read(replicas.get(chance.nextInt(replicas.size())));
+      var shard = replicas.get(chance.nextInt(replicas.size()));
+      long roundTripNanos = swarm.maxRoundTrip().toNanos();
+      // The second read has a bound below the time that the confirmation of the first has
+      // travelled.
+      read(
+          shard,
+          1 + chance.nextLong(roundTripNanos << chance.nextInt(6)),
+          () -> read(shard, roundTripNanos / 50, () -> {}));
     }
     simulation.world().after(PAUSE, this::start);
   }
@@ -71,8 +78,7 @@ final class BoundedReads {
     return revisions.computeIfAbsent(shard.id(), _ -> new TreeMap<>());
   }
 
-  private void read(HostedShard shard) {
-    long boundNanos = 1 + chance.nextLong(swarm.maxRoundTrip().toNanos() << chance.nextInt(6));
+  private void read(HostedShard shard, long boundNanos, Runnable then) {
     // A slow clock stretches the bound.
     var known =
         history(shard)
@@ -81,14 +87,16 @@ final class BoundedReads {
     shard.range(
         RangeQuery.of(Span.of(Bytes.of("any"))),
         false,
-        new Reader(boundNanos, known == null ? 0 : known.getValue()));
+        new Reader(boundNanos, known == null ? 0 : known.getValue(), then));
   }
 
   private static final class Reader extends Caller implements Reply<Answer<Result.Ranged>> {
     private final long boundNanos;
     private final long leastRevision;
+    private final Runnable then;
 
-    Reader(long boundNanos, long leastRevision) {
+    Reader(long boundNanos, long leastRevision, Runnable then) {
+      this.then = then;
       this.boundNanos = boundNanos;
       this.leastRevision = leastRevision;
     }
@@ -117,6 +125,7 @@ final class BoundedReads {
           () ->
               "a read has revision %d, but %d is older than its bound of %d ns"
                   .formatted(revision, leastRevision, boundNanos));
+      then.run();
     }
 
     @Override
