@@ -1,5 +1,6 @@
 package io.concordkv.server;
 
+import io.concordkv.server.rpc.DeclaredServices;
 import io.concordkv.base.Check;
 import io.concordkv.node.Node;
 import io.concordkv.server.arrival.ArrivalMemory;
@@ -117,19 +118,7 @@ public final class ConcordServer implements AutoCloseable {
             new KnownValidators(node, config.plugins()),
             node.keyspaces(),
             new ValidatorNotices(node.id(), others.members(), others.channels()));
-    var services =
-        new EtcdServices(
-            node,
-            keyspaces,
-            methods,
-            validators,
-            config.limits().within(node.memory()),
-            config.auth(),
-            config.slowCalls(),
-            hotspots,
-            audit,
-            InspectionAssembly.of(node, config, keyspaces, others, load, hotspots, clients, audit),
-            new SeriesService(
+var declared = DeclaredServices.of(validators,            new SeriesService(
                 node, keyspaces, methods, series, config.limits(), config.keyspaces().closeNew()),
             new IndexService(
                 node,
@@ -141,7 +130,19 @@ public final class ConcordServer implements AutoCloseable {
                     others.channels(),
                     node.memory(),
                     others.clients()::describe,
-                    (service, _) -> service)),
+                    (service, _) -> service)));
+    var services =
+        new EtcdServices(
+            node,
+            keyspaces,
+            methods,
+declared,
+            config.limits().within(node.memory()),
+            config.auth(),
+            config.slowCalls(),
+            hotspots,
+            audit,
+            InspectionAssembly.of(node, config, keyspaces, others, load, hotspots, clients, audit),
             clients);
     services.closeNewKeyspaces(config.keyspaces().closeNew());
     var gateway =

@@ -1,5 +1,7 @@
 package io.concordkv.server.rpc;
 
+import io.concordkv.plugin.host.PluginDirectory;
+import io.concordkv.server.plugin.KnownValidators;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.cluster.ShardRange;
@@ -94,11 +96,9 @@ public final class EtcdServices implements KeyspaceStreams {
   private final AuthOptions auth;
   private final @Nullable AuditLog audit;
   private final StoreGateway gateway;
-  private final ValidatorService validators;
+  private final DeclaredServices declared;
   private final Node node;
   private final InspectionCalls inspection;
-  private final SeriesService series;
-  private final IndexService indexes;
   private final List<ServerServiceDefinition> definitions;
   private volatile boolean closeNew;
 
@@ -106,6 +106,11 @@ public final class EtcdServices implements KeyspaceStreams {
   private interface Guard {
     ServerServiceDefinition apply(OpenStreams streams, ServerServiceDefinition service);
   }
+
+  /// The services of the default keyspace, without the [DeclaredServices].
+public EtcdServices(Node node, HostedKeyspaces keyspaces, KeyspaceMethods methods, RequestLimits limits, AuthOptions auth, SlowCallRules slowCalls, CallObserver observer, @Nullable AuditLog audit, InspectionCalls inspection, OpenClients clients) {
+this(node, keyspaces, methods, DeclaredServices.none(new KnownValidators(node, PluginDirectory.of(""))), limits, auth, slowCalls, observer, audit, inspection, clients);
+}
 
   /// The services of the default keyspace.
   ///
@@ -115,27 +120,23 @@ public final class EtcdServices implements KeyspaceStreams {
       Node node,
       HostedKeyspaces keyspaces,
       KeyspaceMethods methods,
-      ValidatorService validators,
+      DeclaredServices declared,
       RequestLimits limits,
       AuthOptions auth,
       SlowCallRules slowCalls,
       CallObserver observer,
       @Nullable AuditLog audit,
       InspectionCalls inspection,
-      SeriesService series,
-      IndexService indexes,
       OpenClients clients) {
     this(
         node,
         node.defaultShard(),
         new StoreGateway(node.transactions(), keyspaces, methods, limits),
-        validators,
+        declared,
         limits,
         auth,
         audit,
         inspection,
-        series,
-        indexes,
         ProcessLimits.of(node.memory(), auth, slowCalls, observer, clients),
         services -> services.wholeCluster(node, keyspaces),
         UnaryOperator.identity(),
@@ -150,13 +151,11 @@ public final class EtcdServices implements KeyspaceStreams {
       Node node,
       HostedShard store,
       StoreGateway gateway,
-      ValidatorService validators,
+      DeclaredServices declared,
       RequestLimits limits,
       AuthOptions auth,
       @Nullable AuditLog audit,
       InspectionCalls inspection,
-      SeriesService series,
-      IndexService indexes,
       ProcessLimits process,
       Function<EtcdServices, List<ServerServiceDefinition>> others,
       UnaryOperator<List<ServerServiceDefinition>> complete,
@@ -164,13 +163,11 @@ public final class EtcdServices implements KeyspaceStreams {
       Guard guard) {
     this.node = node;
     this.gateway = gateway;
-    this.validators = validators;
+    this.declared = declared;
     this.limits = limits;
     this.auth = auth;
     this.audit = audit;
     this.inspection = inspection;
-    this.series = series;
-    this.indexes = indexes;
     this.process = process;
     var name = keyspace.isEmpty() ? KeyspaceSelector.DEFAULT : keyspace;
     memory = memoryOf(name);
@@ -191,7 +188,7 @@ public final class EtcdServices implements KeyspaceStreams {
       store.access().verifyTokens(auth.jwt());
     }
     var logins = new LoginCalls(store.accounts(), process.passwords(), auth, name);
-    var validation = new WriteValidation(validators.known(), memory.keyspace(), store);
+    var validation = new WriteValidation(declared.validators(), memory.keyspace(), store);
     var data =
         List.of(
             new KvService(store, limits, streams, validation).bind(service(KVGrpc.SERVICE_NAME)),
@@ -204,17 +201,14 @@ public final class EtcdServices implements KeyspaceStreams {
     var waits = new WaitingCalls(new LocalMethods(data), streams, memory.watches());
     var etcd =
         List.of(
-            series.bind(service(SeriesGrpc.SERVICE_NAME), memory, store),
-            validators.bind(service(ValidatorsGrpc.SERVICE_NAME), validation),
             new LockService(waits).bind(service(LockGrpc.SERVICE_NAME)),
             new ElectionService(waits).bind(service(ElectionGrpc.SERVICE_NAME)),
-            indexes.bind(service(IndexesGrpc.SERVICE_NAME), name, store),
             new AuthService(store.accounts(), logins).bind(service(AuthGrpc.SERVICE_NAME)),
             new MaintenanceService(store, limits, streams)
                 .bind(inspections(MaintenanceGrpc.SERVICE_NAME)),
             new StoreService(
                     gateway,
-                    new CommitValidation(validators.known()),
+                    new CommitValidation(declared.validators()),
                     store.access(),
                     limits,
                     streams,
@@ -226,7 +220,8 @@ public final class EtcdServices implements KeyspaceStreams {
                 new InspectedKeyspace(name, store, null, memory.ofOperators(), streams)),
             new HealthService(streams, new StoreHealth(store))
                 .bind(inspections(HealthGrpc.SERVICE_NAME)));
-    var own = Stream.of(data, etcd, others.apply(this)).flatMap(List::stream).toList();
+    var added = declared.ofReplica(this::service, name, memory, store, validation);
+var own = Stream.of(data, etcd, added, others.apply(this)).flatMap(List::stream).toList();
     definitions =
         complete.apply(own).stream()
             .map(service -> guard.apply(streams, service))
@@ -305,22 +300,20 @@ public final class EtcdServices implements KeyspaceStreams {
       String name, ShardRouter router, Node node, KeyspaceMembers members) {
     return new ShardedServices(
         definitions,
-        validators,
+        declared,
         new ShardedRules(() -> gateway.keyspaces().router(name, router)),
         node.keyspaces(),
         new ShardedCalls(gateway.methods(), name),
         new KeyspaceClusterService(node.defaultShard().membership(), members),
         new StoreService(
             gateway,
-            new CommitValidation(validators.known()),
+            new CommitValidation(declared.validators()),
             node.defaultShard().access(),
             limits,
             streams,
             memoryOf(name),
             name),
         inspection,
-        series,
-        indexes,
         name,
         memoryOf(name),
         process,
@@ -360,13 +353,11 @@ public final class EtcdServices implements KeyspaceStreams {
         node,
         store,
         gateway,
-        validators,
+        declared,
         limits,
         auth.ofKeyspace(gateway.keyspaces().tokensOf(name, store)),
         audit,
         inspection,
-        series,
-        indexes,
         process,
         services ->
             List.of(

@@ -1,5 +1,6 @@
 package io.concordkv.server.rpc;
 
+import java.util.ArrayList;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.control.KeyspaceChanges;
 import io.concordkv.proto.etcdserverpb.ClusterGrpc;
@@ -61,15 +62,13 @@ public final class ShardedServices implements KeyspaceStreams {
   /// @param guard adds the checks that all calls need
   ShardedServices(
       List<ServerServiceDefinition> defaults,
-      ValidatorService validators,
+      DeclaredServices declared,
       ShardedRules rules,
       KeyspaceChanges keyspaces,
       ShardedCalls calls,
       KeyspaceClusterService members,
       StoreService store,
       InspectionCalls inspection,
-      SeriesService series,
-      IndexService indexes,
       String name,
       KeyspaceMemory memory,
       ProcessLimits process,
@@ -79,11 +78,9 @@ public final class ShardedServices implements KeyspaceStreams {
     this.memory = memory;
     this.limits = limits;
     var keys = new ShardedKvService(rules, calls, limits, streams, memory);
-    var own =
-        List.of(
-            validators.bind(service(ValidatorsGrpc.SERVICE_NAME), name),
+    var own = new ArrayList<>(declared.ofSharded(this::service, name, memory, rules));
+own.addAll(        List.of(
             keys.bind(service(KVGrpc.SERVICE_NAME)),
-            series.bind(service(SeriesGrpc.SERVICE_NAME), memory, null),
             service(WatchGrpc.SERVICE_NAME).stream(
                     EtcdMethods.WATCH,
                     (call, headers) ->
@@ -92,14 +89,13 @@ public final class ShardedServices implements KeyspaceStreams {
                 .build(),
             new ShardedLeaseService(rules, calls, keyspaces, streams)
                 .bind(service(LeaseGrpc.SERVICE_NAME)),
-            indexes.bind(service(IndexesGrpc.SERVICE_NAME), name, rules),
             members.bind(service(ClusterGrpc.SERVICE_NAME)),
             store.bind(service(StoreGrpc.SERVICE_NAME)),
             new ShardedMaintenance(rules, calls).bind(service(MaintenanceGrpc.SERVICE_NAME)),
             inspection.service(
                 service(InspectionGrpc.SERVICE_NAME, memory.ofOperators()),
                 new InspectedKeyspace(name, null, keys, memory.ofOperators(), streams)),
-            EtcdServices.named(HealthGrpc.SERVICE_NAME, defaults));
+            EtcdServices.named(HealthGrpc.SERVICE_NAME, defaults)));
     // The guard adds the logins.
     definitions = ScopedServices.complete(own, defaults).stream().map(guard).toList();
   }
