@@ -1,6 +1,5 @@
 package io.concordkv.server;
 
-import io.concordkv.server.rpc.DeclaredServices;
 import io.concordkv.base.Check;
 import io.concordkv.node.Node;
 import io.concordkv.server.arrival.ArrivalMemory;
@@ -30,6 +29,7 @@ import io.concordkv.server.metrics.MetricsPage;
 import io.concordkv.server.plugin.KnownValidators;
 import io.concordkv.server.plugin.ValidatorNotices;
 import io.concordkv.server.plugin.ValidatorService;
+import io.concordkv.server.rpc.DeclaredServices;
 import io.concordkv.server.rpc.EtcdServices;
 import io.concordkv.server.series.SeriesService;
 import io.concordkv.server.series.SeriesUpkeep;
@@ -118,7 +118,10 @@ public final class ConcordServer implements AutoCloseable {
             new KnownValidators(node, config.plugins()),
             node.keyspaces(),
             new ValidatorNotices(node.id(), others.members(), others.channels()));
-var declared = DeclaredServices.of(validators,            new SeriesService(
+    var declared =
+        DeclaredServices.of(
+            validators,
+            new SeriesService(
                 node, keyspaces, methods, series, config.limits(), config.keyspaces().closeNew()),
             new IndexService(
                 node,
@@ -136,7 +139,7 @@ var declared = DeclaredServices.of(validators,            new SeriesService(
             node,
             keyspaces,
             methods,
-declared,
+            declared,
             config.limits().within(node.memory()),
             config.auth(),
             config.slowCalls(),

@@ -22,12 +22,21 @@ public interface DeclaredServices {
   KnownValidators validators();
 
   /// The services of an etcd keyspace, or of one shard.
-  default List<ServerServiceDefinition> ofReplica(Function<String, ServiceBuilder> service, String name, KeyspaceMemory memory, HostedShard store, WriteValidation validation) {
+  default List<ServerServiceDefinition> ofReplica(
+      Function<String, ServiceBuilder> service,
+      String name,
+      KeyspaceMemory memory,
+      HostedShard store,
+      WriteValidation validation) {
     return List.of();
   }
 
   /// The services of a sharded keyspace.
-  default List<ServerServiceDefinition> ofSharded(Function<String, ServiceBuilder> service, String name, KeyspaceMemory memory, ShardedRules rules) {
+  default List<ServerServiceDefinition> ofSharded(
+      Function<String, ServiceBuilder> service,
+      String name,
+      KeyspaceMemory memory,
+      ShardedRules rules) {
     return List.of();
   }
 
@@ -35,7 +44,8 @@ public interface DeclaredServices {
     return () -> validators;
   }
 
-  static DeclaredServices of(ValidatorService validators, SeriesService series, IndexService indexes) {
+  static DeclaredServices of(
+      ValidatorService validators, SeriesService series, IndexService indexes) {
     return new DeclaredServices() {
       @Override
       public KnownValidators validators() {
@@ -43,13 +53,28 @@ public interface DeclaredServices {
       }
 
       @Override
-      public List<ServerServiceDefinition> ofReplica(Function<String, ServiceBuilder> service, String name, KeyspaceMemory memory, HostedShard store, WriteValidation validation) {
-        return List.of(validators.bind(service.apply(ValidatorsGrpc.SERVICE_NAME), validation), series.bind(service.apply(SeriesGrpc.SERVICE_NAME), memory, store), indexes.bind(service.apply(IndexesGrpc.SERVICE_NAME), name, store));
+      public List<ServerServiceDefinition> ofReplica(
+          Function<String, ServiceBuilder> service,
+          String name,
+          KeyspaceMemory memory,
+          HostedShard store,
+          WriteValidation validation) {
+        return List.of(
+            validators.bind(service.apply(ValidatorsGrpc.SERVICE_NAME), validation),
+            series.bind(service.apply(SeriesGrpc.SERVICE_NAME), memory, store),
+            indexes.bind(service.apply(IndexesGrpc.SERVICE_NAME), name, store));
       }
 
       @Override
-      public List<ServerServiceDefinition> ofSharded(Function<String, ServiceBuilder> service, String name, KeyspaceMemory memory, ShardedRules rules) {
-        return List.of(validators.bind(service.apply(ValidatorsGrpc.SERVICE_NAME), name), series.bind(service.apply(SeriesGrpc.SERVICE_NAME), memory, null), indexes.bind(service.apply(IndexesGrpc.SERVICE_NAME), name, rules));
+      public List<ServerServiceDefinition> ofSharded(
+          Function<String, ServiceBuilder> service,
+          String name,
+          KeyspaceMemory memory,
+          ShardedRules rules) {
+        return List.of(
+            validators.bind(service.apply(ValidatorsGrpc.SERVICE_NAME), name),
+            series.bind(service.apply(SeriesGrpc.SERVICE_NAME), memory, null),
+            indexes.bind(service.apply(IndexesGrpc.SERVICE_NAME), name, rules));
       }
     };
   }

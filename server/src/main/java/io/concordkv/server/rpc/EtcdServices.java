@@ -1,11 +1,10 @@
 package io.concordkv.server.rpc;
 
-import io.concordkv.plugin.host.PluginDirectory;
-import io.concordkv.server.plugin.KnownValidators;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.cluster.ShardRange;
 import io.concordkv.node.cluster.ShardRouter;
+import io.concordkv.plugin.host.PluginDirectory;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.ClusterGrpc;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
@@ -16,15 +15,12 @@ import io.concordkv.proto.etcdserverpb.SnapshotResponse;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
 import io.concordkv.proto.v1.BackupsGrpc;
-import io.concordkv.proto.v1.IndexesGrpc;
 import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.MembersGrpc;
 import io.concordkv.proto.v1.PlacementGrpc;
-import io.concordkv.proto.v1.SeriesGrpc;
 import io.concordkv.proto.v1.SnapshotsGrpc;
 import io.concordkv.proto.v1.StoreGrpc;
-import io.concordkv.proto.v1.ValidatorsGrpc;
 import io.concordkv.proto.v3electionpb.ElectionGrpc;
 import io.concordkv.proto.v3lockpb.LockGrpc;
 import io.concordkv.server.audit.AuditLog;
@@ -49,7 +45,6 @@ import io.concordkv.server.call.WaitingCalls;
 import io.concordkv.server.clients.OpenClients;
 import io.concordkv.server.copy.JournalService;
 import io.concordkv.server.health.StoreHealth;
-import io.concordkv.server.index.IndexService;
 import io.concordkv.server.inspection.InspectedKeyspace;
 import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.keyspace.HostedKeyspaces;
@@ -60,9 +55,8 @@ import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.plugin.CommitValidation;
-import io.concordkv.server.plugin.ValidatorService;
+import io.concordkv.server.plugin.KnownValidators;
 import io.concordkv.server.plugin.WriteValidation;
-import io.concordkv.server.series.SeriesService;
 import io.concordkv.server.sharded.ShardAccess;
 import io.concordkv.server.sharded.ShardedCalls;
 import io.concordkv.server.sharded.ShardedRoles;
@@ -108,9 +102,30 @@ public final class EtcdServices implements KeyspaceStreams {
   }
 
   /// The services of the default keyspace, without the [DeclaredServices].
-public EtcdServices(Node node, HostedKeyspaces keyspaces, KeyspaceMethods methods, RequestLimits limits, AuthOptions auth, SlowCallRules slowCalls, CallObserver observer, @Nullable AuditLog audit, InspectionCalls inspection, OpenClients clients) {
-this(node, keyspaces, methods, DeclaredServices.none(new KnownValidators(node, PluginDirectory.of(""))), limits, auth, slowCalls, observer, audit, inspection, clients);
-}
+  public EtcdServices(
+      Node node,
+      HostedKeyspaces keyspaces,
+      KeyspaceMethods methods,
+      RequestLimits limits,
+      AuthOptions auth,
+      SlowCallRules slowCalls,
+      CallObserver observer,
+      @Nullable AuditLog audit,
+      InspectionCalls inspection,
+      OpenClients clients) {
+    this(
+        node,
+        keyspaces,
+        methods,
+        DeclaredServices.none(new KnownValidators(node, PluginDirectory.of(""))),
+        limits,
+        auth,
+        slowCalls,
+        observer,
+        audit,
+        inspection,
+        clients);
+  }
 
   /// The services of the default keyspace.
   ///
@@ -221,7 +236,7 @@ this(node, keyspaces, methods, DeclaredServices.none(new KnownValidators(node, P
             new HealthService(streams, new StoreHealth(store))
                 .bind(inspections(HealthGrpc.SERVICE_NAME)));
     var added = declared.ofReplica(this::service, name, memory, store, validation);
-var own = Stream.of(data, etcd, added, others.apply(this)).flatMap(List::stream).toList();
+    var own = Stream.of(data, etcd, added, others.apply(this)).flatMap(List::stream).toList();
     definitions =
         complete.apply(own).stream()
             .map(service -> guard.apply(streams, service))

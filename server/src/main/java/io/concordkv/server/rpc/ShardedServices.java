@@ -1,6 +1,5 @@
 package io.concordkv.server.rpc;
 
-import java.util.ArrayList;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.control.KeyspaceChanges;
 import io.concordkv.proto.etcdserverpb.ClusterGrpc;
@@ -9,11 +8,8 @@ import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
-import io.concordkv.proto.v1.IndexesGrpc;
 import io.concordkv.proto.v1.InspectionGrpc;
-import io.concordkv.proto.v1.SeriesGrpc;
 import io.concordkv.proto.v1.StoreGrpc;
-import io.concordkv.proto.v1.ValidatorsGrpc;
 import io.concordkv.server.call.LeaderRule;
 import io.concordkv.server.call.MemberTypeRule;
 import io.concordkv.server.call.OpenStreams;
@@ -21,13 +17,10 @@ import io.concordkv.server.call.PermissionRule;
 import io.concordkv.server.call.ProcessLimits;
 import io.concordkv.server.call.ScopedServices;
 import io.concordkv.server.call.ServiceBuilder;
-import io.concordkv.server.index.IndexService;
 import io.concordkv.server.inspection.InspectedKeyspace;
 import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.KeyspaceMemory;
-import io.concordkv.server.plugin.ValidatorService;
-import io.concordkv.server.series.SeriesService;
 import io.concordkv.server.sharded.ShardedCalls;
 import io.concordkv.server.sharded.ShardedKvService;
 import io.concordkv.server.sharded.ShardedLeaseService;
@@ -37,6 +30,7 @@ import io.concordkv.server.sharded.ShardedWatchCall;
 import io.concordkv.server.spec.EtcdMethods;
 import io.concordkv.server.wire.RequestLimits;
 import io.grpc.ServerServiceDefinition;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
@@ -79,7 +73,8 @@ public final class ShardedServices implements KeyspaceStreams {
     this.limits = limits;
     var keys = new ShardedKvService(rules, calls, limits, streams, memory);
     var own = new ArrayList<>(declared.ofSharded(this::service, name, memory, rules));
-own.addAll(        List.of(
+    own.addAll(
+        List.of(
             keys.bind(service(KVGrpc.SERVICE_NAME)),
             service(WatchGrpc.SERVICE_NAME).stream(
                     EtcdMethods.WATCH,
