@@ -1,5 +1,7 @@
 package io.concordkv.bench;
 
+import io.concordkv.bench.process.ProcessMemory;
+import io.concordkv.bench.process.ServerCpu;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;

@@ -1,5 +1,6 @@
 package io.concordkv.bench;
 
+import io.concordkv.bench.process.ServerCpu;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 

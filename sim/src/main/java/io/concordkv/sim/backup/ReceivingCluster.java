@@ -70,7 +70,7 @@ final class ReceivingCluster {
   private final TreeMap<String, Node> nodes = new TreeMap<>();
   private final TreeMap<Long, Shard> opened = new TreeMap<>();
   private int crashes;
-private int repetitions;
+  private int repetitions;
   private boolean promoting;
 
   ReceivingCluster(SwarmConfig swarm, SplittableRandom chance) {
@@ -219,11 +219,24 @@ private int repetitions;
                 point,
                 sink,
                 _ -> {},
-                Completion.of(ends::add, error -> {
-// The first call of the killed command may arrive late, and then ends this one.
-if (error.code() == ErrorCode.COPY_OUTDATED && !promoting && repetitions++ == 0) {
-simulation.world().post(() -> { simulation.kill("command"); command(repository, point, bump, ends); });
-} else { ends.add(error); } })));
+                Completion.of(
+                    ends::add,
+                    error -> {
+                      // The first call of the killed command may arrive late, and then ends this
+                      // one.
+                      if (error.code() == ErrorCode.COPY_OUTDATED
+                          && !promoting
+                          && repetitions++ == 0) {
+                        simulation
+                            .world()
+                            .post(() -> {
+                              simulation.kill("command");
+                              command(repository, point, bump, ends);
+                            });
+                      } else {
+                        ends.add(error);
+                      }
+                    })));
   }
 
   /// Sends a call to any member. It fails if that member stays silent.

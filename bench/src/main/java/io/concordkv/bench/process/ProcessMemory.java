@@ -1,4 +1,4 @@
-package io.concordkv.bench;
+package io.concordkv.bench.process;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -7,17 +7,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// The memory of a process, in bytes.
-final class ProcessMemory {
+public final class ProcessMemory {
   private ProcessMemory() {}
 
   /// All pages in memory, also those that other processes use too.
-  static long resident(long process) {
+  public static long resident(long process) {
     return field(process, "status", "VmRSS:");
   }
 
   /// The pages in memory. Each shared page counts in equal parts for its processes, so the values
   /// of several processes can be added.
-  static long proportional(long process) {
+  public static long proportional(long process) {
     return field(process, "smaps_rollup", "Pss:");
   }
 
@@ -34,7 +34,7 @@ final class ProcessMemory {
   }
 
   /// All reachable objects of a JVM. The histogram collects the garbage first.
-  static long liveHeap(long process) {
+  public static long liveHeap(long process) {
     var jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
     try {
       var histogram =
