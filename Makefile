@@ -302,7 +302,7 @@ bench-standby: cache ## measure the lag of a standby at a round trip of 150 ms
 
 bench-backups: MIB = 1024
 bench-backups: cache ## measure save and restore of MIB=1024, and puts with a continuous schedule; ONLY=size or cost
-	@export MIB='$(MIB)' ONLY='$(ONLY)' CONCORD_BACKUP_TARGET="bench=$$PWD/bench/target/scheduled" && \
+	@export MIB='$(MIB)' ONLY='$(ONLY)' FLAGS='--backup-target=bench=bench/target/scheduled $(FLAGS)' && \
 	  $(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.BackupsBench
 
 sim-scale: NODES = 3,12,48,96

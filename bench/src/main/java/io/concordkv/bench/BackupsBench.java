@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 /// and the rate of puts with and without a continuous schedule.
 ///
 /// Environment variables: ONLY (`size` or `cost`), MIB (1024 MiB of random values of 4 KiB),
-/// SECONDS_PER (10 seconds for each rate), CONCORD_BACKUP_TARGET (the target `bench`), BENCH_DIR.
+/// SECONDS_PER (10 seconds for each rate), FLAGS (the target `bench`), BENCH_DIR.
 public final class BackupsBench {
   private static final String KEYSPACE = "data";
   private static final int CLIENTS = 100;
