@@ -53,9 +53,7 @@ public final class MessageWeight {
         bytes += MESSAGE_BYTES + fields(input, field.getMessageType(), depth + 1);
         input.popLimit(outer);
       } else if (field != null && delimited && field.isPackable()) {
-        int length = input.readRawVarint32();
-        input.skipRawBytes(length);
-        bytes += (long) Long.BYTES * length;
+        bytes += packed(input, field);
       } else {
         input.skipField(tag);
         boolean known = field != null && field.getLiteType().getWireType() == kind;
@@ -63,5 +61,16 @@ public final class MessageWeight {
       }
     }
     return bytes;
+  }
+
+  /// A list of numbers grows by half. Each takes 1 to 10 bytes on the wire, so they are counted.
+  private static long packed(CodedInputStream input, FieldDescriptor field) throws IOException {
+    int outer = input.pushLimit(input.readRawVarint32());
+    long count = 0;
+    for (; !input.isAtEnd(); count++) {
+      input.skipField(field.getLiteType().getWireType());
+    }
+    input.popLimit(outer);
+    return count * Long.BYTES * 3 / 2;
   }
 }
