@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,6 +40,15 @@ final class CallRoutingTest {
   private static String refusing() {
     try (var closed = RawServer.silent()) {
       return closed.endpoint();
+    }
+  }
+
+  /// The first call loads many classes, which must not count towards [#SHORT].
+  @BeforeAll
+  static void loadClasses() {
+    try (var member = new TestMember();
+        var client = client(refusing(), member.endpoint())) {
+      client.kv().put("k", "v");
     }
   }
 

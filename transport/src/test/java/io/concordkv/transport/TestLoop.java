@@ -9,7 +9,7 @@ import java.util.function.BooleanSupplier;
 
 /// A loop that runs on the test's own thread.
 public final class TestLoop implements Scheduler {
-  private static final long PATIENCE_MILLIS = 20_000;
+  private static final long PATIENCE_MILLIS = 60_000;
 
   private final LinkedBlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
 

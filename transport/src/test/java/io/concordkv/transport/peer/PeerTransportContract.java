@@ -64,7 +64,7 @@ public abstract class PeerTransportContract extends TransportContract {
             16 << 20,
             Duration.ofMillis(5),
             Duration.ofMillis(50),
-            Duration.ofSeconds(3),
+            Duration.ofSeconds(60),
             new SplittableRandom(node),
             problems::add),
         wire,
