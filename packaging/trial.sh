@@ -33,7 +33,7 @@ await() {
   done
 }
 
-concord() { "$home/bin/concord" --endpoints="$(echo "$endpoints" | tr ' ' ,)" "$@"; }
+concord() { "$home/bin/concord" --command-timeout=30s --endpoints="$(echo "$endpoints" | tr ' ' ,)" "$@"; }
 
 # Starts the members that do not run. The file of a process has its client port as name.
 start_members() {
@@ -47,9 +47,13 @@ start_members() {
   await "the cluster is healthy" concord endpoint health
 }
 
+find_leader() {
+  leader=$(concord endpoint status | awk -F '[:,]' '{ for (i = 3; i <= NF; i++) if ($i == " true") print $2 }')
+  [ -r "$leader.pid" ]
+}
+
 kill_leader() {
-  leader=$(concord endpoint status 2>/dev/null | awk -F '[:,]' '{ for (i = 3; i <= NF; i++) if ($i == " true") print $2 }')
-  [ -r "$leader.pid" ] || fail "there is no single leader: $leader"
+  await "there is a single leader" find_leader
   kill -9 "$(cat "$leader.pid")"
   rm "$leader.pid"
 }
