@@ -2,6 +2,9 @@ package io.concordkv.cli.site;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.base.crypt.Encryption;
+import io.concordkv.base.crypt.EncryptionKey;
+import io.concordkv.base.crypt.EncryptionKeys;
 import io.concordkv.cli.Eventually;
 import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.Ran;
@@ -10,15 +13,21 @@ import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.cli.process.RunningServer;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,8 +35,9 @@ import org.junit.jupiter.api.io.TempDir;
 final class StandbyPairIT {
   private static final int EAST = 0;
   private static final int WEST = 1;
+  private static final int WITNESS = 4;
 
-  private final List<Integer> ports = LoopbackPorts.free(4);
+  private final List<Integer> ports = LoopbackPorts.free(7);
   private final List<Object> ends = new CopyOnWriteArrayList<>();
 
   @TempDir Path directory;
@@ -36,7 +46,7 @@ final class StandbyPairIT {
     return "http://127.0.0.1:" + ports.get(port);
   }
 
-  private RunningServer start(int site) {
+  private RunningServer start(int site, String... more) {
     var flags =
         List.of(
             "--data-dir=" + directory.resolve("site" + site),
@@ -46,7 +56,12 @@ final class StandbyPairIT {
             "--peer-cluster-user=root:secret",
             "--bcrypt-cost=4");
     return RunningServer.start(
-        ServerOptions.of(ServerSettings.of(flags, Map.of(), List.of()), ""), ends::add, ends::add);
+        ServerOptions.of(
+            ServerSettings.of(
+                Stream.concat(flags.stream(), Stream.of(more)).toList(), Map.of(), List.of()),
+            ""),
+        ends::add,
+        ends::add);
   }
 
   private Ran concord(int site, String line) {
@@ -127,5 +142,71 @@ final class StandbyPairIT {
                     "--endpoints=" + url(EAST) + "," + url(WEST))
                 .err())
         .contains("several clusters");
+  }
+
+  @Test
+  @Tag("long")
+  void a_cursor_continues_in_an_encrypted_standby_with_a_witness() throws Exception {
+    for (int site : List.of(EAST, WEST, WITNESS)) {
+      var key = new byte[32];
+      key[0] = (byte) site;
+      Encryption.use(
+          directory.resolve("site" + site),
+          EncryptionKeys.parse(EncryptionKey.of("key" + site, key).line(), "the test"));
+    }
+    var options =
+        ClientOptions.of(url(EAST), url(WEST))
+            .withUser("root", "secret")
+            .withCallTimeout(Trial.PATIENCE);
+    try (var _ = start(EAST);
+        var _ = start(WEST);
+        var _ = startWitness();
+        var client = ConcordClient.open(options.withKeyspace("parts"))) {
+      List.of(
+              "keyspace create gone",
+              "keyspace drop gone",
+              "keyspace create parts --shards=2",
+              "user add root:secret",
+              "auth enable")
+          .forEach(line -> concord(EAST, line).succeeded());
+      client.kv().put("app/0", "zeppelin");
+      follow();
+      for (int primary : List.of(EAST, WEST)) {
+        var scan = client.kv().scanPrefix("app/");
+        scan.forEach(_ -> {});
+        client.kv().put("app/1", "before");
+        Eventually.holds(
+            "the roles change",
+            Trial.PATIENCE,
+            () -> concord(primary, "standby switchover").out().contains("Role: standby"));
+        client.kv().put("app/1", "after");
+        try (var watch = client.watch().resume(PrefixRange.of("app/"), scan.cursor())) {
+          var values = new ArrayList<String>();
+          while (values.size() < 2) {
+            Objects.requireNonNull(watch.poll(Trial.PATIENCE))
+                .getEventsList()
+                .forEach(each -> values.add(each.getKv().getValue().toStringUtf8()));
+          }
+          assertThat(values).containsExactly("before", "after");
+        }
+      }
+    }
+    assertThat(ends).isEmpty();
+    try (var files = Files.walk(directory)) {
+      for (var file : files.filter(Files::isRegularFile).toList()) {
+        assertThat(Files.readString(file, StandardCharsets.ISO_8859_1).contains("zeppelin"))
+            .as("%s", file)
+            .isFalse();
+      }
+    }
+  }
+
+  private RunningServer startWitness() {
+    concord(WEST, "member add w --witness --peer-urls=" + url(WITNESS + 2)).succeeded();
+    return start(
+        WITNESS,
+        "--name=w",
+        "--initial-cluster-state=existing",
+        "--initial-cluster=default=" + url(WEST + 2) + ",w=" + url(WITNESS + 2));
   }
 }

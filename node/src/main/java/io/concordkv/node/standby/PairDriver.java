@@ -215,10 +215,7 @@ final class PairDriver {
 
     private void follow() {
       boolean current = peer != null && peer.generation() == pair.generation();
-      long fence =
-          peer == null || !current
-              ? pair.fenceMillis()
-              : peer.peerCluster() == context.clusterId() ? peer.fenceMillis() : 0;
+      long fence = peer == null || !current ? pair.fenceMillis() : lastingFence(peer);
       if (peer != null
           && peer.generation() > pair.generation()
           && peer.peerCluster() == context.clusterId()) {
@@ -233,6 +230,14 @@ final class PairDriver {
       } else {
         done(false);
       }
+    }
+
+    /// The primary may lift a fence of an earlier standby at any time.
+    private long lastingFence(PairState primary) {
+      return primary.peerCluster() == context.clusterId()
+              && primary.fenceMillis() == pair.wantedFenceMillis()
+          ? primary.fenceMillis()
+          : 0;
     }
 
     private boolean isRefused() {

@@ -99,6 +99,9 @@ final class PeerWatch {
   void sweep(boolean leads) {
     var role = copies.pair().role();
     if (role == PairRole.ALONE) {
+      // The next pair may have the same id.
+      last = null;
+      renewal = null;
       problem = "";
       return;
     }

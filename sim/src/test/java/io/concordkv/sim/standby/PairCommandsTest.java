@@ -5,10 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.watch.WatchAnswer;
 import io.concordkv.mvcc.watch.WatchRequest;
 import io.concordkv.mvcc.watch.WatchSink;
+import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.api.NodeConfig;
@@ -16,6 +21,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.node.journal.PairRole;
 import io.concordkv.node.standby.Standby;
 import io.concordkv.node.standby.StandbyStatus;
@@ -205,5 +211,50 @@ class PairCommandsTest {
   private static int cursorId(SimSite site) {
     return Objects.requireNonNull(SimSite.map(node(site)).shard(TwoSites.shard(site, "a").id()))
         .cursorId();
+  }
+
+  @Test
+  void a_standby_does_not_trust_a_fence_that_its_primary_is_about_to_lift() {
+    follow(3, false);
+    west.mute = true;
+    run(west, Standby::detach);
+    west.mute = false;
+    run(west, (standby, reply) -> standby.follow("east", Duration.ZERO, true, reply));
+    node(east).standby().connect(new TreeMap<>());
+    sites.until(() -> west.is(pair -> pair.complete()));
+    // Now only the calls of the primary arrive.
+    node(west)
+        .standby()
+        .connect(
+            new TreeMap<>(
+                Map.<String, ClusterLink>of(
+                    "east",
+                    (_, _, reply) -> reply.failed(new ConcordException(ErrorCode.TIMEOUT)))));
+    node(east).standby().connect(new TreeMap<>(Map.of("west", node(west).journals())));
+    sites.until(() -> east.is(pair -> pair.fenceMillis() == 0));
+
+    assertThatThrownBy(() -> failover(false)).hasMessageContaining("--primary-is-stopped");
+  }
+
+  @Test
+  void a_nearly_full_disk_trims_the_journal_and_the_standby_takes_a_new_base() {
+    follow(0, false);
+    west.stop();
+    var put =
+        new Operation.Put(Bytes.of("k"), Bytes.wrap(new byte[50_000]), 0, false, false, false);
+    for (int i = 0; i < 16; i++) {
+      sites.<Answer<Result>>ask(reply -> node(east).defaultShard().write(put, reply));
+    }
+    var journal = node(east).defaultShard().stateMachine().journal();
+    sites.pass(3);
+    assertThat(journal.bytes()).isGreaterThan(800_000);
+
+    sites.simulation.disk("east0").limitSpace(8 << 20);
+    node(east).defaultShard().write(put, Reply.from(_ -> {}, _ -> {}));
+    sites.until(() -> journal.bytes() <= 512 << 10);
+    west.start();
+    sites.pass(15);
+    run(west, Standby::switchover);
+    assertThat(sites.keys(west, "default")).containsExactly("k");
   }
 }
