@@ -4,6 +4,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.copy.JournalKeeper;
 import io.concordkv.node.intent.ReadBarriers;
@@ -147,7 +148,14 @@ final class HostedShards {
     shards.values().forEach(shard -> shard.stateMachine().obey(refusal));
   }
 
+  private List<Declaration> declarations(long shard) {
+    var map = defaultShard.stateMachine().shardMap();
+    var described = map.shard(shard);
+    return described == null ? List.of() : map.declarations().of(described.keyspace());
+  }
+
   private void connect(HostedShard shard) {
+    shard.etcdSnapshots().connect(() -> declarations(shard.id()));
     shard.stateMachine().obey(clusterRefusal);
     shard.stateMachine().transactions().connect(barriers.apply(shard.id()));
   }

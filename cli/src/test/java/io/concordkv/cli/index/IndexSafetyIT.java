@@ -141,4 +141,22 @@ final class IndexSafetyIT {
         });
     return keys;
   }
+
+  @Test
+  void a_snapshot_in_the_format_of_etcd_names_the_indexes_that_it_lacks() throws Exception {
+    try (var server = new IndexedServer(directory.resolve("data"))) {
+      server.concord("keyspace create other").succeeded();
+      for (var name : List.of("default", "other")) {
+        var file = directory.resolve(name + ".db");
+        server
+            .concord(
+                "--keyspace=%s index create of-%s --prefix=a --keyword=kind".formatted(name, name))
+            .succeeded();
+        var warning = "declarations: index of-" + name + ".";
+        assertThat(server.concord("--keyspace=" + name + " snapshot save " + file).err())
+            .contains(warning);
+        assertThat(server.concord("snapshot status " + file).err()).contains(warning);
+      }
+    }
+  }
 }

@@ -103,6 +103,7 @@ public final class EtcdExport implements AutoCloseable {
                 .toList()));
     addNames(buckets, EtcdRows.OMITTED_KEYSPACES, omitted.keyspaces());
     addNames(buckets, EtcdRows.OMITTED_TRANSACTIONS, omitted.transactions());
+    addNames(buckets, EtcdRows.OMITTED_DECLARATIONS, omitted.declarations());
     file = new BoltWriter(buckets);
     return file.bytes();
   }

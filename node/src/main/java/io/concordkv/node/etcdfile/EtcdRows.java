@@ -21,6 +21,7 @@ final class EtcdRows {
   static final String OMITTED_KEYSPACES = "concordkvOmittedKeyspaces";
 
   static final String OMITTED_TRANSACTIONS = "concordkvOmittedTransactions";
+  static final String OMITTED_DECLARATIONS = "concordkvOmittedDeclarations";
 
   static final Bytes CONSISTENT_INDEX = Bytes.of("consistent_index");
   static final Bytes TERM = Bytes.of("term");

@@ -168,7 +168,10 @@ public final class EtcdSnapshotFile implements AutoCloseable {
 
   /// The data that the member left out when it wrote the file.
   public OmittedData omitted() {
-    return new OmittedData(names(EtcdRows.OMITTED_KEYSPACES), names(EtcdRows.OMITTED_TRANSACTIONS));
+    return new OmittedData(
+        names(EtcdRows.OMITTED_KEYSPACES),
+        names(EtcdRows.OMITTED_TRANSACTIONS),
+        names(EtcdRows.OMITTED_DECLARATIONS));
   }
 
   private List<String> names(String bucket) {

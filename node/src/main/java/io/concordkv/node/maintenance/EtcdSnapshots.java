@@ -8,6 +8,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.store.KeyspaceExport;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.etcdfile.EtcdExport;
 import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.shard.OmittedData;
@@ -17,6 +18,7 @@ import io.concordkv.storage.engine.lsm.LsmFootprint;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Sends the local state in the format of `etcdctl snapshot save`. The state is frozen, so writes
@@ -37,6 +39,7 @@ public final class EtcdSnapshots implements ShardComponent {
   private final ShardStateMachine shard;
   private final Replica replica;
   private final BooleanSupplier witness;
+  private Supplier<List<Declaration>> declarations = List::of;
   private int open;
   private boolean closed;
 
@@ -47,6 +50,11 @@ public final class EtcdSnapshots implements ShardComponent {
     this.shard = shard;
     this.replica = replica;
     this.witness = witness;
+  }
+
+  /// Sets the source of the declarations of the keyspace. On the loop.
+  public void connect(Supplier<List<Declaration>> declared) {
+    declarations = declared;
   }
 
   /// An open snapshot. Close it after the last blob, or earlier.
@@ -158,7 +166,7 @@ public final class EtcdSnapshots implements ShardComponent {
                   shard.auth().copy(),
                   shard.applied().last(),
                   shard.tables().leaseTimes().all(),
-                  OmittedData.of(shard));
+                  OmittedData.of(shard).with(declarations.get()));
           scans.run(
               export::open,
               bytes -> reply.done(new Stream(export, bytes, reserved)),

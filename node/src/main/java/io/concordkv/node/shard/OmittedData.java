@@ -2,6 +2,7 @@ package io.concordkv.node.shard;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.Operation;
+import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.intent.Intent;
@@ -10,6 +11,7 @@ import io.concordkv.node.table.ShardMapTable;
 import io.concordkv.storage.engine.Engine;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.stream.Stream;
 
@@ -18,7 +20,9 @@ import java.util.stream.Stream;
 /// @param keyspaces the names of the other keyspaces; only the default shard knows them
 /// @param transactions the id and the first written keys of each intent. Another shard has the
 ///   outcome, which may be an acknowledged commit
-public record OmittedData(List<String> keyspaces, List<String> transactions) {
+/// @param declarations the kind and the name of each that a file in the format of etcd lacks
+public record OmittedData(
+    List<String> keyspaces, List<String> transactions, List<String> declarations) {
   public static final OmittedData NONE = new OmittedData(List.of(), List.of());
 
   private static final int NAMED_KEYS = 3;
@@ -27,6 +31,19 @@ public record OmittedData(List<String> keyspaces, List<String> transactions) {
   public OmittedData {
     keyspaces = List.copyOf(keyspaces);
     transactions = List.copyOf(transactions);
+    declarations = List.copyOf(declarations);
+  }
+
+  public OmittedData(List<String> keyspaces, List<String> transactions) {
+    this(keyspaces, transactions, List.of());
+  }
+
+  /// The same data, with these declarations.
+  public OmittedData with(List<Declaration> declared) {
+    var names =
+        declared.stream()
+            .map(each -> each.kind().name().toLowerCase(Locale.ROOT) + " " + each.name());
+    return new OmittedData(keyspaces, transactions, names.sorted().toList());
   }
 
   /// Of the applied state of a running shard. On the loop.
@@ -82,7 +99,8 @@ public record OmittedData(List<String> keyspaces, List<String> transactions) {
   public OmittedData plus(OmittedData other) {
     return new OmittedData(
         Stream.concat(keyspaces.stream(), other.keyspaces.stream()).toList(),
-        Stream.concat(transactions.stream(), other.transactions.stream()).toList());
+        Stream.concat(transactions.stream(), other.transactions.stream()).toList(),
+        Stream.concat(declarations.stream(), other.declarations.stream()).toList());
   }
 
   /// The warnings for the operator, one line each; none if nothing is omitted.
@@ -92,14 +110,20 @@ public record OmittedData(List<String> keyspaces, List<String> transactions) {
       lines.add(
           "the snapshot has only the keyspace default. These keyspaces are left out: "
               + String.join(", ", keyspaces)
-              + ". Each needs a backup of its own (concord --keyspace=NAME snapshot save NAME.db),"
-              + " which sharded keyspaces do not have");
+              + ". Save all with `concord backup save`, or one without shards with"
+              + " concord --keyspace=NAME snapshot save NAME.db");
     }
     if (!transactions.isEmpty()) {
       lines.add(
           "the snapshot was saved during transactions over several keyspaces. A restoration drops"
               + " their intents, so their writes are missing even if they were acknowledged: "
               + String.join("; ", transactions));
+    }
+    if (!declarations.isEmpty()) {
+      lines.add(
+          "a snapshot in the format of etcd leaves out these declarations: "
+              + String.join(", ", declarations)
+              + ". Create them again after a restoration, or use `concord backup save`");
     }
     return lines;
   }

@@ -23,12 +23,15 @@ final class FollowedChanges implements WatchSink, AutoCloseable {
   private final Runnable arrived;
 
   private final WatchHandle handle;
+  private final IndexedKeys keys;
 
   // Guarded by `this`.
   private List<Event> events = new ArrayList<>();
   private long waitingBytes;
   private long revision;
   private boolean lost;
+  private long appliedRevision;
+  private long storeRevision;
 
   /// All changes up to `revision` that no earlier batch had.
   record Batch(List<Event> events, long revision, long bytes) {}
@@ -37,6 +40,7 @@ final class FollowedChanges implements WatchSink, AutoCloseable {
   /// @param arrived runs on the loop when [#take] has news
   FollowedChanges(IndexedKeys keys, long after, IndexMemory shared, Runnable arrived) {
     this.arrived = arrived;
+    this.keys = keys;
     memory = shared.open(keys.keyspace());
     revision = after;
     handle = keys.replica().watch(this, Caller.CLUSTER);
@@ -45,6 +49,7 @@ final class FollowedChanges implements WatchSink, AutoCloseable {
 
   @Override
   public synchronized boolean ready() {
+    storeRevision = keys.replica().stateMachine().store().revision();
     return !lost && waitingBytes < FULL_BYTES;
   }
 
@@ -60,6 +65,9 @@ final class FollowedChanges implements WatchSink, AutoCloseable {
         memory.add(bytes);
       } else {
         lost = !memory.tryAdd(bytes);
+      }
+      if (waitingBytes == 0 && bytes > 0) {
+        appliedRevision = answer.events().getFirst().pair().modRevision() - 1;
       }
       events.addAll(lost ? List.of() : answer.events());
       waitingBytes += bytes;
@@ -82,7 +90,13 @@ final class FollowedChanges implements WatchSink, AutoCloseable {
       handle.drained();
     }
     waitingBytes -= batch.bytes;
+    appliedRevision = batch.revision;
     memory.add(-batch.bytes);
+  }
+
+  /// The revisions from the oldest waiting change to the newest one that the watch has met.
+  synchronized long lag() {
+    return waitingBytes == 0 ? 0 : Math.max(storeRevision, revision) - appliedRevision;
   }
 
   /// Asks for the revision of the store. A lagging watch does not answer.

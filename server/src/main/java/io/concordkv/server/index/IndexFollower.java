@@ -52,6 +52,7 @@ final class IndexFollower {
   private final NodeAnswers answers =
       new NodeAnswers(Caller.CLUSTER, this::isStopped, Runnable::run);
   private volatile boolean discards;
+  private volatile @Nullable FollowedChanges followed;
   private volatile @Nullable IOException damage;
   private volatile String problem = "";
 
@@ -87,6 +88,12 @@ final class IndexFollower {
       damage = found;
       news.release();
     }
+  }
+
+  /// As [FollowedChanges#lag]; 0 during a comparison.
+  long lag() {
+    var changes = followed;
+    return changes == null ? 0 : changes.lag();
   }
 
   /// The progress while the index is not ready.
@@ -178,7 +185,10 @@ final class IndexFollower {
           long ready = compare();
           try (var changes =
               new FollowedChanges(keys, start.revision(), shared.memory, news::release)) {
+            followed = changes;
             follow(changes, start.era(), ready);
+          } finally {
+            followed = null;
           }
           views.publish(null);
         }

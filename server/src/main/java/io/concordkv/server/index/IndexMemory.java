@@ -12,6 +12,8 @@ import java.util.Map;
 /// Indexes may grow to their limit even while other uses have borrowed the rest of the budget.
 /// Otherwise a few heavy queries could close one. The last quarter is for keyspaces with small
 /// indexes, so one tenant cannot close those of the others.
+///
+/// The excess comes from the room of the garbage collector, and takes less than half of it.
 final class IndexMemory {
   private static final long MAX_BUFFER_BYTES = 16 << 20;
 

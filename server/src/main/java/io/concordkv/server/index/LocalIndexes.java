@@ -185,6 +185,10 @@ public final class LocalIndexes implements MetricSource {
         "concordkv_indexes_not_ready",
         "Indexes that are being built, or have failed.",
         followers.values().stream().filter(each -> !each.views.isReady()).count());
+    out.gauge(
+        "concordkv_index_lag_revisions",
+        "Revisions that the slowest index has yet to process.",
+        followers.values().stream().mapToLong(IndexFollower::lag).max().orElse(0));
     out.counter(
         "concordkv_index_failures_total",
         "Indexes that were deleted after a failure, to be built again.",

@@ -23,4 +23,21 @@ class IndexMemoryTest {
     }
     assertThat(budget.usedBytes(MemoryUse.INDEXES)).isZero();
   }
+
+  @Test
+  void full_indexes_beside_a_full_budget_leave_room_in_the_heap() {
+    long heap = 1L << 30;
+    var budget = MemoryBudget.ofHeap(heap);
+    for (var use : MemoryUse.values()) {
+      budget.charge(use, budget.freeBytes(use));
+    }
+    var memory = new IndexMemory(budget);
+    int keyspace = 2;
+    while (memory.open(keyspace).tryAdd(1 << 20)) {
+      keyspace++;
+    }
+
+    assertThat(budget.totalBytes() - budget.unusedBytes())
+        .isBetween(budget.totalBytes(), heap / 100 * 87);
+  }
 }
