@@ -26,10 +26,6 @@ import org.jspecify.annotations.Nullable;
 /// @param self the id of the node
 /// @param by the operator, for the record
 record ForcedReplicas(Env env, NodeConfig config, ReplicaHost host, long self, String by) {
-  /// The number of terms that the shard of a keyspace skips. Other shards may have intents from
-  /// terms that this replica has missed, and only a leader of a later term can end them.
-  private static final long SKIPPED_TERMS = 1_000_000;
-
   /// Forces the default shard and returns its log. [ReplicaHost#sync] waits until it is durable.
   ///
   /// @param stored the applied position of its state; null: none
@@ -57,7 +53,7 @@ record ForcedReplicas(Env env, NodeConfig config, ReplicaHost host, long self, S
         replica(shard, ShardSite.JOINS),
         applied(ShardSite.JOINS, stored),
         alone(shard),
-        SKIPPED_TERMS);
+        Command.Recover.SKIPPED_TERMS);
   }
 
   private ReplicaConfig replica(long shard, ConfigurationEntry first) {

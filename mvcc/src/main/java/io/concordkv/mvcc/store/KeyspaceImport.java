@@ -1,14 +1,20 @@
 package io.concordkv.mvcc.store;
 
+import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
+import io.concordkv.base.CorruptionError;
 import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.store.KeyspaceFormat.Meta;
 import io.concordkv.mvcc.store.KeyspaceFormat.Version;
+import io.concordkv.storage.engine.Order;
+import io.concordkv.storage.engine.View;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
 
 /// Writes the rows of a keyspace from a copy in another format. Add all leases first, then the
 /// versions in any order.
@@ -72,5 +78,106 @@ public final class KeyspaceImport {
     Check.that(compactRevision <= newest, "the compact revision exists");
     var meta = new Meta(newest, compactRevision, -1, purgedRevision);
     batch.put(format.metaKey(), format.meta(meta));
+  }
+
+  /// Checks the relations between rows from outside the cluster, on which a store relies.
+  public static final class RowRelations {
+    private static final long MIXER = 0x9E3779B97F4A7C15L;
+
+    private final View view;
+    private final KeyspaceFormat format;
+
+    private RowRelations(View view, KeyspaceFormat format) {
+      this.view = view;
+      this.format = format;
+    }
+
+    /// Tells whether the rows of a suspended store fit together. Run the supplier on a worker.
+    public static Supplier<Boolean> check(MvccStore store) {
+      var view = store.engine.view();
+      return () -> {
+        try (view) {
+          return new RowRelations(view, store.format).hold();
+        }
+      };
+    }
+
+    private boolean hold() {
+      var stored = view.get(format.metaKey());
+      long revision =
+          (stored == null ? KeyspaceFormat.Meta.EMPTY : format.readMeta(stored)).revision();
+      long oldest = Long.MAX_VALUE;
+      long difference = 0;
+      try (var history = view.scanOnce(format.historyFrom(0), Order.ASCENDING)) {
+        while (history.next()) {
+          var at = format.readHistoryKey(history.key());
+          oldest = Math.min(oldest, at.main());
+          difference += hash(history.value(), at.main(), at.sub());
+        }
+      }
+      try (var versions = view.scanOnce(format.dataRange(), Order.ASCENDING)) {
+        Bytes previous = null;
+        while (versions.next()) {
+          var at = format.readDataKey(versions.key());
+          long lease = at.key().equals(previous) ? 0 : format.readVersion(versions.value()).lease();
+          if (at.main() < 1
+              || at.main() > revision
+              || at.sub() < 0
+              || (lease != 0 && view.get(format.leaseKey(lease)) == null)) {
+            return false;
+          }
+          previous = at.key().detached();
+          difference -= at.main() >= oldest ? hash(at.key(), at.main(), at.sub()) : 0;
+        }
+      }
+      // Both tables usually have the same changes, which saves a search for each.
+      return difference == 0 || hasVersionsOfHistory();
+    }
+
+    private boolean hasVersionsOfHistory() {
+      try (var history = view.scanOnce(format.historyFrom(0), Order.ASCENDING)) {
+        while (history.next()) {
+          var at = format.readHistoryKey(history.key());
+          if (view.get(format.dataKey(history.value(), at.main(), at.sub())) == null) {
+            return false;
+          }
+        }
+      }
+      return true;
+    }
+
+    private static long hash(Bytes key, long main, int sub) {
+      long hash = mix(mix(main) + sub);
+      for (int i = 0; i < key.length(); i++) {
+        hash = mix(hash + key.at(i));
+      }
+      return hash;
+    }
+
+    private static long mix(long value) {
+      return Long.rotateLeft((value + 1) * MIXER, 29) * MIXER;
+    }
+
+    /// Fails with a [CorruptionError] if a complete keyspace cannot have this row.
+    public static void checkRow(Bytes key, Bytes value) {
+      boolean valid =
+          switch (StoredRow.read(key, value)) {
+            case null -> false;
+            case StoredRow.State _ -> isValid(new KeyspaceFormat(0, 0).readMeta(value));
+            case StoredRow.Granted(var lease) -> lease.id() != 0;
+            case StoredRow.Version _, StoredRow.Change _ -> true;
+          };
+      if (!valid) {
+        throw new CorruptionError("a keyspace cannot have the row " + key);
+      }
+    }
+
+    private static boolean isValid(KeyspaceFormat.Meta meta) {
+      return meta.revision() >= 1
+          && meta.revision() <= Long.MAX_VALUE / 2
+          && LongStream.of(
+                  meta.compactRevision(), meta.previousCompactRevision(), meta.purgedRevision())
+              .allMatch(each -> each >= -1 && each <= meta.revision());
+    }
   }
 }

@@ -34,7 +34,6 @@ import org.jspecify.annotations.Nullable;
 /// their metadata and the leases in memory, and all values and old versions in the engine.
 ///
 /// A change takes these steps:
-///
 /// 1. [#prepare] determines which stored values the mutations read. A worker loads them if they are
 ///    not in memory.
 /// 2. [#apply] evaluates the mutations in order. It updates the memory and adds all rows to a write
@@ -75,16 +74,17 @@ public final class MvccStore {
 
   private boolean keepsRows;
 
-  private MvccStore(Engine engine, MvccOptions options) {
+  /// @param withKeys false: the rows are unchecked, and the caller will [#suspend] the store
+  public MvccStore(Engine engine, MvccOptions options, boolean withKeys) {
     this.engine = engine;
     this.options = options;
     format = new KeyspaceFormat(options.keyspace(), options.shard());
-    keyspace = ResidentKeyspace.read(engine, format, options);
+    keyspace = ResidentKeyspace.read(engine, format, options, withKeys);
   }
 
   /// Opens the keyspace in `engine`. Blocks while it reads all keys.
   public static MvccStore open(Engine engine, MvccOptions options) {
-    return new MvccStore(engine, options);
+    return new MvccStore(engine, options, true);
   }
 
   public long revision() {
@@ -188,8 +188,7 @@ public final class MvccStore {
         compactRevision());
   }
 
-  /// Determines the stored values that `mutations` read. If [#answers(Mutation)] is false for a
-  /// mutation, pass it without its answer ([ChangeOnly]).
+  /// Finds the stored values that `mutations` read. Pass each as [ChangeOnly] unless it [#answers].
   public Prepared prepare(List<Mutation> mutations) {
     Check.that(!reloading, "no mutation is applied while the store reloads");
     if (!BatchPreparation.reads(mutations)) {
@@ -437,14 +436,18 @@ public final class MvccStore {
   }
 
   /// Reloads the memory after the content of the engine was replaced. Run the supplier on a worker,
-  /// since it blocks while it reads, and its result on the loop. Until then the store neither reads
-  /// nor applies anything.
+  /// and its result on the loop. Until then the store neither reads nor applies anything.
   public Supplier<Runnable> reload() {
+    return reload(true);
+  }
+
+  /// @param withKeys as in the constructor
+  public Supplier<Runnable> reload(boolean withKeys) {
     suspend();
     var view = engine.view();
     return () -> {
       try (view) {
-        var read = ResidentKeyspace.read(view, format, options);
+        var read = ResidentKeyspace.read(view, format, options, withKeys);
         return () -> {
           var _ = read.recent.moveTo(keyspace.recent.moveTo(null));
           keyspace = read;

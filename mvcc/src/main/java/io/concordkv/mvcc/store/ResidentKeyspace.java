@@ -128,12 +128,17 @@ final class ResidentKeyspace {
   }
 
   /// Scans the data table once and reads the newest version of every key.
-  static ResidentKeyspace read(View view, KeyspaceFormat format, MvccOptions options) {
+  ///
+  /// @param withKeys false: it reads only the revisions and the leases
+  static ResidentKeyspace read(
+      View view, KeyspaceFormat format, MvccOptions options, boolean withKeys) {
     var stored = view.get(format.metaKey());
     var meta = stored == null ? Meta.EMPTY : format.readMeta(stored);
     var keyspace = new ResidentKeyspace(meta, options);
     keyspace.readLeases(view, format);
-    keyspace.readKeys(view, format);
+    if (withKeys) {
+      keyspace.readKeys(view, format);
+    }
     return keyspace;
   }
 

@@ -248,6 +248,10 @@ public sealed interface Command {
   ///
   /// @param by the operator, as the machine names them
   record Recover(List<Long> survivors, String by) implements Membership {
+    /// The number of terms that the shard of a keyspace skips. Other shards may have intents from
+    /// terms that this replica has missed, and only a leader of a later term can end them.
+    public static final long SKIPPED_TERMS = 1_000_000;
+
     public Recover {
       survivors = List.copyOf(survivors);
     }

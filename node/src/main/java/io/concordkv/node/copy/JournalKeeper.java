@@ -159,6 +159,9 @@ public final class JournalKeeper implements ShardComponent {
 
   /// Deletes the records that no reader needs, and the oldest ones of a journal that is too large.
   void trim(CopyContext cluster, boolean diskIsTight) {
+    if (!trimming && leads() && hasMissedStart(cluster)) {
+      maintain(new JournalCommand.Recording(true, cluster.stamp()));
+    }
     if (trimming || !journal.isRecording() || !leads()) {
       return;
     }
@@ -174,16 +177,24 @@ public final class JournalKeeper implements ShardComponent {
     }
     boolean stops = readers.isEmpty() && cluster.stamp() > journal.recordingStamp();
     if (stops || upTo > journal.trimmed()) {
-      trimming = true;
-      shard
-          .writes()
-          .submitAsLeader(
-              stops
-                  ? new JournalCommand.Recording(false, cluster.stamp())
-                  : new JournalCommand.Trim(upTo),
-              () -> trimming = false,
-              _ -> trimming = false);
+      maintain(
+          stops
+              ? new JournalCommand.Recording(false, cluster.stamp())
+              : new JournalCommand.Trim(upTo));
     }
+  }
+
+  /// After an unsafe recovery, a reader may be ahead. It would ask for nothing.
+  private boolean hasMissedStart(CopyContext cluster) {
+    return journal.position() == 0
+        && journal.role() == ShardRole.PRIMARY
+        && cluster.copies().readers().values().stream()
+            .anyMatch(each -> each.durable().of(shard.group()) > 0);
+  }
+
+  private void maintain(JournalCommand command) {
+    trimming = true;
+    shard.writes().submitAsLeader(command, () -> trimming = false, _ -> trimming = false);
   }
 
   @Override

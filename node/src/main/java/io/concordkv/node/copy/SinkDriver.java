@@ -265,7 +265,15 @@ public final class SinkDriver {
               .map(each -> each.getKey().local())
               .toList();
       if (open.isEmpty()) {
-        store(sink.in(Phase.OPENING));
+        store(
+            sink.open(
+                found.entrySet().stream()
+                    .filter(each -> each.getValue().corrupt())
+                    .map(each ->
+                        differs(each.getKey().local())
+                            + ". It was too late to cancel. Disarm the alarm, and restore another backup")
+                    .findFirst()
+                    .orElse("")));
         return;
       }
       ParallelCalls.<Long, List<TransactionId>>all(

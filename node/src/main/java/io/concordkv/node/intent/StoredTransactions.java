@@ -6,7 +6,6 @@ import io.concordkv.base.InvariantError;
 import io.concordkv.mvcc.CommitObstacle;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
-import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.store.ChangeOnly;
 import io.concordkv.mvcc.store.LoadedValues;
@@ -60,7 +59,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Invariants:
 /// - No change affects the conditions, writes and leases of an intent before its end. So applying
-///   it never fails.
+///   it fails only in a malformed copy. The caller checks the outcome.
 /// - A step depends only on the log and the state, so all replicas decide alike.
 public final class StoredTransactions implements TransactionState {
   private final MvccStore store;
@@ -219,7 +218,8 @@ public final class StoredTransactions implements TransactionState {
   /// As [#plan(CommandEnvelope)], for a step that the source of this copy has accepted.
   public StepPlan planReplay(CommandEnvelope envelope) {
     return switch (envelope.command()) {
-      case Command.Prepare prepare -> plan(envelope, null, prepare.part());
+      case Command.Prepare prepare ->
+          plan(envelope, hasIntent(prepare.transaction()) ? done() : null, prepare.part());
       case Command.Decide decide ->
           plan(envelope, decide.abort() ? new StepResult.Failed(-1) : null, decide.part());
       default -> plan(envelope);
@@ -350,9 +350,6 @@ public final class StoredTransactions implements TransactionState {
   private AppliedStep write(Operation.GuardedCommit part, LoadedValues loaded, WriteBatch batch) {
     var writes = List.of(ChangeOnly.of(writes(part)));
     var changes = store.apply(writes, loaded, batch);
-    if (changes.outcomes().getFirst() instanceof Outcome.Rejected(var code)) {
-      throw new InvariantError("a checked part of a transaction was rejected: " + code);
-    }
     return new AppliedStep(done(), changes, writes);
   }
 

@@ -6,7 +6,7 @@ import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.mvcc.MvccOptions;
-import io.concordkv.mvcc.store.StoredRow;
+import io.concordkv.mvcc.store.KeyspaceImport.RowRelations;
 import io.concordkv.node.auth.StoredAuth;
 import io.concordkv.node.command.TransactionCodec;
 import io.concordkv.node.intent.TransactionKeys;
@@ -92,6 +92,12 @@ public final class BaseRows {
     forEach(piece, (key, value) -> batch.put(TransactionKeys.imported(key, value, index), value));
   }
 
+  /// Deletes the keys and their history.
+  public static void discardKeys(WriteBatch batch) {
+    batch.deleteRange(ofKeyspace(1));
+    batch.deleteRange(ofKeyspace(2));
+  }
+
   /// Fails with a [CorruptionError] if a row is unreadable or belongs to no base.
   static void check(JournalItem.BasePiece piece) {
     forEach(piece, BaseRows::check);
@@ -104,8 +110,8 @@ public final class BaseRows {
       TransactionKeys.check(key, value);
     } else if (StoredAuth.describe(key) != null) {
       StoredAuth.check(key, value);
-    } else if (StoredRow.read(key, value) == null) {
-      throw new CorruptionError("a base has an unknown row");
+    } else {
+      RowRelations.checkRow(key, value);
     }
   }
 

@@ -128,6 +128,13 @@ public final class ShardJournal {
     return loadingBytes > 0;
   }
 
+  /// As [#isLoading()], for a stored state.
+  public static boolean isLoading(Engine engine) {
+    var stored = new ShardJournal();
+    stored.load(engine);
+    return stored.isLoading();
+  }
+
   /// The memory that the shard will need at the end of the base that it loads.
   public long loadingBytes() {
     return loadingBytes;

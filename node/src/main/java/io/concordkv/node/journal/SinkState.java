@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// @param plan of a restore; null: the cluster is a standby
 /// @param floor the least position after the promotion; 0: positions continue
 /// @param committed the transactions with a record in shards that a restore leaves out
-/// @param failure the reason why the copy was cancelled
+/// @param failure the reason why the copy was cancelled, or is unusable
 public record SinkState(
     Phase phase,
     long task,
@@ -60,6 +60,11 @@ public record SinkState(
 
   public SinkState settle(long leastPosition) {
     return new SinkState(Phase.SETTLING, task, job, plan, leastPosition, committed, failure);
+  }
+
+  /// @param flaw empty: none
+  public SinkState open(String flaw) {
+    return new SinkState(Phase.OPENING, task, job, plan, floor, committed, flaw);
   }
 
   public SinkState cancel(String reason) {

@@ -72,6 +72,9 @@ final class ApplyBatch {
 
   JournalApplier.Sequel sequel = JournalApplier.Sequel.NONE;
 
+  /// Whether the items of a copy contradict each other.
+  boolean malformed;
+
   /// The requests of maintenance commands.
   final List<RequestId> maintenanceRequests = new ArrayList<>();
 

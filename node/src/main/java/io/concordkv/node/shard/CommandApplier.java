@@ -8,6 +8,7 @@ import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.lease.Lessor;
 import io.concordkv.mvcc.store.ChangeOnly;
+import io.concordkv.mvcc.store.KeyspaceImport.RowRelations;
 import io.concordkv.mvcc.store.LoadedValues;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.mvcc.store.MvccStore.Prepared;
@@ -221,7 +222,10 @@ final class CommandApplier {
     leaveOutAnswers(run);
     run.plan = run.step == null ? null : transactions.plan(run.step);
     journaling.unpack(run);
-    if (journal.isLoading()) {
+    if (journaling.endsBase(run)) {
+      checkBase(run);
+      return;
+    } else if (journal.isLoading()) {
       finish(run, LoadedValues.NOTHING, null);
       return;
     }
@@ -231,6 +235,18 @@ final class CommandApplier {
           StateReads.run(
               env, Lane.APPLY, load, loaded -> finish(run, loaded, null), this::interrupt);
     }
+  }
+
+  private void checkBase(ApplyBatch run) {
+    StateReads.run(
+        env,
+        Lane.BACKGROUND,
+        RowRelations.check(store),
+        fits -> {
+          run.malformed = !fits;
+          finish(run, LoadedValues.NOTHING, null);
+        },
+        this::interrupt);
   }
 
   /// Builds no answer that is too large or that no request waits for. So a change costs other
@@ -257,6 +273,12 @@ final class CommandApplier {
     long index = run.after.last().index();
     var step = run.plan == null ? null : transactions.apply(run.plan, index, loaded, batch);
     var result = step == null ? applyChanges(run, loaded, batch) : step.changes();
+    if (step != null
+        && !result.outcomes().isEmpty()
+        && result.outcomes().getFirst() instanceof Outcome.Rejected) {
+      Check.that(run.step == null, "a checked part of a transaction is applied");
+      run.malformed = true;
+    }
     journaling.record(run, result.outcomes(), step, batch);
     journaling.recover(run, batch);
     if (purged != null) {

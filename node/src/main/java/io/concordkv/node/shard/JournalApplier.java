@@ -113,6 +113,14 @@ final class JournalApplier {
     }
   }
 
+  /// Whether the batch completes a base.
+  boolean endsBase(ApplyBatch run) {
+    return run.tableCommand != null
+        && run.tableCommand.command() instanceof JournalCommand.Replay replay
+        && accepts(replay)
+        && replay.items().getFirst() instanceof JournalItem.BaseEnd;
+  }
+
   private static CommandEnvelope inner(CommandEnvelope outer, Command command) {
     return CommandEnvelope.of(outer.group(), outer.request(), Principal.CLUSTER, 0, command);
   }
@@ -207,12 +215,16 @@ final class JournalApplier {
       var envelope = entry.envelope();
       if (envelope != null
           && envelope.command() instanceof Command.Recover
-          && journal.position() > 0
+          && (journal.position() > 0 || tables.copies().isUsed())
           && journal.role() != ShardRole.STANDBY) {
-        journal.jumpTo(
-            ShardJournal.bumped(journal.position(), envelope.proposedAtMillis() * 1000), batch);
+        bump(envelope, batch);
       }
     }
+  }
+
+  private void bump(CommandEnvelope envelope, WriteBatch batch) {
+    journal.jumpTo(
+        ShardJournal.bumped(journal.position(), envelope.proposedAtMillis() * 1000), batch);
   }
 
   /// Applies the command for a table or for the journal. Returns the reason of a refusal, or null.
@@ -230,7 +242,16 @@ final class JournalApplier {
       return ErrorCode.COPY_OUTDATED;
     }
     switch (command) {
-      case JournalCommand.Recording recording -> journal.record(recording, batch);
+      case JournalCommand.Recording recording -> {
+        boolean unstarted = journal.position() == 0;
+        journal.record(recording, batch);
+        // Replicas that were lost in an unsafe recovery may have started the journal before.
+        if (unstarted
+            && journal.position() > 0
+            && run.after.last().term() >= Command.Recover.SKIPPED_TERMS) {
+          bump(envelope, batch);
+        }
+      }
       case JournalCommand.Trim(var upTo) -> journal.trim(upTo, batch);
       case JournalCommand.SetRole set -> setRole(run, set, batch);
       case JournalCommand.Stage stage -> stage(run, stage, envelope.group(), index, batch);
@@ -238,14 +259,16 @@ final class JournalApplier {
         items.forEach(item -> replay(run, item, index, batch));
         boolean refused =
             run.replayedUsers != null && tables.apply(run.replayedUsers, index, batch) != null;
-        if (refused
-            || (items.getLast() instanceof JournalItem.Change last
-                && last.revision() != store.revision())) {
-          var alarm = new Command.SetAlarm(true, new Alarm(0, Alarm.CORRUPT));
-          var _ = tables.apply(inner(envelope, alarm), index, batch);
-        }
+        run.malformed |=
+            refused
+                || (items.getLast() instanceof JournalItem.Change last
+                    && last.revision() != store.revision());
       }
       case JournalCommand.Settle _ -> {}
+    }
+    if (run.malformed) {
+      var alarm = new Command.SetAlarm(true, new Alarm(0, Alarm.CORRUPT));
+      var _ = tables.apply(inner(envelope, alarm), index, batch);
     }
     return null;
   }
@@ -314,6 +337,9 @@ final class JournalApplier {
     }
     journal.jumpTo(item.position(), batch);
     if (item instanceof JournalItem.BaseEnd) {
+      if (run.malformed) {
+        BaseRows.discardKeys(batch);
+      }
       journal.setLoading(0);
       run.sequel = Sequel.RELOAD;
     }

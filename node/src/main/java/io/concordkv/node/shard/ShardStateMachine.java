@@ -92,7 +92,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     tables = new ShardTables(env.clock(), id -> store().lease(id) != null);
     tables.load(engine);
     members = tables.members();
-    store = MvccStore.open(engine, mvcc);
+    store = new MvccStore(engine, mvcc, !ShardJournal.isLoading(engine));
     loadJournal();
     rules = new OperationRules(tables.auth(), store::leaseKeys);
     transactions =
@@ -359,7 +359,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
 
   /// Reads the keys and transactions on a worker. The results replace those in memory.
   private Supplier<List<Runnable>> reading() {
-    var keys = store.reload();
+    var keys = store.reload(!ShardJournal.isLoading(engine));
     var steps = transactions.load(engine.view());
     return () -> List.of(keys.get(), steps.get());
   }

@@ -33,6 +33,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -186,14 +187,7 @@ class ClusterCopyTest {
     assertThat(records(before).needsBase()).isTrue();
 
     long restored = base(1).getLast().position();
-    long cluster = node(east).cluster();
-    east.stop();
-    var env = sites.simulation.env("east0");
-    sites.<UnsafeRecovery.Done>call(
-        reply -> UnsafeRecovery.run(env, sites.config, cluster, "test", reply::done));
-    env.kill();
-    east.start();
-    sites.pass(3);
+    recover();
     assertThat(records(restored).needsBase()).isTrue();
   }
 
@@ -266,5 +260,37 @@ class ClusterCopyTest {
     assertThat(TwoSites.names(west)).containsExactly("default", "a");
     assertThat(sites.keys(west, "a")).containsExactly("saved");
     assertThat(sites.keys(west, "default")).isEmpty();
+  }
+
+  /// The reader has its positions from lost replicas.
+  @Test
+  void readers_take_a_new_base_from_a_recovered_replica_that_missed_the_start_of_its_journal() {
+    sites.create(east, "a");
+    sites.put(east, "a", "k");
+    sites.<Boolean>call(reply -> source.retain(ShardPositions.NONE, reply));
+    recover();
+    var read = new ShardPositions(new TreeMap<>(Map.of(1L, 3L, 2L, 3L)));
+    sites.<Boolean>call(reply -> source.retain(read, reply));
+    sites.until(() -> TwoSites.shard(east, "a").stateMachine().journal().isRecording());
+
+    for (long shard : read.byShard().keySet()) {
+      assertThat(sites.call(source::recentPositions).of(shard)).isGreaterThan(3);
+      assertThat(
+              sites
+                  .<JournalSource.Records>call(reply -> source.records(shard, 3, reply))
+                  .needsBase())
+          .isTrue();
+    }
+  }
+
+  private void recover() {
+    long cluster = node(east).cluster();
+    east.stop();
+    var env = sites.simulation.env("east0");
+    sites.<UnsafeRecovery.Done>call(
+        reply -> UnsafeRecovery.run(env, sites.config, cluster, "test", reply::done));
+    env.kill();
+    east.start();
+    sites.pass(3);
   }
 }
