@@ -84,6 +84,7 @@ final class CallAttempt<Q, A> {
   private @Nullable ClientException refusal;
   private long sentNanos;
   private boolean searching;
+  private volatile boolean metStandby;
 
   /// @param order the candidates
   /// @param token identifies the user; empty: none
@@ -169,6 +170,10 @@ final class CallAttempt<Q, A> {
       var member = found.member();
       if (members.size() > 1) {
         order.prefer(member);
+        if (metStandby) {
+          // Tokens and the ids of shards must come from the same cluster.
+          calls.prefer(member);
+        }
       }
       send(member);
     } else if (result instanceof MemberSearch.Result.Nobody nobody) {
@@ -263,6 +268,12 @@ final class CallAttempt<Q, A> {
             status.getCode(), FailureText.of(status), member.endpoint(), cause, lost);
     boolean wrongMember = saysWrongMember(status);
     var text = String.valueOf(status.getDescription());
+    if (text.startsWith(NOT_PRIMARY)) {
+      metStandby = true;
+    } else if (status.getCode() == Status.Code.UNAUTHENTICATED && members.size() > 1) {
+      // The next login must reach the cluster of this member.
+      calls.prefer(member);
+    }
     boolean elsewhere = text.startsWith(NO_REPLICA) || text.startsWith(NOT_PRIMARY);
     boolean notExecuted =
         !trace.sent()

@@ -208,7 +208,7 @@ final class ShardDiscovery {
     return WatchPosition.newBuilder()
         .setFrom(shard.getFrom())
         .setTo(shard.getTo())
-        .setKeyspace(now.keyspace().getId())
+        .setKeyspace(shard.hasCursorKeyspace() ? shard.getCursorKeyspace() : now.keyspace().getId())
         .build();
   }
 

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /// The way to one shard. A call goes to the leader, and a serializable read to one of the members
@@ -177,9 +178,20 @@ final class ShardRoute {
 
   /// The shard for a scan. No other member serves a refused read: it would return all shards.
   ScannedShard scanned(CallRouter sender) {
+    var cluster = new AtomicLong();
     return new ScannedShard(
         position,
         request ->
-            sender.call(KVGrpc.getRangeMethod(), request, CallKind.READ, leaderFirst, header));
+            sender
+                .call(KVGrpc.getRangeMethod(), request, CallKind.READ, leaderFirst, header)
+                .thenApply(page -> {
+                  // The id of this shard may name another one in the other cluster of a pair.
+                  long id = page.getHeader().getClusterId();
+                  if (!cluster.compareAndSet(0, id) && cluster.get() != id) {
+                    throw calls.aborted(
+                        "another cluster has become the primary: begin the scan again");
+                  }
+                  return page;
+                }));
   }
 }

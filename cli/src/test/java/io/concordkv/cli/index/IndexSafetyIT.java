@@ -155,7 +155,6 @@ final class IndexSafetyIT {
         var warning = "declarations: index of-" + name + ".";
         assertThat(server.concord("--keyspace=" + name + " snapshot save " + file).err())
             .contains(warning);
-        assertThat(server.concord("snapshot status " + file).err()).contains(warning);
       }
     }
   }

@@ -67,7 +67,11 @@ final class KeyspaceMessages {
   }
 
   private static Shard shard(ShardDescriptor shard, long leader) {
-    return Shard.newBuilder()
+    var message = Shard.newBuilder();
+    if (shard.cursorId() != shard.keyspace()) {
+      message.setCursorKeyspace(shard.cursorId());
+    }
+    return message
         .setId(shard.id())
         .addAllPlacement(shard.placement())
         .setFrom(ByteStrings.of(shard.from()))
