@@ -198,15 +198,20 @@ final class RestoreBackupCommand extends OfRepository {
                 sink.cancel(
                     Completion.of(_ -> reply.failed(explained), _ -> reply.failed(explained)));
               } else {
-                reply.failed(
-                    sent.get() == 0 || error.code() == ErrorCode.RESTORE_REFUSED
-                        ? error
-                        : new ConcordException(
-                            error.code(),
-                            error.getMessage()
-                                + ". Repeat the command to continue, or run `concord backup restore --cancel`"));
+                reply.failed(withNextStep(error, sent.get() > 0));
               }
             }));
+  }
+
+  static ConcordException withNextStep(ConcordException error, boolean sentData) {
+    // The first call of a killed command may arrive late, and displace its successor.
+    boolean begun = sentData || error.code() == ErrorCode.COPY_OUTDATED;
+    return !begun || error.code() == ErrorCode.RESTORE_REFUSED
+        ? error
+        : new ConcordException(
+            error.code(),
+            error.getMessage()
+                + ". Repeat the command to continue, or run `concord backup restore --cancel`");
   }
 
   private static void show(Env env, ProgressLine progress, AtomicInteger sent, int all) {

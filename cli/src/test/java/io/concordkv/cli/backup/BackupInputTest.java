@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.backup.store.BackupException;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.repository.TargetUrl;
 import java.time.Duration;
@@ -14,6 +16,13 @@ import org.junit.jupiter.api.Test;
 
 final class BackupInputTest {
   private static final Instant NOON = Instant.parse("2026-05-04T12:00:00Z");
+
+  @Test
+  void a_restore_that_is_displaced_before_its_first_data_names_the_next_step() {
+    var displaced = new ConcordException(ErrorCode.COPY_OUTDATED);
+    assertThat(RestoreBackupCommand.withNextStep(displaced, false))
+        .hasMessageContaining("Repeat the command");
+  }
 
   @Test
   void times_need_a_zone_and_may_be_typed_in_many_ways() {
