@@ -29,6 +29,12 @@ record ShardControlAccess(HostedShards shards, ToLongFunction<LocalShard> commit
   }
 
   @Override
+  public boolean hasAppliedEarlierTerms() {
+    return cluster().applied().last().term()
+        == shards.defaultShard().replica().status().last().term();
+  }
+
+  @Override
   public boolean leadsCluster() {
     return shards.defaultShard().replica().status().role() == Role.LEADER;
   }

@@ -5,8 +5,8 @@ import io.concordkv.backup.job.BackupUpload;
 import io.concordkv.backup.job.RepositorySink;
 import io.concordkv.backup.job.RepositoryWorker;
 import io.concordkv.backup.journal.JournalSource;
+import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
-import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.env.Clock;
 import java.time.Duration;
@@ -29,12 +29,15 @@ public final class ScheduleRunner {
   private static final long REPEAT_DAMAGED_MILLIS = Duration.ofMinutes(10).toMillis();
   private static final int PARALLEL_SHARDS = 2;
 
+  /// Memory that a schedule leaves for the reads of the journals and for clients.
+  private static final long SPARE_BYTES = 2 << 20;
+
   private final RepositoryWorker worker;
   private final Function<String, JournalSource> readers;
   private final long cluster;
   private final int objectBytes;
   private final TargetUpkeep upkeep;
-  private final MemoryReservation memory;
+  private long reservedBytes;
   private BackupSchedule schedule;
 
   private @Nullable BackupUpload previous;
@@ -70,9 +73,6 @@ public final class ScheduleRunner {
         worker.env().fault("backup.small-objects")
             ? 500
             : Math.clamp(budget.totalBytes() / 256, 256 << 10, 4 << 20);
-    // Two open objects, the compressed and encrypted forms of one, and the items on their way.
-    memory = budget.account(MemoryUse.ANSWERS, "backup schedules").open();
-    memory.charge(8L * objectBytes + (PARALLEL_SHARDS << 20));
     upkeep = new TargetUpkeep(worker, state.backups());
     currentId = state.location().equals(worker.repository().location()) ? state.current() : "";
     count = state.count();
@@ -80,7 +80,19 @@ public final class ScheduleRunner {
     requestedMillis = state.requestedMillis();
     savedMillis = state.savedMillis();
     renewedNanos = clock().nanos();
-    resume();
+  }
+
+  /// Returns the refusal, or null. It uses no account, since answers wait for the holders of those.
+  private @Nullable ConcordException reserve() {
+    var budget = worker.env().memory();
+    // Two open objects, the compressed and encrypted forms of one, and the items on their way.
+    long bytes = 8L * objectBytes + (PARALLEL_SHARDS << 20);
+    if (!budget.tryReserve(MemoryUse.ANSWERS, bytes + SPARE_BYTES)) {
+      return budget.refusal(MemoryUse.ANSWERS, bytes + SPARE_BYTES);
+    }
+    budget.release(MemoryUse.ANSWERS, SPARE_BYTES);
+    reservedBytes = bytes;
+    return null;
   }
 
   private void resume() {
@@ -106,7 +118,13 @@ public final class ScheduleRunner {
   public TargetState sweep(BackupSchedule wanted) {
     boolean otherUploads = wanted.uploadMillis() != schedule.uploadMillis();
     schedule = wanted;
-    if (otherUploads) {
+    if (reservedBytes == 0) {
+      var refusal = reserve();
+      if (refusal != null) {
+        return state().failing(String.valueOf(refusal.getMessage()));
+      }
+      resume();
+    } else if (otherUploads) {
       stopUploads(!wanted.continuous());
       resume();
     }
@@ -217,7 +235,8 @@ public final class ScheduleRunner {
   public void stop(boolean ended) {
     stopUploads(ended);
     upkeep.stop();
-    memory.close();
+    worker.env().memory().release(MemoryUse.ANSWERS, reservedBytes);
+    reservedBytes = 0;
   }
 
   private void stopUploads(boolean release) {

@@ -71,6 +71,21 @@ public record TargetState(
         backups);
   }
 
+  /// This state without a backup to continue.
+  public TargetState withoutCurrent() {
+    return new TargetState(
+        location,
+        encrypted,
+        "",
+        count,
+        startedMillis,
+        requestedMillis,
+        savedMillis,
+        -1,
+        error,
+        backups);
+  }
+
   public ByteWriter write(ByteWriter out) {
     out.text(location).flag(encrypted).text(current).varint(count).varint(startedMillis);
     out.varint(requestedMillis).varint(savedMillis).u64(copiedBytes).text(error);

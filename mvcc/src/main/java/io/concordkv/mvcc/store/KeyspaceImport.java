@@ -6,6 +6,7 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
+import io.concordkv.mvcc.index.LiveIndex;
 import io.concordkv.mvcc.store.KeyspaceFormat.Meta;
 import io.concordkv.mvcc.store.KeyspaceFormat.Version;
 import io.concordkv.storage.engine.Order;
@@ -93,16 +94,24 @@ public final class KeyspaceImport {
     }
 
     /// Tells whether the rows of a suspended store fit together. Run the supplier on a worker.
-    public static Supplier<Boolean> check(MvccStore store) {
+    ///
+    /// @param memoryBytes the most that its live keys may need
+    public static Supplier<Boolean> check(MvccStore store, long memoryBytes) {
       var view = store.engine.view();
       return () -> {
         try (view) {
-          return new RowRelations(view, store.format).hold();
+          return new RowRelations(view, store.format).hold(memoryBytes);
         }
       };
     }
 
-    private boolean hold() {
+    /// The memory for a lease without its keys; 0 for other rows.
+    public static long leaseBytes(Bytes key) {
+      return KeyspaceFormat.table(key) == KeyspaceFormat.LEASE ? LeaseTable.LEASE_BYTES : 0;
+    }
+
+    private boolean hold(long memoryBytes) {
+      long liveBytes = 0;
       var stored = view.get(format.metaKey());
       long revision =
           (stored == null ? KeyspaceFormat.Meta.EMPTY : format.readMeta(stored)).revision();
@@ -119,7 +128,11 @@ public final class KeyspaceImport {
         Bytes previous = null;
         while (versions.next()) {
           var at = format.readDataKey(versions.key());
-          long lease = at.key().equals(previous) ? 0 : format.readVersion(versions.value()).lease();
+          var live =
+              at.key().equals(previous) ? Version.TOMBSTONE : format.readVersion(versions.value());
+          long lease = live.lease();
+          liveBytes += live.tombstone() ? 0 : LiveIndex.KEY_BYTES + at.key().length();
+          liveBytes += lease == 0 ? 0 : LeaseTable.memoryBytes(at.key());
           if (at.main() < 1
               || at.main() > revision
               || at.sub() < 0
@@ -131,7 +144,7 @@ public final class KeyspaceImport {
         }
       }
       // Both tables usually have the same changes, which saves a search for each.
-      return difference == 0 || hasVersionsOfHistory();
+      return liveBytes <= memoryBytes && (difference == 0 || hasVersionsOfHistory());
     }
 
     private boolean hasVersionsOfHistory() {

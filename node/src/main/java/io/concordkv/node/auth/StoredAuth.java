@@ -57,6 +57,14 @@ public final class StoredAuth {
     }
   }
 
+  /// The memory for a user or a role; 0 for other rows.
+  public static long memoryBytes(Bytes key, Bytes value) {
+    if (ALL_USERS.contains(key)) {
+      return 2 * AuthSizes.of(decodeUser(value));
+    }
+    return ALL_ROLES.contains(key) ? 2 * AuthSizes.of(decodeRole(value)) : 0;
+  }
+
   static Bytes user(String name) {
     return USERS.plus(Bytes.of(name));
   }

@@ -141,7 +141,9 @@ public final class BackupSchedules {
     if (schedules.isEmpty() && runners.isEmpty()) {
       return;
     }
-    boolean runs = connected && shards.leadsCluster() && isPrimary();
+    // The log may still hold a recovery, which ends the present backups.
+    boolean runs =
+        connected && shards.leadsCluster() && shards.hasAppliedEarlierTerms() && isPrimary();
     for (var name : List.copyOf(runners.keySet())) {
       if (!runs || !schedules.containsKey(name)) {
         requireNonNull(runners.remove(name)).stop(!schedules.containsKey(name));

@@ -20,6 +20,9 @@ public interface ControlledShards {
   /// Whether this node leads the default shard.
   boolean leadsCluster();
 
+  /// Whether [#cluster] has the entries of all earlier leaders.
+  boolean hasAppliedEarlierTerms();
+
   /// Runs `task` when [#cluster] has all changes that were acknowledged before the call.
   void await(Reply<?> request, Runnable task);
 

@@ -62,6 +62,18 @@ public final class TransactionKeys {
     }
   }
 
+  /// The memory for an intent, an outcome or an open record; 0 for other rows.
+  public static long memoryBytes(Bytes key, Bytes value) {
+    if (INTENTS.contains(key)) {
+      return TransactionTables.ENTRY_BYTES + 2L * value.length();
+    } else if (OUTCOMES.contains(key)) {
+      return CommitOutcomes.ENTRY_BYTES;
+    }
+    return RECORDS.contains(key) && !KeptRecords.isKept(decodeParticipants(value))
+        ? TransactionTables.ENTRY_BYTES
+        : 0;
+  }
+
   private static KeyRange table(int from, int to) {
     return new KeyRange(new ByteWriter(1).u8(from).finish(), new ByteWriter(1).u8(to).finish());
   }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// rows to a batch.
 final class TransactionTables {
   /// The objects of an intent or a record.
-  private static final long ENTRY_BYTES = 400;
+  static final long ENTRY_BYTES = 400;
 
   private static final Comparator<TransactionId> ORDER =
       Comparator.comparingLong(TransactionId::shard)

@@ -16,6 +16,7 @@ import io.concordkv.storage.engine.View;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
@@ -82,6 +83,19 @@ public final class BaseRows {
   /// The memory that the shard needs with the complete base; positive.
   public static long memoryBytes(JournalItem.BasePiece piece) {
     return Math.clamp(new ByteReader(piece.rows()).varint(), 1, MAX_MEMORY_BYTES);
+  }
+
+  /// The memory for the rows that a member also reads at a restart amid the base: all but the keys.
+  public static long residentBytes(JournalItem.BasePiece piece) {
+    var sizes = new LongSummaryStatistics();
+    forEach(
+        piece,
+        (key, value) ->
+            sizes.accept(
+                RowRelations.leaseBytes(key)
+                    + StoredAuth.memoryBytes(key, value)
+                    + TransactionKeys.memoryBytes(key, value)));
+    return sizes.getSum();
   }
 
   /// Adds the rows to the batch of the log entry `index`. The first piece deletes the old ones.

@@ -33,6 +33,7 @@ public final class ShardJournal {
   private long staged;
   private long replayed;
   private long loadingBytes;
+  private long loadedBytes;
 
   private boolean used;
   private boolean changed;
@@ -57,13 +58,15 @@ public final class ShardJournal {
     staged = in.varint();
     replayed = in.varint();
     loadingBytes = in.varint();
+    loadedBytes = in.remaining() > 0 ? in.varint() : 0;
     in.end();
   }
 
   private Bytes encode() {
     var out = new ByteWriter().varint(position).varint(trimmed).varint(bytes);
     out.flag(recording).varint(recordingStamp).text(role.name()).varint(stamp);
-    return out.varint(stagingStamp).varint(staged).varint(replayed).varint(loadingBytes).finish();
+    out.varint(stagingStamp).varint(staged).varint(replayed).varint(loadingBytes);
+    return (loadedBytes == 0 ? out : out.varint(loadedBytes)).finish();
   }
 
   /// Adds the row of the state, if that has changed.
@@ -230,5 +233,18 @@ public final class ShardJournal {
   public void setLoading(long memoryBytes) {
     changed = true;
     loadingBytes = memoryBytes;
+    loadedBytes = 0;
+  }
+
+  /// Counts rows of the base against the memory that it states.
+  public void countLoaded(long memoryBytes) {
+    changed = true;
+    loadedBytes += memoryBytes;
+  }
+
+  /// The stated memory that is left for further rows of the base; negative: it has stated too
+  /// little.
+  public long spareBytes() {
+    return loadingBytes - loadedBytes;
   }
 }

@@ -241,7 +241,7 @@ final class CommandApplier {
     StateReads.run(
         env,
         Lane.BACKGROUND,
-        RowRelations.check(store),
+        RowRelations.check(store, journal.spareBytes()),
         fits -> {
           run.malformed = !fits;
           finish(run, LoadedValues.NOTHING, null);

@@ -210,14 +210,16 @@ final class JournalApplier {
   }
 
   /// An unsafe recovery may have lost records that a reader has. So all readers take a new base.
+  /// Shard 1 may also give out forgotten ids of shards again, so no backup is continued.
   void recover(ApplyBatch run, WriteBatch batch) {
     for (var entry : run.membershipEntries) {
       var envelope = entry.envelope();
-      if (envelope != null
-          && envelope.command() instanceof Command.Recover
-          && (journal.position() > 0 || tables.copies().isUsed())
-          && journal.role() != ShardRole.STANDBY) {
-        bump(envelope, batch);
+      if (envelope != null && envelope.command() instanceof Command.Recover) {
+        tables.schedules().endBackups(batch);
+        if ((journal.position() > 0 || tables.copies().isUsed())
+            && journal.role() != ShardRole.STANDBY) {
+          bump(envelope, batch);
+        }
       }
     }
   }
@@ -332,7 +334,10 @@ final class JournalApplier {
         store.suspend();
         journal.setLoading(BaseRows.memoryBytes(piece));
       }
-      BaseRows.write(piece, index, batch);
+      journal.countLoaded(BaseRows.residentBytes(piece));
+      if (journal.spareBytes() >= 0) {
+        BaseRows.write(piece, index, batch);
+      }
       return;
     }
     journal.jumpTo(item.position(), batch);

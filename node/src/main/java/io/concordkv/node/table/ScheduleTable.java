@@ -92,11 +92,20 @@ public final class ScheduleTable implements ReplicatedTable<ScheduleChange> {
         if (!name.isEmpty() && !schedules.containsKey(name)) {
           return ErrorCode.SCHEDULE_NOT_FOUND;
         }
-        states.put(name, state);
-        batch.put(STATES.plus(Bytes.of(name)), state.write(new ByteWriter()).finish());
+        store(name, state, batch);
       }
     }
     return null;
+  }
+
+  /// Makes each schedule begin a full backup, and leave its present one as it is.
+  public void endBackups(WriteBatch batch) {
+    schedules.keySet().forEach(name -> store(name, state(name).withoutCurrent(), batch));
+  }
+
+  private void store(String name, TargetState state, WriteBatch batch) {
+    states.put(name, state);
+    batch.put(STATES.plus(Bytes.of(name)), state.write(new ByteWriter()).finish());
   }
 
   @Override

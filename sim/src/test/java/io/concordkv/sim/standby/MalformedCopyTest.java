@@ -99,7 +99,12 @@ class MalformedCopyTest {
     items.add(new JournalItem.BasePiece(1, 0, List.of(), base));
     // Enough pieces for a restart before the last one.
     for (int i = 1; i < 8; i++) {
-      items.add(new JournalItem.BasePiece(1, i, List.of(), base));
+      items.add(
+          new JournalItem.BasePiece(
+              1,
+              i,
+              List.of(Bytes.wrap(new byte[base.length()])),
+              new ByteWriter().varint(1).finish()));
     }
     items.add(new JournalItem.BaseEnd(1, 0, 3, items.size(), ShardPositions.NONE));
     for (var command : commands) {
@@ -164,6 +169,32 @@ class MalformedCopyTest {
   @ValueSource(ints = {VERSIONS, LEASES, STATE})
   void a_base_that_lacks_a_table_fails_the_restore(int table) {
     assertThat(restore(without(table), List.of())).contains("differs from its source");
+  }
+
+  /// The first figure is too small for the lease, the second one for its key.
+  @ParameterizedTest
+  @ValueSource(ints = {1, 300})
+  void a_base_gets_no_more_memory_than_it_states(int statedBytes) {
+    write(new Mutation.RevokeLease(7));
+    assertThat(restore(stating(statedBytes), List.of())).contains("differs from its source");
+    assertThat(state().store().residentBytes()).isLessThanOrEqualTo(statedBytes);
+  }
+
+  @Test
+  void a_restart_amid_a_base_does_not_forget_its_excess() {
+    write(new Mutation.RevokeLease(7));
+    staged(stating(1), List.of()).promote(List.of(), Completion.of(_ -> {}, _ -> {}));
+    sites.until(() -> state().journal().isLoading());
+    restart();
+    sites.until(() -> !state().copies().sink().isRestoring());
+    assertThat(state().notices().alarms()).hasSize(1);
+    assertThat(state().store().residentBytes()).isZero();
+  }
+
+  private Bytes stating(long memoryBytes) {
+    var in = new ByteReader(rows);
+    var _ = in.varint();
+    return new ByteWriter().varint(memoryBytes).raw(in.rest()).finish();
   }
 
   @Test

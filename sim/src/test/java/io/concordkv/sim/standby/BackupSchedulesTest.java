@@ -1,0 +1,113 @@
+package io.concordkv.sim.standby;
+
+import static io.concordkv.sim.standby.TwoSites.node;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.backup.job.RepositoryWorker;
+import io.concordkv.backup.repository.Repository;
+import io.concordkv.backup.repository.RestorePoint;
+import io.concordkv.backup.schedule.TargetState;
+import io.concordkv.backup.store.DirectoryStore;
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryReservation.WaitResult;
+import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.node.UnsafeRecovery;
+import io.concordkv.testkit.SimEnv;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class BackupSchedulesTest {
+  private TwoSites sites = new TwoSites(4096);
+
+  private SimEnv env() {
+    return sites.east.envs().getFirst();
+  }
+
+  private Repository repository(String name) {
+    var target = sites.simulation.env(name);
+    return new Repository(new DirectoryStore(target.files()), null, target::entropy);
+  }
+
+  private void connect(String name, Repository repository) {
+    node(sites.east)
+        .backups()
+        .connect(Map.of(name, new RepositoryWorker(env(), env().workers(), repository)));
+  }
+
+  private void schedule(String name, Repository repository) {
+    connect(name, repository);
+    sites.<Boolean>ask(reply -> node(sites.east).backups().schedule(name, usual -> usual, reply));
+    sites.pass(5);
+  }
+
+  private TargetState state(String name) {
+    return node(sites.east).backups().table().state(name);
+  }
+
+  private MemoryBudget smallHeap() {
+    sites.east.stop();
+    sites.east.start();
+    env().limitMemory(64 << 20);
+    sites.pass(3);
+    return env().memory();
+  }
+
+  @Test
+  void a_schedule_without_memory_names_the_limit_and_waits() {
+    var budget = smallHeap();
+    List.of("a", "b", "c", "d").forEach(name -> schedule(name, repository(name)));
+    assertThat(budget.usedBytes(MemoryUse.ANSWERS))
+        .isLessThan(budget.limitBytes(MemoryUse.ANSWERS));
+    assertThat(state("c").count()).isOne();
+    assertThat(state("d").error()).contains("the limit for answers");
+
+    sites.<Boolean>ask(reply -> node(sites.east).backups().unschedule("a", reply));
+    sites.until(() -> state("d").count() == 1 && state("d").error().isEmpty());
+  }
+
+  @Test
+  void a_large_answer_does_not_wait_for_the_end_of_a_schedule() {
+    var account = smallHeap().account(MemoryUse.ANSWERS, "client");
+    schedule("a", repository("a"));
+    var results = new ArrayList<WaitResult>();
+    account.open().await(1, account.limitBytes(), results::add);
+    assertThat(results).containsExactly(WaitResult.GRANTED);
+  }
+
+  @Test
+  void an_unsafe_recovery_begins_a_new_backup_and_a_restart_does_not() {
+    var repository = repository("a");
+    schedule("a", repository);
+    var first = state("a").current();
+    var cut = RestorePoint.at(repository, first, RestorePoint.LATEST).cut();
+    long cluster = node(sites.east).cluster();
+    sites.east.stop();
+    var tool = sites.simulation.env("east0");
+    sites.<UnsafeRecovery.Done>call(
+        reply -> UnsafeRecovery.run(tool, sites.config, cluster, "test", reply::done));
+    sites.simulation.kill("east0");
+    for (int start = 0; start < 2; start++) {
+      sites.east.start();
+      sites.until(() -> sites.east.any().isPresent());
+      connect("a", repository);
+      sites.pass(15);
+      assertThat(repository.backups()).hasSize(2);
+      assertThat(RestorePoint.at(repository, first, RestorePoint.LATEST).cut()).isEqualTo(cut);
+      sites.east.stop();
+    }
+  }
+
+  @Test
+  void a_new_cluster_with_the_same_id_begins_a_new_backup() {
+    var repository = repository("a");
+    schedule("a", repository);
+    long cluster = node(sites.east).cluster();
+    sites = new TwoSites(4096);
+    sites.pass(10);
+    schedule("a", repository);
+    assertThat(node(sites.east).cluster()).isEqualTo(cluster);
+    assertThat(repository.backups()).hasSize(2);
+  }
+}
