@@ -122,7 +122,11 @@ test: ## run the tests of all features, in less than 10 minutes
 
 # The tests of `stress` are in the packages of the classes that they test.
 folder = $(if $(filter stress,$(MODULE)),**/*Stress,io/concordkv/$(MODULE)/**/)
-only-module = -pl $(MODULE) -am -Dtest='$(folder)*Test,$(folder)*Property' -Dit.test='$(folder)*IT' \
+# SLICE=2/5 takes every fifth class of long integration tests, from the second one on.
+slice = $(shell grep -rlF '@Tag("long")' --include='*IT.java' $(MODULE)/src/test | LC_ALL=C sort | \
+  awk -F / -v s=$(SLICE) 'split(s, n) && NR % n[2] == n[1] % n[2] {printf "%s,", $$NF}')
+its = $(if $(SLICE),$(slice),$(folder)*IT)
+only-module = -pl $(MODULE) -am -Dtest='$(folder)*Test,$(folder)*Property' -Dit.test='$(its)' \
   -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
 test-long: ## run the long tests: more seeds, crashes at every disk operation, data races, chaos; MODULE=storage
