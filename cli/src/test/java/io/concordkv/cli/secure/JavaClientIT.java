@@ -67,7 +67,8 @@ final class JavaClientIT {
     return CLUSTER.servers().file(name.equals("ca.pem") ? "authority.pem" : name);
   }
 
-  /// Each example of the page is a part of this file, except for spaces, addresses and files.
+  /// Each example of the page is a part of this file or of `examples/junit`, except for spaces,
+  /// addresses and files.
   @Test
   void the_page_contains_the_examples_of_this_class() throws IOException {
     var source =
@@ -76,7 +77,13 @@ final class JavaClientIT {
     var page = Files.readString(CHECKOUT.resolve("docs/java-client.md"));
     var examples = EXAMPLE.matcher(page).results().map(found -> found.group(1)).toList();
     assertThat(examples).hasSizeGreaterThan(9);
+    var junit =
+        Files.readString(CHECKOUT.resolve("examples/junit/src/test/java/example/StockTest.java"));
     for (var example : examples) {
+      if (example.contains("@ConcordTest")) {
+        assertThat(junit.lines()).containsSubsequence(example.strip().lines().toList());
+        continue;
+      }
       var body =
           example.replaceAll("(?s)^import .*\nvoid main\\(\\) throws Exception \\{(.*)}", "$1");
       assertThat(withoutSpaces(source)).as(example).contains(withoutSpaces(placed(body)));
