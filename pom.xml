@@ -352,7 +352,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Adds the sources and the Javadoc of each module to its installation. -->
+      <!-- Adds the sources of each module to its installation, and the Javadoc of those for other programs. -->
       <id>documented</id>
       <build>
         <plugins>
@@ -373,6 +373,8 @@
             <version>3.12.0</version>
             <configuration>
               <doclint>none</doclint>
+              <!-- The modules run on the class path. -->
+              <legacyMode>true</legacyMode>
               <quiet>true</quiet>
               <detectJavaApiLink>false</detectJavaApiLink>
               <notimestamp>true</notimestamp>

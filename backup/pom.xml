@@ -10,6 +10,10 @@
   </parent>
   <artifactId>backup</artifactId>
 
+  <properties>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.concordkv</groupId><artifactId>base</artifactId></dependency>
     <dependency><groupId>io.airlift</groupId><artifactId>aircompressor-v3</artifactId></dependency>

@@ -30,7 +30,8 @@
       <activation><file><exists>src/main</exists></file></activation>
       <properties>
         <shipped.folder>${project.basedir}/../target/shipped/${project.artifactId}</shipped.folder>
-      </properties>
+        <maven.javadoc.skip>true</maven.javadoc.skip>
+  </properties>
       <build>
         <plugins>
           <plugin>

@@ -10,6 +10,10 @@
   </parent>
   <artifactId>raft</artifactId>
 
+  <properties>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.concordkv</groupId><artifactId>base</artifactId></dependency>
   </dependencies>

@@ -12,6 +12,7 @@
 
   <properties>
     <test.compiler.level>1</test.compiler.level>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>
 
   <dependencies>

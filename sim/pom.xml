@@ -10,6 +10,10 @@
   </parent>
   <artifactId>sim</artifactId>
 
+  <properties>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+  </properties>
+
   <dependencies>
     <dependency><groupId>io.concordkv</groupId><artifactId>node</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>testkit</artifactId></dependency>
