@@ -31,7 +31,7 @@
       <properties>
         <shipped.folder>${project.basedir}/../target/shipped/${project.artifactId}</shipped.folder>
         <maven.javadoc.skip>true</maven.javadoc.skip>
-  </properties>
+      </properties>
       <build>
         <plugins>
           <plugin>

@@ -65,7 +65,7 @@ class DocumentsTest {
         matches(TESTS, text)
             .flatMap(names -> Stream.of(names.split(",")))
             .map(name -> name.replaceAll("\\$\\(\\w+\\)|#.*", ""))
-            .filter(name -> !name.equals(NO_TEST))
+            .filter(name -> !name.isEmpty() && !name.equals(NO_TEST))
             .filter(name -> classes.stream().noneMatch(glob(name).asMatchPredicate()))
             .forEach(name -> missing.add(file + ": " + name)));
     assertThat(missing).isEmpty();

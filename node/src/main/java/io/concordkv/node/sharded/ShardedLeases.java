@@ -18,7 +18,6 @@ import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.node.cluster.ShardedLeaseIds;
 import io.concordkv.node.leases.LeaseHomes;
-import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.sharded.LeaseMessenger.Request;
 import io.concordkv.node.sharded.LeaseMessenger.Task;
@@ -269,7 +268,7 @@ public final class ShardedLeases {
     }
   }
 
-  /// Handles the frames [FrameKind#LEASE_CALL] and [FrameKind#LEASE_RESULT].
+  /// Handles the frames `FrameKind#LEASE_CALL` and [FrameKind#LEASE_RESULT].
   public void receive(long from, Frame frame) {
     messenger.receive(from, frame);
   }
