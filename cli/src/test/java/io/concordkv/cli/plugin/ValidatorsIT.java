@@ -244,6 +244,8 @@ class ValidatorsIT {
   @Test
   @Tag("long")
   void a_member_that_was_down_learns_a_validator_before_its_first_write() {
+    // The first declaration of a cluster needs all members.
+    members.run("validator create early --prefix=early/" + NUMBERS).succeeded();
     members.stop(2);
     assertThat(members.run("validator create late --prefix=late/" + NUMBERS).err())
         .contains("member n2 did not confirm");
