@@ -116,7 +116,7 @@ clean-data: ## stop the cluster, and delete its data and that of the single node
 
 # Failsafe takes the summary of an earlier run as its own if a module has no test to run.
 # Two modules are built at a time: one uses the processors while the other one compiles or waits.
-test: ## run the tests of all features, in less than 10 minutes
+test: ## run the tests of all features
 	@rm -rf */target/*-reports
 	@$(maven) -T 2 verify
 
