@@ -82,7 +82,7 @@ public final class Concord {
   /// Runs a command other than a server, and returns the exit code.
   static int execute(CommandSession session, String[] arguments) {
     var root = new RootCommand(session);
-    var line = SharedCommands.line(root).addSubcommand(new ShellCommand(root));
+    var line = SharedCommands.line(root, List.of(arguments)).addSubcommand(new ShellCommand(root));
     return line.execute(arguments);
   }
 

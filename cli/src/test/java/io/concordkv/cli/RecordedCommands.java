@@ -187,7 +187,8 @@ final class RecordedCommands {
               new PrintStream(err, true, StandardCharsets.UTF_8),
               Map.of("CONCORD_ENDPOINTS", endpoints))) {
         var exit =
-            SharedCommands.line(new RootCommand(session)).execute(words.toArray(String[]::new));
+            SharedCommands.line(new RootCommand(session), words)
+                .execute(words.toArray(String[]::new));
         return new Ran(
             exit, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
       }

@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 
 /// Runs the command line of a client command: finds the command, runs it, and turns a failure into
@@ -15,10 +16,10 @@ import picocli.CommandLine;
 public final class CommandRunner {
   private CommandRunner() {}
 
-  /// @param others further commands, which other packages have
-  public static CommandLine line(RootCommand root, Object... others) {
-    var line = new CommandLine(root);
-    List.of(
+  /// Returns the commands of this package, followed by `others`.
+  public static List<Object> commands(Object... others) {
+    var own =
+        Stream.<Object>of(
             new PutCommand(),
             new GetCommand(),
             new DelCommand(),
@@ -29,9 +30,14 @@ public final class CommandRunner {
             new StatusCommand(),
             new MemberCommand(),
             new MoveLeaderCommand(),
-            new HelpTopics())
-        .forEach(line::addSubcommand);
-    List.of(others).forEach(line::addSubcommand);
+            new HelpTopics());
+    return Stream.concat(own, Stream.of(others)).toList();
+  }
+
+  /// Adds `commands` to the line of a [RootCommand], and sets the rules for parsing and failures.
+  public static CommandLine add(CommandLine line, List<Object> commands) {
+    RootCommand root = line.getCommand();
+    commands.forEach(line::addSubcommand);
     line.getSubcommands().values().forEach(CommandRunner::withHelp);
     literal(line);
     var usage = new UsageErrors(root.session());

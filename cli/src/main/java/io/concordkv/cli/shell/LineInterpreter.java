@@ -55,7 +55,7 @@ final class LineInterpreter {
       return ExitCode.OK.number();
     }
     var arguments = Stream.concat(inherited.stream(), words.stream()).toArray(String[]::new);
-    var exit = SharedCommands.line(new RootCommand(session)).execute(arguments);
+    var exit = SharedCommands.line(new RootCommand(session), List.of(arguments)).execute(arguments);
     exit = session.out().finish(exit, session.err());
     over |= exit == ExitCode.OUTPUT_CLOSED.number();
     return exit;

@@ -20,11 +20,7 @@ final class OlderAbbreviations implements IParameterPreprocessor {
   @SuppressWarnings("JdkObsolete") // The type is that of picocli.
   public boolean preprocess(
       Stack<String> words, CommandSpec root, @Nullable ArgSpec none, Map<String, Object> state) {
-    int at = words.size() - 1;
-    while (at >= 0 && words.get(at).startsWith("-")) {
-      var option = root.optionsMap().get(words.get(at));
-      at -= 1 + (option == null ? 0 : option.arity().min());
-    }
+    int at = words.size() - 1 - CommandChoice.position(root, words.reversed());
     if (at >= 0) {
       var word = words.get(at).toLowerCase(Locale.ROOT);
       for (var command : SHORTEST.entrySet()) {

@@ -38,55 +38,74 @@ import io.concordkv.cli.top.TopCommand;
 import io.concordkv.cli.transaction.TransactionCommand;
 import io.concordkv.cli.transfer.ExportCommand;
 import io.concordkv.cli.transfer.ImportCommand;
+import java.util.HashSet;
+import java.util.List;
 import picocli.CommandLine;
 
 /// The commands that are available both inside and outside of the shell.
 public final class SharedCommands {
   private SharedCommands() {}
 
+  /// Returns a line with all commands.
   public static CommandLine line(RootCommand root) {
-    var engine = EngineCommand.line(root.session());
-    var line =
-        CommandRunner.line(
-                root,
-                new UserCommand(),
-                new RoleCommand(),
-                new AuthCommand(),
-                new EndpointCommand(),
-                new DefragCommand(),
-                new AlarmCommand(),
-                new DoctorCommand(),
-                new DowngradeCommand(),
-                new SnapshotCommand(),
-                new ClusterBackupCommand(),
-                new KeyspaceCommand(),
-                new IndexCommand(),
-                new NodeCommand(),
-                new DatacenterCommand(),
-                new StandbyCommand(),
-                new ShardCommand(),
-                new TransactionCommand(),
-                new WatchersCommand(),
-                new ConnectionsCommand(),
-                new LockCommand(),
-                new ElectCommand(),
-                new MakeMirrorCommand(),
-                new SeriesCommand(),
-                new SinkCommand(),
-                new ImportCommand(),
-                new ExportCommand(),
-                new CheckCommand(),
-                new PluginCommand(),
-                new ValidatorCommand(),
-                new TopCommand(),
-                new VersionCommand(),
-                new OptionsCommand(),
-                new CompletionCommand())
-            .addSubcommand(DumpCommand.line(root.session()))
-            .addSubcommand(MigrationCommand.line(root))
-            .addSubcommand(engine);
-    EngineCommand.forgetCluster(engine);
-    EngineCommand.loadPlugins(line, root.session());
+    return line(root, List.of());
+  }
+
+  /// Returns a line that is only fit to run `words`. It lacks the commands that they do not need.
+  public static CommandLine line(RootCommand root, List<String> words) {
+    var commands =
+        CommandRunner.commands(
+            new UserCommand(),
+            new RoleCommand(),
+            new AuthCommand(),
+            new EndpointCommand(),
+            new DefragCommand(),
+            new AlarmCommand(),
+            new DoctorCommand(),
+            new DowngradeCommand(),
+            new SnapshotCommand(),
+            new ClusterBackupCommand(),
+            new KeyspaceCommand(),
+            new IndexCommand(),
+            new NodeCommand(),
+            new DatacenterCommand(),
+            new StandbyCommand(),
+            new ShardCommand(),
+            new TransactionCommand(),
+            new WatchersCommand(),
+            new ConnectionsCommand(),
+            new LockCommand(),
+            new ElectCommand(),
+            new MakeMirrorCommand(),
+            new SeriesCommand(),
+            new SinkCommand(),
+            new ImportCommand(),
+            new ExportCommand(),
+            new CheckCommand(),
+            new PluginCommand(),
+            new ValidatorCommand(),
+            new TopCommand(),
+            new VersionCommand(),
+            new OptionsCommand(),
+            new CompletionCommand());
+    var names = new HashSet<>(List.of("dump", "migrate", "engine"));
+    commands.forEach(each -> names.add(CommandChoice.name(each)));
+    var line = new CommandLine(root);
+    var needed = CommandChoice.needed(line.getCommandSpec(), words, names);
+    CommandRunner.add(
+        line, commands.stream().filter(each -> needed.contains(CommandChoice.name(each))).toList());
+    if (needed.contains("dump")) {
+      line.addSubcommand(DumpCommand.line(root.session()));
+    }
+    if (needed.contains("migrate")) {
+      line.addSubcommand(MigrationCommand.line(root));
+    }
+    if (needed.contains("engine")) {
+      var engine = EngineCommand.line(root.session());
+      line.addSubcommand(engine);
+      EngineCommand.forgetCluster(engine);
+      EngineCommand.loadPlugins(line, root.session());
+    }
     line.getCommandSpec().preprocessor(new OlderAbbreviations());
     return line;
   }

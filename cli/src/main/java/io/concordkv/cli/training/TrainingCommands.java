@@ -52,7 +52,7 @@ public final class TrainingCommands {
     var nowhere = new PrintStream(OutputStream.nullOutputStream(), true);
     var out = new ResultOutput(OutputStream.nullOutputStream());
     try (var session = new CommandSession(InputStream.nullInputStream(), out, nowhere, Map.of())) {
-      SharedCommands.line(new RootCommand(session)).execute(words);
+      SharedCommands.line(new RootCommand(session), List.of(words)).execute(words);
     }
   }
 }

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -65,7 +66,7 @@ final class CommandRunnerTest {
     var typed = new ArrayList<>(words);
     typed.addAll(List.of("1", "2", "3", "4"));
     try (var session = session()) {
-      var line = SharedCommands.line(new RootCommand(session));
+      var line = SharedCommands.line(new RootCommand(session), typed);
       assertThat(line.execute(typed.toArray(new String[0]))).isIn(1, 128);
     }
   }
@@ -82,6 +83,28 @@ final class CommandRunnerTest {
   void a_later_command_does_not_take_a_short_name(String typed, String command) {
     var parsed = line().parseArgs(typed.split(" "));
     assertThat(parsed.subcommand().commandSpec().name()).isEqualTo(command);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "get put, get",
+    "--endpoints a:1 -w=json --hex member list, member",
+    "engine list, engine",
+    "ge k,",
+    "--help get,",
+    "-hV get,",
+    "--user put get k,",
+    "--user,",
+    "help get,",
+    "completion bash,"
+  })
+  void a_line_has_only_the_named_command_unless_others_matter(String typed, @Nullable String only) {
+    var line = SharedCommands.line(new RootCommand(session()), List.of(typed.split(" ")));
+    if (only == null) {
+      assertThat(line.getSubcommands()).containsKeys("put", "get", "dump", "migrate", "engine");
+    } else {
+      assertThat(line.getSubcommands()).containsOnlyKeys(only);
+    }
   }
 
   @Test
@@ -113,7 +136,8 @@ final class CommandRunnerTest {
   @MethodSource("commands")
   void every_command_has_a_help_text(List<String> words) {
     var printed = new StringWriter();
-    var line = line().setOut(new PrintWriter(printed));
+    var line =
+        SharedCommands.line(new RootCommand(session()), words).setOut(new PrintWriter(printed));
     var asked = new ArrayList<>(words);
     asked.add("--help");
 
