@@ -29,14 +29,16 @@ MODULE ?=
 jar := cli/target/concord.jar
 sources := pom.xml $(wildcard */pom.xml plugins/*/pom.xml) $(shell find */src/main plugins/*/src/main console/src/build -type f 2>/dev/null)
 
+# With the default sizes, the JVM collects the whole heap again and again while the compiler and the linters load.
+maven-memory = -XX:+UseSerialGC -Xms768m -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m
 # Maven with a suitable JDK, or one clear message if there is none.
-maven = JAVA_HOME=$$(bin/find-jdk) && MAVEN_OPTS="$${MAVEN_OPTS--XX:+UseSerialGC}" && export JAVA_HOME MAVEN_OPTS && \
+maven = JAVA_HOME=$$(bin/find-jdk) && MAVEN_OPTS="$${MAVEN_OPTS-$(maven-memory)}" && export JAVA_HOME MAVEN_OPTS && \
   $(MVN) -B -ntp
 java = home=$$(bin/find-jdk) && "$$home/bin/java" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
 bench = -Dconcord.root=. -cp bench/target/concord-bench.jar
 sim = -cp sim/target/concord-sim.jar
-# Also runs tests with the tag `long`.
-every-tag = -DexcludedGroups=
+# Also runs tests with the tag `long`, and those with the tag `scaled` in full.
+every-tag = -Plong
 only-its = -Dtest=NoUnitTest -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
 # Each target with a plain name.
@@ -115,15 +117,15 @@ clean-data: ## stop the cluster, and delete its data and that of the single node
 ##@ Test
 
 # Failsafe takes the summary of an earlier run as its own if a module has no test to run.
-# Two modules are built at a time: one uses the processors while the other one compiles or waits.
+# Three modules are built at a time, so that two processors have work while the tests of one module wait.
 test: ## run the tests of all features
 	@rm -rf */target/*-reports
-	@$(maven) -T 2 verify
+	@$(maven) -T 3 verify
 
 # The tests of `stress` are in the packages of the classes that they test.
 folder = $(if $(filter stress,$(MODULE)),**/*Stress,io/concordkv/$(MODULE)/**/)
 # SLICE=2/5 takes every fifth class of long integration tests, from the second one on.
-slice = $(shell grep -rlF '@Tag("long")' --include='*IT.java' $(MODULE)/src/test | LC_ALL=C sort | \
+slice = $(shell grep -rlF -e '@Tag("long")' -e '@Tag("scaled")' --include='*IT.java' $(MODULE)/src/test | LC_ALL=C sort | \
   awk -F / -v s=$(SLICE) 'split(s, n) && NR % n[2] == n[1] % n[2] {printf "%s,", $$NF}')
 its = $(if $(SLICE),$(slice),$(folder)*IT)
 only-module = -pl $(MODULE) -am -Dtest='$(folder)*Test,$(folder)*Property' -Dit.test='$(its)' \
@@ -131,7 +133,7 @@ only-module = -pl $(MODULE) -am -Dtest='$(folder)*Test,$(folder)*Property' -Dit.
 
 test-long: ## run the long tests: more seeds, crashes at every disk operation, data races, chaos; MODULE=storage
 	@rm -rf */target/*-reports
-	@$(maven) $(if $(MODULE),$(only-module)) -Dgroups=long -DexcludedGroups= verify
+	@$(maven) $(if $(MODULE),$(only-module)) $(every-tag) -Dgroups=long,scaled verify
 
 lint: ## check the code with Error Prone and NullAway, its format, and for unused dependencies
 	@$(maven) -Plint process-test-classes
@@ -155,7 +157,7 @@ test-java: install build ## try the Java client on Java 17 with the libraries of
 
 test-kafka: ## kill members and sinks, and compare a real Kafka broker with a scan
 	@$(maven) -q -f plugins/kafka/broker.xml dependency:copy-dependencies
-	@$(maven) -pl cli -am verify -Dit.test=SinkFailoverIT -Dtest=NoUnitTest -DexcludedGroups= \
+	@$(maven) -pl cli -am verify -Dit.test=SinkFailoverIT -Dtest=NoUnitTest $(every-tag) \
 	  -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false \
 	  -Dkafka.jars="$$PWD/plugins/kafka/target/dependency"
 
@@ -241,7 +243,7 @@ bank: build ## move money between keyspaces of a real cluster under faults: SECO
 bank-restores: SECONDS = 60
 bank-restores: RESTORES = 100
 bank-restores: ## `make bank` with a schedule on S3, then RESTORES=100 restores to random times; it needs rclone 1.65
-	@$(maven) -pl cli -am verify -DexcludedGroups= -Dit.test=RestoredBankIT -Dtest=NoUnitTest \
+	@$(maven) -pl cli -am verify $(every-tag) -Dit.test=RestoredBankIT -Dtest=NoUnitTest \
 	  -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false \
 	  -Dbank.seconds='$(SECONDS)' -Dbank.restores='$(RESTORES)'
 

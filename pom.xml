@@ -83,9 +83,17 @@
     <seeds/>
     <!-- The tests with this JUnit tag run in `make test-long`. -->
     <excludedGroups>long</excludedGroups>
-    <!-- 1 compiles fast; 4 optimizes, for the modules whose tests compute for long. -->
-    <test.compiler.level>4</test.compiler.level>
-    <test.jvm.args>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=${test.compiler.level} --enable-native-access=ALL-UNNAMED</test.jvm.args>
+    <!-- The amount of seeds and rounds in tests with the tag `scaled`. -->
+    <concord.repetitions>small</concord.repetitions>
+    <!-- 1 compiles fast; 4 optimizes, which costs short tests more processor time than it saves. -->
+    <test.compiler.level>1</test.compiler.level>
+    <!-- Test processes of a module. Each one loads and compiles the same classes again. -->
+    <test.forks>1</test.forks>
+    <integration.forks>${test.forks}</integration.forks>
+    <!-- These sizes avoid full collections while classes load. The verification of bytecode slows each start;
+         the programs that tests launch keep it. -->
+    <test.start.args>-Xms384m -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.start.args>
+    <test.jvm.args>-Xmx1g ${test.start.args} -XX:+UseSerialGC -XX:TieredStopAtLevel=${test.compiler.level} --enable-native-access=ALL-UNNAMED</test.jvm.args>
   </properties>
 
   <dependencyManagement>
@@ -255,14 +263,14 @@
         <version>3.6.1</version>
         <configuration>
           <argLine>${test.jvm.args}</argLine>
-          <!-- Most tests compute on one thread, so two processes halve the time. -->
-          <forkCount>2</forkCount>
+          <forkCount>${test.forks}</forkCount>
           <includes>
             <include>**/*Test.java</include>
             <include>**/*Property.java</include>
           </includes>
           <systemPropertyVariables>
             <concord.root>${maven.multiModuleProjectDirectory}</concord.root>
+            <concord.repetitions>${concord.repetitions}</concord.repetitions>
             <golden>${golden}</golden>
             <seeds>${seeds}</seeds>
           </systemPropertyVariables>
@@ -275,11 +283,11 @@
         <version>3.6.1</version>
         <configuration>
           <argLine>${test.jvm.args}</argLine>
-          <!-- These tests wait for elections, leases and disks, so two at a time use the processors better. -->
-          <forkCount>2</forkCount>
+          <forkCount>${integration.forks}</forkCount>
           <includes><include>**/*IT.java</include></includes>
           <systemPropertyVariables>
             <concord.root>${maven.multiModuleProjectDirectory}</concord.root>
+            <concord.repetitions>${concord.repetitions}</concord.repetitions>
             <golden>${golden}</golden>
           </systemPropertyVariables>
           <trimStackTrace>false</trimStackTrace>
@@ -294,6 +302,16 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- Includes the long tests, and runs the scaled ones in full. Properties of a module take precedence. -->
+      <id>long</id>
+      <properties>
+        <excludedGroups/>
+        <concord.repetitions>full</concord.repetitions>
+        <test.compiler.level>4</test.compiler.level>
+        <test.forks>2</test.forks>
+      </properties>
+    </profile>
     <profile>
       <!-- `make lint` compiles everything with Error Prone and NullAway, which takes three times as long. It has its
            own directory for results, and so never mixes with other builds. -->

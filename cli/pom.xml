@@ -12,6 +12,8 @@
 
   <properties>
     <test.compiler.level>1</test.compiler.level>
+    <!-- No other module is left to use the second processor. -->
+    <integration.forks>2</integration.forks>
     <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>
 

@@ -14,7 +14,7 @@ header() { sed -n "s/^$1: //p" "$patch"; }
 run() (
   cd "$module"
   timeout 600 "$home/bin/java" -Xmx1g -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED -Dconcord.root="$root" \
-    -cp "$1:$classes:$out/junit-platform-console-standalone.jar" org.junit.platform.console.ConsoleLauncher \
+    -Dconcord.repetitions=full -cp "$1:$classes:$out/junit-platform-console-standalone.jar" org.junit.platform.console.ConsoleLauncher \
     execute --select-class="$class" --fail-if-no-tests --details=summary --disable-ansi-colors
 )
 

@@ -161,10 +161,11 @@ class HouseTest {
   void every_test_is_in_a_part_of_the_build() throws IOException {
     assertThat(TestParts.unknownTags(sources())).isEmpty();
     assertThat(TestParts.ignoredFiles(sources())).isEmpty();
+    assertThat(TestParts.withoutFullRun(sources())).as("tests that need the tag scaled").isEmpty();
     assertThat(Files.readString(ProjectLayout.checkout().resolve("pom.xml")))
         .contains("<excludedGroups>long</excludedGroups>");
     assertThat(Files.readString(ProjectLayout.checkout().resolve("Makefile")))
-        .contains("-Dgroups=long -DexcludedGroups= verify");
+        .contains("every-tag = -Plong", "$(every-tag) -Dgroups=long,scaled verify");
   }
 
   @Test

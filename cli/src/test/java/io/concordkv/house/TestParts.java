@@ -9,9 +9,10 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /// Rules that keep every test in one of the two parts of the build: `make test` leaves out the
-/// tests with the tag `long`, and `make test-long` runs exactly these.
+/// tests with the tag `long`, and `make test-long` runs these and those with the tag `scaled`.
 final class TestParts {
   private static final String LONG = "@Tag(\"long\")";
+  private static final String SCALED = "@Tag(\"scaled\")";
   private static final Pattern TAG = Pattern.compile("(?m)^\\s*(@Tags?\\b.*)$");
   private static final Pattern TEST =
       Pattern.compile(
@@ -29,7 +30,7 @@ final class TestParts {
       TAG.matcher(read(file))
           .results()
           .map(tag -> tag.group(1).strip())
-          .filter(tag -> !tag.equals(LONG))
+          .filter(tag -> !tag.equals(LONG) && !tag.equals(SCALED))
           .forEach(tag -> found.add(file.getFileName() + " has " + tag));
     }
     return found;
@@ -49,6 +50,18 @@ final class TestParts {
               .find();
       if (TEST.matcher(text).find() && !inherited && !INCLUDED.matcher(name).matches()) {
         found.add(name);
+      }
+    }
+    return found;
+  }
+
+  /// Returns the files with tests whose full amount of repetitions would never run.
+  static List<Path> withoutFullRun(List<Path> directories) {
+    var found = new ArrayList<Path>();
+    for (var file : NamingRules.javaFiles(directories)) {
+      var text = read(file);
+      if (text.contains("Repetitions.of(") && TEST.matcher(text).find() && !text.contains(SCALED)) {
+        found.add(file);
       }
     }
     return found;

@@ -3,6 +3,7 @@ package io.concordkv.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.testkit.Repetitions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 /// Runs members on a network that loses, repeats, delays and partitions, with disks that are slow
 /// and crash. The [Oracle] checks its invariants after every event. At the end all faults are
 /// repaired and all members must agree.
+@Tag("scaled")
 final class RaftProperty {
   @Test
   void three_members_agree_under_faults() {
@@ -67,7 +69,9 @@ final class RaftProperty {
   private static void run(long firstSeed, int seeds, Fleet fleet, int events) {
     String only = System.getProperty("seeds", "");
     int factor = only.isEmpty() ? 1 : Integer.parseInt(only);
-    for (long seed = firstSeed; seed < firstSeed + (long) seeds * factor; seed++) {
+    for (long seed = firstSeed;
+        seed < firstSeed + (long) Repetitions.of(seeds / 5, seeds) * factor;
+        seed++) {
       try {
         new Run(seed, fleet).go(events);
       } catch (Error | RuntimeException failure) {

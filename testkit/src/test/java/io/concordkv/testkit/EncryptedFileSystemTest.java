@@ -14,8 +14,10 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("scaled")
 class EncryptedFileSystemTest extends FileSystemContract {
   private static final EncryptionKeys OLD = SimEncryption.key("old");
   private static final EncryptionKeys NEW = SimEncryption.key("new");
@@ -61,7 +63,7 @@ class EncryptedFileSystemTest extends FileSystemContract {
   @Test
   void synced_bytes_outside_of_a_torn_write_survive_a_power_cut() {
     Gen.check(
-        400,
+        Repetitions.of(20, 400),
         gen -> {
           simulation = new Simulation(gen.seed());
           restart(OLD);

@@ -16,9 +16,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// The test controls the time; the thread is real.
+@Tag("scaled")
 final class EventLoopTest {
   private final AtomicLong nanos = new AtomicLong();
   private final CompletableFuture<Throwable> escaped = new CompletableFuture<>();

@@ -8,10 +8,12 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /// Real threads submit work while the workers stop.
+@Tag("scaled")
 final class RealWorkersThreadsTest {
   private static final int ROUNDS = 100;
   private static final int WORKS = 50;

@@ -13,9 +13,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Threads acquire and release the latest view while another one replaces it.
+@Tag("scaled")
 final class SharedViewThreadsTest {
   private static final int READERS = 3;
   private static final long CONTENTS = 200_000;

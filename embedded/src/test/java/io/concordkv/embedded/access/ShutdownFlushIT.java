@@ -8,6 +8,7 @@ import io.concordkv.storage.engine.KeyRange;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,15 +22,20 @@ final class ShutdownFlushIT {
   @TempDir Path directory;
 
   @ParameterizedTest
-  @CsvSource({
-    "lsm, every",
-    "lsm, grouped",
-    "lsm, interval",
-    "bplustree, interval",
-    "array, interval",
-    "jsonfile, grouped"
-  })
+  @CsvSource({"lsm, interval", "jsonfile, grouped"})
   void a_program_ends_without_closing_its_store(String engine, String durability) throws Exception {
+    checkExit(engine, durability);
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @CsvSource({"lsm, every", "lsm, grouped", "bplustree, interval", "array, interval"})
+  void a_program_ends_with_other_engines_and_durabilities(String engine, String durability)
+      throws Exception {
+    checkExit(engine, durability);
+  }
+
+  private void checkExit(String engine, String durability) throws Exception {
     var process =
         OtherProcess.java(ExitingProgram.class, directory.toString(), engine, durability)
             .redirectOutput(Redirect.DISCARD)

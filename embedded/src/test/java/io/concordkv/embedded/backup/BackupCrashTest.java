@@ -9,18 +9,22 @@ import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.log.LogArchive;
 import io.concordkv.embedded.store.StoreWorld;
 import io.concordkv.storage.engine.WriteBatch;
+import io.concordkv.testkit.Repetitions;
 import io.concordkv.testkit.SimDisk;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Archiving, a backup and a restore, interrupted at each of their file operations.
+@Tag("scaled")
 final class BackupCrashTest {
   private static final Options SMALL =
       Options.DEFAULT
@@ -101,9 +105,13 @@ final class BackupCrashTest {
         });
   }
 
+  static LongStream draws() {
+    return LongStream.range(0, Repetitions.of(1, 6)).map(i -> i * 1000);
+  }
+
   /// The archive must not be pruned for a backup without a durable name.
   @ParameterizedTest
-  @ValueSource(longs = {0, 1000, 2000, 3000, 4000, 5000})
+  @MethodSource("draws")
   void segments_pruned_after_a_backup_are_not_needed_after_a_power_cut(long draws) {
     int operations =
         dieEverywhere(

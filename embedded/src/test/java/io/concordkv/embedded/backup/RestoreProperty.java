@@ -9,6 +9,7 @@ import io.concordkv.embedded.log.LogArchive;
 import io.concordkv.embedded.store.StoreWorld;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.testkit.Gen;
+import io.concordkv.testkit.Repetitions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -16,13 +17,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// A store with writes, crashes, backups and a log archive. Each backup must restore to any later
 /// commit and time.
+@Tag("scaled")
 final class RestoreProperty {
-  private static final int SEEDS = 6;
+  private static final int SEEDS = Repetitions.of(1, 6);
 
   @ParameterizedTest
   @ValueSource(strings = {"lsm", "bplustree", "skiplist", "jsonfile"})

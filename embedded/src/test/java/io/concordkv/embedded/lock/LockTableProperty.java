@@ -7,16 +7,19 @@ import io.concordkv.embedded.lock.LockTable.Event;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.testkit.Gen;
+import io.concordkv.testkit.Repetitions;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Compares the table with a simple model over ten keys: when each lock is granted, which
 /// transactions may abort, and that all succeed in the end.
+@Tag("scaled")
 final class LockTableProperty {
   private static final int KEYS = 10;
   private static final int OWNERS = 9;
@@ -293,6 +296,6 @@ final class LockTableProperty {
   @ParameterizedTest
   @EnumSource
   void the_table_grants_locks_like_the_model(DeadlockPolicy rule) {
-    Gen.check(150, gen -> new Run(gen, rule).run());
+    Gen.check(Repetitions.of(30, 150), gen -> new Run(gen, rule).run());
   }
 }

@@ -6,19 +6,22 @@ import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.SortedKeys;
 import io.concordkv.mvcc.Span;
 import io.concordkv.testkit.Gen;
+import io.concordkv.testkit.Repetitions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("scaled")
 final class LiveIndexProperty {
   private static final Span ALL = Span.prefix(Bytes.EMPTY);
 
   @Test
   void an_index_equals_a_sorted_map_with_ranks() {
     Gen.check(
-        25,
+        Repetitions.of(8, 25),
         gen -> {
           var index = new LiveIndex(gen.oneOf(4, 5, 16, 64));
           var model = new TreeMap<Bytes, LiveEntry>();

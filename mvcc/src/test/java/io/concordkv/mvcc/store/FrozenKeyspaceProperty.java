@@ -63,7 +63,7 @@ final class FrozenKeyspaceProperty {
 
   @Test
   void listings_and_versions_are_those_of_the_model() {
-    Gen.check(5, gen -> new FrozenKeyspaceProperty().run(gen));
+    Gen.check(2, gen -> new FrozenKeyspaceProperty().run(gen));
   }
 
   @Tag("long")

@@ -11,6 +11,7 @@ import io.concordkv.server.ServerConfig;
 import io.concordkv.server.auth.AuthOptions;
 import io.concordkv.server.metrics.MemberMetrics;
 import io.concordkv.server.wire.RequestLimits;
+import io.concordkv.testkit.Repetitions;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
@@ -24,10 +25,12 @@ import java.util.concurrent.Future;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Replays every recorded scenario whose features are served, and expects the recorded answers.
+@Tag("scaled")
 final class RecordedEtcdIT {
   private static final Path RECORDED =
       Path.of(System.getProperty("concord.root"), "server/src/test/resources/etcd-recorded");
@@ -41,6 +44,12 @@ final class RecordedEtcdIT {
   /// Concurrent scenarios. They spend most of their time waiting, for example for leases to expire.
   private static final int AT_ONCE = 12;
 
+  /// The files with many variants of one call. Each scenario starts a server.
+  private static final List<String> WITH_VARIANTS =
+      List.of("random.jsonl", "range.jsonl", "txn.jsonl", "watch.jsonl");
+
+  private static final int VARIANTS_ONE_IN = Repetitions.of(4, 1);
+
   private final Differences differences = Differences.read(RECORDED.resolve("differences.txt"));
 
   @TempDir Path directory;
@@ -53,6 +62,7 @@ final class RecordedEtcdIT {
         all.stream()
             .filter(scenario -> !pending.keepsOut(scenario))
             .filter(scenario -> ONLY.matcher(scenario.name()).lookingAt())
+            .filter(scenario -> SOME || inSample(scenario))
             .toList();
     assertThat(covered).as("scenarios that can be played").isNotEmpty();
     assertThat(pending.unused()).as("entries of pending.txt that exclude no scenario").isEmpty();
@@ -71,7 +81,13 @@ final class RecordedEtcdIT {
             DynamicTest.dynamicTest(
                 "every listed difference exists",
                 () ->
-                    assertThat(differences.unused()).matches(unused -> SOME || unused.isEmpty()))));
+                    assertThat(differences.unused())
+                        .matches(unused -> SOME || VARIANTS_ONE_IN > 1 || unused.isEmpty()))));
+  }
+
+  private static boolean inSample(Scenario scenario) {
+    return !WITH_VARIANTS.contains(scenario.file())
+        || scenario.name().hashCode() % VARIANTS_ONE_IN == 0;
   }
 
   private static Stream<DynamicTest> tests(List<Scenario> scenarios, List<Future<Void>> results) {

@@ -38,13 +38,13 @@ class StoreSwarmTest implements SwarmContract {
 
   @TestFactory
   Stream<DynamicTest> a_store_passes_all_checks() {
-    return LongStream.rangeClosed(1, 8).mapToObj(this::passes);
+    return LongStream.rangeClosed(1, 4).mapToObj(this::passes);
   }
 
   @Tag("long")
   @TestFactory
   Stream<DynamicTest> a_store_passes_all_checks_with_more_seeds() {
-    return LongStream.concat(LongStream.rangeClosed(9, 24), LongStream.of(NO_ROOM_TO_OPEN))
+    return LongStream.concat(LongStream.rangeClosed(5, 24), LongStream.of(NO_ROOM_TO_OPEN))
         .mapToObj(this::passes);
   }
 

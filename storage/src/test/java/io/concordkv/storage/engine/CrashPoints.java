@@ -1,6 +1,7 @@
 package io.concordkv.storage.engine;
 
 import io.concordkv.storage.engine.ScriptedEngine.Death;
+import io.concordkv.testkit.Repetitions;
 import io.concordkv.testkit.SimEncryption;
 import java.util.function.LongFunction;
 import java.util.stream.IntStream;
@@ -17,6 +18,9 @@ public final class CrashPoints {
 
   /// With encrypted files, the run is stopped at one of this many groups of operations.
   private static final int ENCRYPTED_ONE_IN = 4;
+
+  /// The same for plain files.
+  private static final int PLAIN_ONE_IN = Repetitions.of(4, 1);
 
   /// For one operation of this number, the next opening is also stopped at each of its operations.
   private static final int DIES_OPENING_ONE_IN = 3;
@@ -41,7 +45,7 @@ public final class CrashPoints {
 
   private static int eachOperation(int draw, Death death, LongFunction<ScriptedEngine> runs) {
     // Encryption changes the bytes of a file, but not the order of operations.
-    int step = SimEncryption.on() ? PARTS * ENCRYPTED_ONE_IN : PARTS;
+    int step = PARTS * (SimEncryption.on() ? ENCRYPTED_ONE_IN : PLAIN_ONE_IN);
     for (int first = 1 + PART * AT_ONCE; ; first += step * AT_ONCE) {
       long ended =
           IntStream.range(first, first + AT_ONCE)

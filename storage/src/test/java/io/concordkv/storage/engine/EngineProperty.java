@@ -73,7 +73,7 @@ class EngineProperty {
 
   @Test
   void all_engines_agree_with_a_tree_map() {
-    Gen.check(3, gen -> new Run(gen).run());
+    Gen.check(1, gen -> new Run(gen).run());
   }
 
   @Tag("long")

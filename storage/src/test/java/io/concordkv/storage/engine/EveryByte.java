@@ -4,6 +4,7 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.EncryptedNames;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.testkit.Repetitions;
 import io.concordkv.testkit.SimDisk;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
@@ -16,10 +17,11 @@ import java.util.stream.IntStream;
 /// Changes each byte of a store's files in turn. The test first asks each question of the intact
 /// store and records the bytes that it reads. So one question is enough for each changed byte.
 ///
-/// A build changes one byte in [#STEP]; `-Dconcord.damage.step=1` changes all of them.
+/// A test changes one byte in [#STEP]; `-Dconcord.damage.step=1` changes all of them.
 /// `-Dconcord.damage.seed` starts with another byte and changes other bits.
 public final class EveryByte {
-  private static final int STEP = Integer.getInteger("concord.damage.step", 101);
+  private static final int STEP =
+      Integer.getInteger("concord.damage.step", Repetitions.of(1009, 101));
   private static final int SEED = Integer.getInteger("concord.damage.seed", 0);
   private static final int SHARES = 16;
   private static final int SMALL_BYTES = 16 << 10;

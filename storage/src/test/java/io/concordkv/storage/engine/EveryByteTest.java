@@ -12,9 +12,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Changes every byte of engines of about 1 MiB in turn: each read is exact or refused.
+@Tag("scaled")
 final class EveryByteTest {
   private static final int KEYS = 1200;
   private static final int TABLES = 6;

@@ -3,13 +3,19 @@ package io.concordkv.storage.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.env.FileException;
+import io.concordkv.testkit.Repetitions;
 import io.concordkv.testkit.SimDisk.Call;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Repeats one run and lets its n-th read, write or sync fail, or gives it slightly more disk space
 /// each time. A failure ends the run; no durable write may be lost.
+@Tag("scaled")
 public abstract class FaultContract {
   private static final int ROOM_BYTES = 700;
+
+  /// An odd number, so that runs with and without a power cut alternate.
+  private static final int CALL_STEP = Repetitions.of(5, 1);
 
   protected abstract ScriptedEngine run(long seed);
 
@@ -55,7 +61,8 @@ public abstract class FaultContract {
   private void failEach(Call call, int atLeast) {
     int n = 0;
     for (boolean failed = true; failed; ) {
-      long failing = ++n;
+      n += CALL_STEP;
+      long failing = n;
       var run = run(n);
       boolean ended = run.script(() -> run.disk().failNth(call, failing));
       failed = run.disk().hasFailed(call);

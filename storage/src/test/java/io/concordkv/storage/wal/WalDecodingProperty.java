@@ -10,13 +10,16 @@ import io.concordkv.base.Crc32c;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.wal.WalFormat.SegmentHeader;
 import io.concordkv.testkit.DecoderFuzzer;
+import io.concordkv.testkit.Repetitions;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Groups and headers with a wrong structure but a valid checksum.
+@Tag("scaled")
 final class WalDecodingProperty {
   private static final String DIRECTORY = "wal";
   private static final long EPOCH = 77;
@@ -68,7 +71,7 @@ final class WalDecodingProperty {
     var path = DIRECTORY + "/" + WalFormat.MARKER;
     var slot = new ByteWriter().u64(1).u64(90).finish();
     DecoderFuzzer.check(
-        1000,
+        Repetitions.of(50, 1000),
         List.of(slot, new ByteWriter().u64(3).u64(200).finish()),
         damaged -> {
           int records = read(records("one"), 1, true).size();

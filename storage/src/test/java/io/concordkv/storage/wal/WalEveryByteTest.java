@@ -12,10 +12,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Changes every byte of a log with several segments and of its marker, one at a time: all records
 /// are returned, or the log is refused.
+@Tag("scaled")
 final class WalEveryByteTest {
   private static final WalOptions OPTIONS = new WalOptions(16 << 10, Long.MAX_VALUE, 4096, 1 << 20);
   private static final int RECORDS = 300;

@@ -3,13 +3,16 @@ package io.concordkv.storage.wal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.testkit.Gen;
+import io.concordkv.testkit.Repetitions;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("scaled")
 class WalProperty {
   @Test
   void the_log_agrees_with_a_list_after_any_crash() {
-    Gen.check(300, gen -> run(gen, new WalWorld(gen.seed(), options(gen))));
+    Gen.check(Repetitions.of(100, 300), gen -> run(gen, new WalWorld(gen.seed(), options(gen))));
   }
 
   private static WalOptions options(Gen gen) {

@@ -13,8 +13,10 @@ import io.concordkv.storage.engine.View;
 import io.concordkv.stress.Stress;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("scaled")
 final class SharedViewStressTest {
   /// A view that records whether it was closed.
   private static final class Watched implements View {

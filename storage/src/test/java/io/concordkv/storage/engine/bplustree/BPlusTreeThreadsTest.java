@@ -15,11 +15,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Threads read views while the loop writes, and workers write checkpoints and reuse pages. Every
 /// batch gives all keys the same value, so a view must contain one value only.
+@Tag("scaled")
 final class BPlusTreeThreadsTest {
   private static final int KEYS = 300;
   private static final int BATCHES = 300;

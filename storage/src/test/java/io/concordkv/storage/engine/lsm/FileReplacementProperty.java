@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// damaged or had other options, while their disks lose power. Afterwards their files equal those
 /// of the sender after each flush point.
 final class FileReplacementProperty {
-  private static final int SEEDS = 2;
+  private static final int SEEDS = 1;
   private static final int MORE_SEEDS = 5;
   private static final int JOINERS = 3;
 

@@ -12,6 +12,7 @@ import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.lsm.level.TableCaches;
 import io.concordkv.testkit.SimDisk;
 import io.concordkv.testkit.Simulation;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
@@ -25,9 +26,13 @@ final class LsmOpeningTest {
       "memtable-bytes=16384 table-bytes=1024 level1-bytes=8192 block-bytes=256 max-open-tables=5"
           + " block-cache-bytes=0 compression=none";
 
+  /// The content and the files of a store that is written once for all tests.
+  private static final TreeMap<Bytes, Bytes> content = new TreeMap<>();
+
+  private static final SimDisk WRITTEN = writeStore();
+
   private final Simulation simulation = new Simulation(1);
   private final SimDisk disk = simulation.disk("n1");
-  private final TreeMap<Bytes, Bytes> content = new TreeMap<>();
 
   private LsmEngine open() {
     return LsmEngine.open(simulation.env("n1"), "state", TinyOptions.of(SETTINGS));
@@ -38,8 +43,9 @@ final class LsmOpeningTest {
   }
 
   /// Some of the tables have range tombstones.
-  private void write() {
-    var engine = open();
+  private static SimDisk writeStore() {
+    var simulation = new Simulation(1);
+    var engine = LsmEngine.open(simulation.env("n1"), "state", TinyOptions.of(SETTINGS));
     for (int i = 0; i < KEYS; i++) {
       int n = i * 7919 % KEYS;
       var batch = new WriteBatch().put(key(n), Bytes.of("value-" + n)).mark(i + 1);
@@ -57,6 +63,19 @@ final class LsmOpeningTest {
     engine.sync();
     simulation.runFor(Duration.ofSeconds(1));
     engine.close();
+    return simulation.disk("n1");
+  }
+
+  private void copyStore() {
+    var files = simulation.env("n1").storedFiles();
+    files.createDirectories("state");
+    for (var path : WRITTEN.paths()) {
+      try (var file = files.open(path, FileSystem.Mode.WRITE)) {
+        file.write(0, ByteBuffer.wrap(WRITTEN.content(path)));
+        file.sync();
+      }
+    }
+    files.syncDirectory("state");
     assertThat(tables()).hasSizeGreaterThan(200);
   }
 
@@ -79,7 +98,7 @@ final class LsmOpeningTest {
 
   @Test
   void a_store_of_hundreds_of_tables_is_opened_without_reading_one() {
-    write();
+    copyStore();
     disk.failReads(".sst", Integer.MAX_VALUE);
     try (var engine = open()) {
       assertThat(engine.files()).hasSize(tables().size());
@@ -114,7 +133,7 @@ final class LsmOpeningTest {
 
   @Test
   void no_more_tables_stay_open_than_are_allowed() {
-    write();
+    copyStore();
     try (var engine = open()) {
       read(engine);
       assertThat(disk.openFiles(".sst")).isEqualTo(5);
@@ -150,7 +169,7 @@ final class LsmOpeningTest {
 
   @Test
   void a_table_that_is_lost_or_too_short_is_noticed_at_the_opening() {
-    write();
+    copyStore();
     var names = disk.paths();
     var path = tables().get(17);
     var whole = disk.content(path);
@@ -171,7 +190,7 @@ final class LsmOpeningTest {
 
   @Test
   void a_damaged_table_footer_is_detected_by_the_first_read() {
-    write();
+    copyStore();
     var path = tables().getLast();
     disk.corrupt(path, disk.content(path).length - 30, 1);
     try (var engine = open()) {
@@ -184,7 +203,7 @@ final class LsmOpeningTest {
 
   @Test
   void compactions_that_meet_a_damaged_table_say_so() {
-    write();
+    copyStore();
     for (var path : tables()) {
       disk.corrupt(path, disk.content(path).length - 30, 1);
     }
@@ -201,7 +220,7 @@ final class LsmOpeningTest {
 
   @Test
   void counts_do_not_depend_on_intact_tables() {
-    write();
+    copyStore();
     long whole;
     try (var engine = open()) {
       whole = engine.metrics().count();

@@ -8,6 +8,7 @@ import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;
 import io.concordkv.storage.engine.WriteBatch;
+import io.concordkv.testkit.Repetitions;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
@@ -15,15 +16,17 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Real threads read views while the loop writes and workers flush, compact and delete tables. Each
 /// batch sets all keys to its number. So a view has a single number: that of its creation.
+@Tag("scaled")
 final class LsmThreadsTest {
   private static final int KEYS = 120;
-  private static final int BATCHES = 250;
+  private static final int BATCHES = Repetitions.of(80, 250);
   private static final int READERS = 3;
   private static final int OPEN_VIEWS = 10;
 

@@ -14,6 +14,7 @@ import io.concordkv.storage.engine.View;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.storage.engine.lsm.level.Levels;
 import io.concordkv.testkit.Gen;
+import io.concordkv.testkit.Repetitions;
 import io.concordkv.testkit.SimDisk;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
@@ -24,9 +25,11 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Ingestion of prepared tables.
+@Tag("scaled")
 final class TableIngestionTest {
   private static final String DIRECTORY = "engine";
 
@@ -183,7 +186,7 @@ final class TableIngestionTest {
 
   @Test
   void any_mixture_of_writes_and_intakes_reads_as_in_a_map() {
-    for (int seed = 0; seed < 30; seed++) {
+    for (int seed = 0; seed < Repetitions.of(6, 30); seed++) {
       mix(seed);
     }
   }

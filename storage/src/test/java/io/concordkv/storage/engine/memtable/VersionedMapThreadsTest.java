@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Threads read at published sequence numbers while the writer continues. The key of each batch
 /// follows from its number, so a reader knows the expected result.
+@Tag("scaled")
 final class VersionedMapThreadsTest {
   private static final int BATCHES = 60_000;
   private static final int KEYS = 20_000;

@@ -8,10 +8,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Real threads read and write more blocks than the cache can hold, also through links. Each block
 /// contains its table id and position, so a wrong block is detected.
+@Tag("scaled")
 final class BlockCacheThreadsTest {
   private static final int THREADS = 4;
   private static final int TURNS = 60_000;

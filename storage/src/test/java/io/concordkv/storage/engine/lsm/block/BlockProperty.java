@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.base.Bytes;
 import io.concordkv.storage.engine.run.ValueReference;
 import io.concordkv.testkit.Gen;
+import io.concordkv.testkit.Repetitions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -12,15 +13,17 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// A block returns its entries, wherever their keys start to differ.
+@Tag("scaled")
 final class BlockProperty {
   private static final EntryValue DELETED = new EntryValue(null, false);
 
   @Test
   void a_search_finds_what_a_tree_map_does() {
-    Gen.check(1500, this::search);
+    Gen.check(Repetitions.of(300, 1500), this::search);
   }
 
   private void search(Gen gen) {

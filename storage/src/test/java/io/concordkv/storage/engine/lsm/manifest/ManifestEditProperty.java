@@ -9,10 +9,13 @@ import io.concordkv.storage.engine.lsm.table.TableExtent;
 import io.concordkv.storage.engine.lsm.table.TableInfo;
 import io.concordkv.storage.engine.lsm.table.ValueFileUsage;
 import io.concordkv.testkit.DecoderFuzzer;
+import io.concordkv.testkit.Repetitions;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Random bytes for the parser of manifest edits, which runs after the checksum.
+@Tag("scaled")
 final class ManifestEditProperty {
   @Test
   void damaged_edits_are_refused_or_read_as_others() {
@@ -37,6 +40,8 @@ final class ManifestEditProperty {
     assertThat(edit.hasParts()).isEqualTo(parts);
     assertThat(ManifestEdit.read(new ByteReader(valid), parts)).isEqualTo(edit);
     DecoderFuzzer.check(
-        20_000, List.of(valid), bytes -> ManifestEdit.read(new ByteReader(bytes), parts));
+        Repetitions.of(2000, 20_000),
+        List.of(valid),
+        bytes -> ManifestEdit.read(new ByteReader(bytes), parts));
   }
 }

@@ -17,6 +17,7 @@ import io.concordkv.storage.engine.lsm.block.Compression;
 import io.concordkv.storage.engine.run.BloomFilter;
 import io.concordkv.storage.engine.run.DeletedRanges;
 import io.concordkv.testkit.DecoderFuzzer;
+import io.concordkv.testkit.Repetitions;
 import io.concordkv.testkit.Simulation;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -24,11 +25,13 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /// Malformed parts of a table with valid checksums.
+@Tag("scaled")
 final class TableDecodingProperty {
   private static final long ID = 7;
   private static final String PATH = TableFormat.path("", ID).substring(1);
@@ -107,7 +110,7 @@ final class TableDecodingProperty {
   @ParameterizedTest
   @EnumSource
   void another_part_under_a_right_checksum_is_refused_or_read_as_it_is(Part part) {
-    DecoderFuzzer.check(1500, List.of(whole(part)), body -> read(part, body));
+    DecoderFuzzer.check(Repetitions.of(300, 1500), List.of(whole(part)), body -> read(part, body));
   }
 
   @Test

@@ -18,11 +18,13 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Real threads read Zstd values from files that they open and close for one another, and share a
 /// decompressor. Each value contains its own identity, so a wrong value is detected.
+@Tag("scaled")
 final class ValueFileThreadsTest {
   private static final int THREADS = 4;
   private static final int TURNS = 4_000;
