@@ -34,19 +34,7 @@ export function PairDialog({ action, ...props }: PairProps & { action: string })
         </ActionDialog>
       );
     case "detach":
-      return (
-        <ActionDialog
-          {...common}
-          title="Detach"
-          action="End the pair"
-          danger
-          confirmName={props.status.peer}
-          run={() => call("Standby/Detach", {}, patiently(props.status))}
-          done="The pair has ended"
-        >
-          <p>The copy and the fence end. This cluster then accepts writes, whatever the other one does.</p>
-        </ActionDialog>
-      );
+      return <DetachDialog {...props} />;
     default:
       return null;
   }
@@ -115,6 +103,28 @@ function FailoverDialog({ status, onClose }: PairProps) {
         {status.lag_millis !== undefined && `: at most those of the last ${formatDuration(status.lag_millis)}`}.
       </p>
       <Checkbox label="I have stopped all members of the primary" checked={stopped} onChange={setStopped} />
+    </ActionDialog>
+  );
+}
+
+function DetachDialog({ status, onClose }: PairProps) {
+  const [stopped, setStopped] = useState(false);
+  return (
+    <ActionDialog
+      title="Detach"
+      action="End the pair"
+      danger
+      confirmName={status.peer}
+      keyspace={DEFAULT_KEYSPACE}
+      command={["standby", "detach", ...(stopped ? ["--standby-is-stopped"] : [])]}
+      run={() => call("Standby/Detach", { standby_is_stopped: stopped }, patiently(status))}
+      done="The pair has ended"
+      onClose={onClose}
+    >
+      <p>The copy and the fence end. This cluster then accepts writes, whatever the other one does.</p>
+      {status.role === "PRIMARY" && status.fence_millis > 0n && (
+        <Checkbox label="I have stopped all members of the standby" checked={stopped} onChange={setStopped} />
+      )}
     </ActionDialog>
   );
 }

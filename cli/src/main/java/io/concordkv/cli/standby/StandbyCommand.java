@@ -198,12 +198,18 @@ public final class StandbyCommand {
 
   @Command(name = "detach", description = "End the pair; a standby becomes an independent cluster")
   static final class Detach extends Confirmed {
+    @Option(
+        names = "--standby-is-stopped",
+        description =
+            "you have stopped all members of the standby; a primary with a fence then needs it")
+    private boolean standbyIsStopped;
+
     @Override
     public void run() throws IOException {
       var standby = standby();
       confirm(
           "The copy and the fence end. This cluster then accepts writes, whatever the other one does.");
-      pairPrinter().status(standby.detach());
+      pairPrinter().status(standby.detach(standbyIsStopped));
     }
   }
 }

@@ -56,7 +56,17 @@ public final class StandbyClient {
 
   /// Ends the pair. A standby becomes an independent cluster.
   public PairStatus detach() {
-    return calls.call(StandbyGrpc.getDetachMethod(), DetachRequest.getDefaultInstance(), false);
+    return detach(false);
+  }
+
+  /// As [#detach()].
+  ///
+  /// @param standbyIsStopped lets a primary with a fence detach without an answer of its standby
+  public PairStatus detach(boolean standbyIsStopped) {
+    return calls.call(
+        StandbyGrpc.getDetachMethod(),
+        DetachRequest.newBuilder().setStandbyIsStopped(standbyIsStopped).build(),
+        false);
   }
 
   /// The changes of this fenced cluster that the new primary lacks.

@@ -187,7 +187,12 @@ public final class ClusterPair implements Standby {
 
   @Override
   public void detach(Reply<StandbyStatus> reply) {
-    change(reply, commands::detach);
+    detach(false, reply);
+  }
+
+  @Override
+  public void detach(boolean standbyIsStopped, Reply<StandbyStatus> reply) {
+    change(reply, done -> commands.detach(standbyIsStopped, done));
   }
 
   @Override

@@ -49,7 +49,7 @@ final class PairCommands {
     journals.register(ClusterCall.ATTACH, this::attach);
     journals.register(
         ClusterCall.LEAVE,
-        (in, reply) -> fromPeer(in.u64(), () -> detachPrimary(CallPayloads.empty(reply))));
+        (in, reply) -> fromPeer(in.u64(), () -> peerLeaves(CallPayloads.empty(reply))));
     journals.register(
         ClusterCall.SWITCHOVER,
         (in, reply) -> fromPeer(in.u64(), () -> requestSwitchover(CallPayloads.empty(reply))));
@@ -307,9 +307,16 @@ final class PairCommands {
         ClusterCopies.row(copies.sink().settle(context.floor())));
   }
 
-  void detach(Completion<Boolean> reply) {
+  void detach(boolean standbyIsStopped, Completion<Boolean> reply) {
     if (copies.pair().role() != PairRole.STANDBY) {
-      detachPrimary(reply);
+      requireRole(PairRole.PRIMARY);
+      if (standbyIsStopped || copies.pair().fenceMillis() == 0) {
+        detachPrimary(standbyIsStopped, reply);
+      } else {
+        releaseFence(
+            Completion.of(
+                _ -> detachPrimary(true, reply), error -> reply.failed(stillFenced(error))));
+      }
       return;
     }
     Runnable promote =
@@ -322,21 +329,56 @@ final class PairCommands {
                       ClusterCopies.row(copies.sink().settle(context.floor())));
                 },
                 awaitingPromotion(reply));
-    watch
-        .link()
-        .call(
-            ClusterCall.LEAVE,
-            out -> out.u64(context.clusterId()),
-            _ -> true,
-            Completion.of(_ -> promote.run(), _ -> promote.run()));
+    leave(Completion.of(_ -> promote.run(), _ -> promote.run()));
   }
 
-  private void detachPrimary(Completion<Boolean> reply) {
+  private void leave(Completion<Boolean> reply) {
+    watch.link().call(ClusterCall.LEAVE, out -> out.u64(context.clusterId()), _ -> true, reply);
+  }
+
+  /// Succeeds when the other cluster can no longer base a failover on the fence of this one.
+  private void releaseFence(Completion<Boolean> reply) {
+    watch
+        .link()
+        .describe(
+            reply.after(other -> {
+              if (other.clusterId() == copies.pair().peerCluster()
+                  && other.pair().peerCluster() != context.clusterId()) {
+                reply.done(true);
+              } else {
+                leave(reply);
+              }
+            }));
+  }
+
+  private ConcordException stillFenced(ConcordException cause) {
+    return refusal(
+        "the standby %s relies on the fence and may take over (%s). Restore the link, or stop all its members and give --standby-is-stopped"
+            .formatted(copies.pair().peer(), cause.getMessage()));
+  }
+
+  /// The log of a standby decides between the end of the fence and a failover that relies on it.
+  private void peerLeaves(Completion<Boolean> reply) {
+    if (copies.pair().role() == PairRole.STANDBY) {
+      context.update(
+          () -> {
+            requireRole(PairRole.STANDBY);
+            return List.of(ClusterCopies.row(copies.pair().withFence(0, 0)));
+          },
+          reply);
+    } else {
+      detachPrimary(true, reply);
+    }
+  }
+
+  /// @param released whether the standby is known not to rely on a fence
+  private void detachPrimary(boolean released, Completion<Boolean> reply) {
     context.update(
         () -> {
           requireRole(PairRole.PRIMARY);
           var pair = copies.pair();
           require(!watch.isSuperseded(), "the cluster " + pair.peer() + " has taken over");
+          require(released || pair.fenceMillis() == 0, "the fence has just begun. Try again");
           var alone =
               PairState.of(PairRole.ALONE, pair.id(), pair.generation(), "", 0, 0)
                   .withCut(pair.cut());

@@ -166,7 +166,7 @@ final class PeerWatch {
       return notPrimary(
           "the standby "
               + pair.peer()
-              + " is silent and may take over. If it is lost, run `concord standby detach`");
+              + " is silent and may take over. If it is lost, run `concord standby detach --standby-is-stopped`");
     }
     return null;
   }

@@ -56,6 +56,13 @@ public interface Standby {
   /// Ends the pair. A primary serves on alone; a standby becomes an independent cluster.
   void detach(Reply<StandbyStatus> reply);
 
+  /// As [#detach(Reply)].
+  ///
+  /// @param standbyIsStopped lets a primary with a fence detach without an answer of its standby
+  default void detach(boolean standbyIsStopped, Reply<StandbyStatus> reply) {
+    detach(reply);
+  }
+
   /// On a fenced cluster: the changes that the failover has lost, at most `limit` and 1,000.
   void lost(int limit, Reply<Loss> reply);
 

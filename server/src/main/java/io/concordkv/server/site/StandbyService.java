@@ -50,7 +50,9 @@ public final class StandbyService {
             writes(StandbyGrpc.getFailoverMethod()).audits("primary_is_stopped", "dry_run"),
             (request, call) ->
                 standby.failover(request.getPrimaryIsStopped(), request.getDryRun(), status(call)))
-        .unary(writes(StandbyGrpc.getDetachMethod()), (_, call) -> standby.detach(status(call)))
+        .unary(
+            writes(StandbyGrpc.getDetachMethod()).audits("standby_is_stopped"),
+            (request, call) -> standby.detach(request.getStandbyIsStopped(), status(call)))
         .unary(
             reads(StandbyGrpc.getListLostMethod()),
             (_, call) -> standby.lost(MAX_LOST, call.reply(StandbyService::loss)))

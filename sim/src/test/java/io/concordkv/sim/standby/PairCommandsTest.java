@@ -138,7 +138,7 @@ class PairCommandsTest {
     sites.pass(4);
     assertThatThrownBy(() -> sites.put(east, "default", "b"))
         .hasMessageContaining("standby detach");
-    run(east, Standby::detach);
+    run(east, (standby, reply) -> standby.detach(true, reply));
     assertThat(sites.keys(east, "default")).containsExactly("a");
   }
 
@@ -256,5 +256,34 @@ class PairCommandsTest {
     sites.pass(15);
     run(west, Standby::switchover);
     assertThat(sites.keys(west, "default")).containsExactly("k");
+  }
+
+  @Test
+  void a_cut_off_primary_cannot_detach_from_a_standby_that_trusts_its_fence() {
+    follow(3, false);
+    east.mute = true;
+    assertThatThrownBy(() -> run(east, Standby::detach))
+        .hasMessageContaining("--standby-is-stopped");
+    failover(false);
+    assertThatThrownBy(() -> sites.put(east, "default", "k"))
+        .hasMessageContaining("not the primary");
+  }
+
+  @Test
+  void a_standby_gives_up_the_fence_before_its_primary_detaches() {
+    follow(3, false);
+    run(east, Standby::detach);
+    east.mute = true;
+    assertThatThrownBy(() -> failover(false)).hasMessageContaining("--primary-is-stopped");
+  }
+
+  @Test
+  void a_primary_detaches_from_a_standby_that_has_left() {
+    follow(3, false);
+    west.mute = true;
+    run(west, Standby::detach);
+    west.mute = false;
+    run(east, Standby::detach);
+    assertThat(sites.put(east, "default", "k")).isPositive();
   }
 }
