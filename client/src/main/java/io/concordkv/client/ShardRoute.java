@@ -22,6 +22,10 @@ final class ShardRoute {
   private static final Metadata.Key<String> SHARD =
       Metadata.Key.of("concord-shard", Metadata.ASCII_STRING_MARSHALLER);
 
+  /// Tells servers that scans of this client continue in the halves of a split shard.
+  private static final Metadata.Key<String> SPLITS =
+      Metadata.Key.of("concord-splits", Metadata.ASCII_STRING_MARSHALLER);
+
   private final CallRouter calls;
   private final ShardDiscovery routes;
   private final Shard shard;
@@ -40,6 +44,7 @@ final class ShardRoute {
     this.shard = shard;
     this.position = position;
     header.put(SHARD, Long.toUnsignedString(shard.getId()));
+    header.put(SPLITS, "true");
     leaderFirst = new Order(shard.getLeader());
     int replicas = shard.getPlacementCount();
     replicaFirst =

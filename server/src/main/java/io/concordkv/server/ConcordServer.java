@@ -20,6 +20,7 @@ import io.concordkv.server.inspection.load.LoadRecorder;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
+import io.concordkv.server.keyspace.OlderScans;
 import io.concordkv.server.keyspace.RequestProxy;
 import io.concordkv.server.keyspace.SelectedKeyspace;
 import io.concordkv.server.local.LocalMethods;
@@ -195,6 +196,7 @@ public final class ConcordServer implements AutoCloseable {
                       .channelFactory(gate.listeners(loop.channel(first), first.secure(), false))
                       .intercept(site)
                       .intercept(primary)
+                      .intercept(new OlderScans(keyspaces::map))
                       .intercept(others.clients())
                       .addStreamTracerFactory(new SelectedKeyspace(calls)));
       long tickNanos = config.electionTimeout().toNanos();

@@ -12,17 +12,24 @@ import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.transaction.TransactionIsolation;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.etcdserverpb.LeaseGrpc;
+import io.concordkv.proto.etcdserverpb.LeaseRevokeRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.Partitioning;
 import io.concordkv.proto.v1.Shard;
+import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -195,6 +202,21 @@ abstract class GrowingShardsContract {
       put(owner, "other", foreign);
       denied(() -> ann.lease().revoke(foreign), () -> ann.lease().timeToLive(foreign, true));
     }
+    long foreign = owner.lease().grant(600).getID();
+    put(owner, "other", foreign);
+    for (long shard : shards("leases")) {
+      var direct =
+          channel(Map.of("concord-keyspace", "leases", "concord-shard", Long.toString(shard)));
+      try {
+        assertThatThrownBy(() ->
+                LeaseGrpc.newBlockingStub(direct)
+                    .leaseRevoke(LeaseRevokeRequest.newBuilder().setID(foreign).build()))
+            .hasMessageMatching(".*(permission denied|lease not found).*");
+      } finally {
+        direct.shutdownNow();
+      }
+    }
+    assertThat(owner.kv().get("other")).isPresent();
   }
 
   @Test
@@ -202,26 +224,22 @@ abstract class GrowingShardsContract {
     var ann = create("load", 1);
     int keys = Integer.getInteger("split.keys", 1100);
     IntStream.range(0, keys / 100)
-        .parallel()
-        .forEach(first -> {
-          var batch = new KvBatch();
-          IntStream.range(0, 100)
-              .forEach(i -> batch.put("app/old/" + (100 * first + i), "v".repeat(100)));
-          ann.kv().txn(batch);
-        });
+        .boxed()
+        .gather(
+            Gatherers.mapConcurrent(
+                16,
+                first -> {
+                  var batch = new KvBatch();
+                  IntStream.range(0, 100)
+                      .forEach(i -> batch.put("app/old/" + (100 * first + i), "v".repeat(100)));
+                  return ann.kv().txn(batch);
+                }))
+        .forEach(_ -> {});
     long lease = ann.lease().grant(600).getID();
     IntStream.range(0, 10).forEach(i -> put(ann, "app/leased/" + i, lease));
     var oldKeys = ann.kv().scanPrefix("app/old/");
     var leased = ann.kv().scanPrefix("app/leased/");
-    var headers = new Metadata();
-    Map.of("concord-keyspace", "load", "token", root.auth().login("ann", "secret"))
-        .forEach((name, value) ->
-            headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
-    var etcd =
-        ManagedChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(cluster.size() - 1))
-            .usePlaintext()
-            .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
-            .build();
+    var etcd = channel(Map.of("concord-keyspace", "load"));
     try (var load = new SplitLoad(ann, etcd, "load")) {
       for (int i = 0; i < 2; i++) {
         load.awaitProgress();
@@ -267,5 +285,41 @@ abstract class GrowingShardsContract {
     assertThat(run("shard split 999").err()).contains("no such shard");
     assertThat(run("shard split one").err()).contains("is no id");
     assertThat(run("shard split").err()).contains("one shard is needed");
+  }
+
+  @Test
+  final void a_scan_of_an_older_java_client_is_not_sent_from_a_split_shard_to_all_shards() {
+    var ann = create("older", 2);
+    ann.kv().put("app/1", "v");
+    assertThat(ann.kv().scanPrefix("app/")).hasSize(1);
+    var parent = shards("older").getFirst();
+    succeed("shard split " + parent);
+    var direct = channel(Map.of("concord-keyspace", "older", "concord-shard", parent.toString()));
+    try {
+      var older = KVGrpc.newBlockingStub(direct);
+      var get = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("app/")).build();
+      var page =
+          get.toBuilder().setRangeEnd(ByteString.copyFromUtf8("app0")).setLimit(1000).build();
+      assertThatThrownBy(() -> older.range(get)).hasMessageContaining("header concord-shard");
+      assertThatThrownBy(() -> older.range(page))
+          .hasMessageContaining("upgrade the Java client")
+          .hasMessageNotContaining("header concord-shard");
+    } finally {
+      direct.shutdownNow();
+    }
+    assertThat(ann.kv().scanPrefix("app/")).hasSize(1);
+  }
+
+  /// A plain connection of `ann`, whose calls have these headers.
+  private ManagedChannel channel(Map<String, String> given) {
+    var all = new HashMap<>(given);
+    all.put("token", root.auth().login("ann", "secret"));
+    var headers = new Metadata();
+    all.forEach((name, value) ->
+        headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value));
+    return ManagedChannelBuilder.forAddress("127.0.0.1", cluster.clientPort(cluster.size() - 1))
+        .usePlaintext()
+        .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
+        .build();
   }
 }

@@ -13,7 +13,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 final class GrowingShardsIT extends GrowingShardsContract {
   @RegisterExtension
   static final RunningCluster NODE =
-      new RunningCluster("growing-shards", 1, "--bcrypt-cost=4", "--shard-split-bytes=6000000");
+      new RunningCluster(
+          "growing-shards",
+          1,
+          "--bcrypt-cost=4",
+          "--shard-split-bytes=" + Long.getLong("split.bytes", 6_000_000));
 
   GrowingShardsIT() {
     super(NODE, 0);
