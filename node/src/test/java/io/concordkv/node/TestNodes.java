@@ -22,10 +22,12 @@ import io.concordkv.transport.Receiver;
 import io.concordkv.transport.Transport;
 import io.concordkv.transport.memory.MemoryNetwork;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +69,9 @@ public final class TestNodes {
     /// The shard whose frames to this node are lost; -1: none.
     long deafShard = -1;
 
+    /// Sees each frame of this node with its receiver, and returns its delay.
+    public BiFunction<Long, Frame, Duration> delays = (_, _) -> Duration.ZERO;
+
     private One(MemoryNetwork network, SimEnv env) {
       this.network = network;
       this.env = env;
@@ -76,11 +81,20 @@ public final class TestNodes {
     public Transport dial(long self, long cluster, long directoryId) {
       var opened = network.open(self, env.loop());
       transport = opened;
+      // Timers of the same time run in any order.
+      var delayed = new ArrayDeque<Runnable>();
       return new Transport() {
         @Override
         public void send(long toNode, Frame frame) {
-          if (!mute) {
+          if (mute) {
+            return;
+          }
+          var delay = delays.apply(toNode, frame);
+          if (delay.isZero()) {
             opened.send(toNode, frame);
+          } else {
+            delayed.add(() -> opened.send(toNode, frame));
+            env.loop().after(delay, () -> delayed.remove().run());
           }
         }
 

@@ -1,6 +1,7 @@
 package io.concordkv.raft;
 
 import io.concordkv.base.Check;
+import java.time.Duration;
 
 /// The limits of a member's queues and messages. See [RaftConfig] for each.
 public record RaftOptions(
@@ -17,6 +18,21 @@ public record RaftOptions(
 
   public RaftOptions {
     Check.that(maxInflightMessages > 0, "maxInflightMessages is positive");
+  }
+
+  /// Multiplies the appends in flight for each 10 ms of a round trip. With a full window, writes
+  /// would wait for a second round trip.
+  public RaftOptions forRoundTrip(Duration roundTrip) {
+    int windows = Math.clamp(Math.ceilDiv(roundTrip.toMillis(), 10), 1, 100);
+    return new RaftOptions(
+        heartbeatTicks,
+        maxAppendBytes,
+        maxInflightMessages * windows,
+        maxInflightBytes,
+        maxUncommittedBytes,
+        maxCommittedBytes,
+        maxWaitingBytes,
+        probeEntries);
   }
 
   public RaftOptions withMaxInflightBytes(long bytes) {

@@ -9,6 +9,7 @@ import io.concordkv.node.api.LeaderRules;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.raft.RaftConfig;
+import io.concordkv.raft.RaftOptions;
 import io.concordkv.txn.DeadlockRule;
 import java.time.Duration;
 
@@ -30,6 +31,7 @@ final class NodeSettings {
     }
 
     return NodeConfig.builder()
+        .raft(RaftOptions.DEFAULT.forRoundTrip(maxRoundTrip(settings)))
         .tick(Duration.ofMillis(heartbeat))
         .electionTicks(Math.toIntExact(election / heartbeat))
         .snapshotEntries(entries(settings, ServerSetting.SNAPSHOT_COUNT))

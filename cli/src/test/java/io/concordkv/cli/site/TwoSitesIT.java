@@ -19,12 +19,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// One member in each of two datacenters, in this process.
 final class TwoSitesIT {
-  private final List<Integer> ports = LoopbackPorts.free(5);
+  private final List<Integer> ports = LoopbackPorts.free(6);
   private final List<Object> ends = new CopyOnWriteArrayList<>();
 
   @TempDir Path directory;
@@ -38,13 +39,17 @@ final class TwoSitesIT {
   }
 
   private RunningServer start(int number, String site) {
+    return start(number, site, url(number + 2), "east=" + url(2) + ",west=" + url(3));
+  }
+
+  private RunningServer start(int number, String site, String peerUrl, String cluster) {
     return RunningServer.start(
         options(
             "--name=" + site,
             "--data-dir=" + directory.resolve(site),
             "--listen-client-urls=" + url(number),
-            "--listen-peer-urls=" + url(number + 2),
-            "--initial-cluster=east=" + url(2) + ",west=" + url(3),
+            "--listen-peer-urls=" + peerUrl,
+            "--initial-cluster=" + cluster,
             "--node-labels=datacenter=" + site),
         ends::add,
         ends::add);
@@ -104,9 +109,41 @@ final class TwoSitesIT {
   void slow_links_lengthen_the_election_timeout() {
     assertThat(options("--max-round-trip=80ms").node().electionTimeout()).hasSeconds(1);
     assertThat(options("--max-round-trip=200ms").node().electionTimeout()).hasSeconds(2);
+    assertThat(options().node().raft().maxInflightMessages()).isEqualTo(256);
+    assertThat(options("--max-round-trip=80ms").node().raft().maxInflightMessages())
+        .isEqualTo(2048);
     assertThatThrownBy(() -> options("--max-round-trip=80"))
         .hasMessageContaining("--max-round-trip");
     assertThatThrownBy(() -> options("--max-round-trip=200ms", "--election-timeout=1000"))
         .hasMessageContaining("use 2000");
+  }
+
+  @Test
+  @Tag("long")
+  void a_member_without_a_replica_passes_calls_on_within_its_datacenter() {
+    try (var east = startOfThree(0, "east");
+        var west = startOfThree(1, "west");
+        var _ = startOfThree(2, "north");
+        var client =
+            ConcordClient.open(
+                ClientOptions.of(url(2)).withKeyspace("k").withCallTimeout(Trial.PATIENCE))) {
+      Eventually.holds(
+          "it is drained", Trial.PATIENCE, () -> concord("node drain north").exit() == 0);
+      concord("keyspace create k --replicas=2").succeeded();
+      Map.of("east", east, "west", west)
+          .forEach((site, server) -> {
+            concord("node label north datacenter=" + site).succeeded();
+            Eventually.holds(
+                "calls arrive in " + site,
+                Trial.PATIENCE,
+                () -> client.kv().put("a", "b").getHeader().getMemberId() == server.member());
+          });
+    }
+    assertThat(ends).isEmpty();
+  }
+
+  private RunningServer startOfThree(int number, String site) {
+    return start(
+        number, site, url(number + 3), "east=" + url(3) + ",west=" + url(4) + ",north=" + url(5));
   }
 }

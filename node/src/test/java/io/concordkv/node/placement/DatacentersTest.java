@@ -27,11 +27,14 @@ import io.concordkv.node.cluster.SitePolicy;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.control.DatacenterSurvey;
 import io.concordkv.node.table.Member;
+import io.concordkv.raft.RaftOptions;
 import java.time.Duration;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,7 +44,12 @@ class DatacentersTest {
   private static final List<String> SITES = List.of("east", " East", "west", "west", "north");
   private static final Duration BOUND = Duration.ofSeconds(5);
 
-  private final TestNodes nodes = TestNodes.found(4, NodeConfig.DEFAULT);
+  private final TestNodes nodes =
+      TestNodes.found(
+          4,
+          NodeConfig.builder()
+              .raft(RaftOptions.DEFAULT.forRoundTrip(Duration.ofMillis(80)))
+              .build());
 
   @BeforeEach
   void stretch() {
@@ -251,5 +259,41 @@ class DatacentersTest {
       nodes.until("it leaves", () -> replica(3, shard).stateMachine().member(id) == null);
       put(3, shard, "key");
     }
+  }
+
+  /// Prints the times of puts, and the bytes that they send from east to west.
+  @Test
+  void concurrent_puts_take_one_round_trip_between_datacenters() {
+    long shard = create("k", 3, List.of(), "east");
+    nodes.settle();
+    var linkBytes = new AtomicLong();
+    var sites = map().sites();
+    for (int i = 0; i < SITES.size(); i++) {
+      var from = sites.of(node(i).id());
+      nodes.one("n" + i).delays =
+          (to, frame) -> {
+            if (from.equals("east") && sites.of(to).equals("west")) {
+              linkBytes.addAndGet(frame.payload().length());
+            }
+            return Duration.ofMillis(from.equals(sites.of(to)) ? 0 : 40);
+          };
+    }
+    var leader =
+        replica(replica(0, shard).replica().status().leader() == node(0).id() ? 0 : 1, shard);
+    var put = new Operation.Put(Bytes.of("k"), Bytes.wrap(new byte[256]), 0, false, false, false);
+    int perSecond = 10_000;
+    int count = 400;
+    var millis = new LongSummaryStatistics();
+    for (int i = 0; i < count; i++) {
+      long start = nodes.simulation.nanos();
+      leader.write(
+          put,
+          Reply.from(_ -> millis.accept((nodes.simulation.nanos() - start) / 1_000_000), _ -> {}));
+      nodes.simulation.runFor(Duration.ofSeconds(1).dividedBy(perSecond));
+    }
+    nodes.until("all are acknowledged", () -> millis.getCount() == count);
+    System.out.println("milliseconds: " + millis + "; bytes a put: " + linkBytes.get() / count);
+    assertThat(millis.getMin()).isGreaterThanOrEqualTo(80);
+    assertThat(millis.getMax()).isLessThanOrEqualTo(96);
   }
 }
