@@ -372,4 +372,22 @@ final class CallRoutingTest {
           .withMessageContaining("the client is closed");
     }
   }
+
+  @Test
+  void a_client_does_not_return_to_the_primary_of_an_older_generation() {
+    try (var current = new TestMember().inGeneration(2);
+        var former = new TestMember().inGeneration(1).withoutLeader();
+        var client = client(current.endpoint(), former.endpoint())) {
+      client.kv().put("k", "v");
+      current.withoutLeader();
+      former.findLeader();
+      assertThatThrownBy(() -> client.kv().withCallTimeout(Duration.ofMillis(500)).put("k", "w"))
+          .isInstanceOf(ClientException.class);
+      assertThat(former.writes).hasValue(0);
+      try (var unaware = client(current.endpoint(), former.endpoint())) {
+        unaware.kv().put("k", "w");
+      }
+      assertThat(former.writes).hasValue(1);
+    }
+  }
 }

@@ -12,6 +12,7 @@ import io.concordkv.proto.health.HealthCheckRequest;
 import io.concordkv.proto.health.HealthCheckResponse;
 import io.concordkv.proto.health.HealthGrpc;
 import io.grpc.BindableService;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.ServerCall;
@@ -39,6 +40,7 @@ final class TestMember extends KVGrpc.KVImplBase implements ServerInterceptor, A
   private final int port;
   private volatile boolean leader = true;
   private volatile boolean ending;
+  private final Metadata answerHeaders = new Metadata();
 
   /// Status of all calls except checks; null: success.
   private volatile @Nullable Status refusal;
@@ -88,6 +90,14 @@ final class TestMember extends KVGrpc.KVImplBase implements ServerInterceptor, A
     return this;
   }
 
+  /// Answers as the primary of a pair. Call it before the first request.
+  TestMember inGeneration(int generation) {
+    answerHeaders.put(
+        Metadata.Key.of("concord-generation", Metadata.ASCII_STRING_MARSHALLER),
+        Integer.toString(generation));
+    return this;
+  }
+
   void findLeader() {
     leader = true;
   }
@@ -118,7 +128,15 @@ final class TestMember extends KVGrpc.KVImplBase implements ServerInterceptor, A
       status = refusal;
     }
     if (status == null) {
-      return next.startCall(call, headers);
+      return next.startCall(
+          new SimpleForwardingServerCall<>(call) {
+            @Override
+            public void sendHeaders(Metadata sent) {
+              sent.merge(answerHeaders);
+              super.sendHeaders(sent);
+            }
+          },
+          headers);
     }
     refusals.incrementAndGet();
     var trailers = new Metadata();

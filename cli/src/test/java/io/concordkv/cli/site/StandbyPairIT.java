@@ -16,6 +16,7 @@ import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.PrefixRange;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -97,6 +98,14 @@ final class StandbyPairIT {
                   probe(WEST, "/readyz"),
                   probe(WEST, "/health")))
           .containsExactly(200, 503, 200, 200);
+      assertThat(metrics(EAST))
+          .contains("\nconcordkv_standby_is_primary 1")
+          .doesNotContain("concordkv_standby_lag_seconds");
+      assertThat(metrics(WEST)).contains("\nconcordkv_standby_is_primary 0");
+      Eventually.holds(
+          "the standby reports its lag",
+          Trial.PATIENCE,
+          () -> metrics(WEST).contains("\nconcordkv_standby_lag_seconds "));
       var first = client.kv().put("k", "1").getHeader();
       assertThat(first.getClusterId()).isEqualTo(east.cluster());
       long lease = client.lease().grant(600).getID();
@@ -208,5 +217,13 @@ final class StandbyPairIT {
         "--name=w",
         "--initial-cluster-state=existing",
         "--initial-cluster=default=" + url(WEST + 2) + ",w=" + url(WITNESS + 2));
+  }
+
+  private String metrics(int site) {
+    try (var page = URI.create(url(site) + "/metrics").toURL().openStream()) {
+      return new String(page.readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }
