@@ -200,7 +200,6 @@ public final class ClusterSites {
     map.keyspaces().forEach(keyspace -> all.add(ShardMapFormat.row(keyspace)));
     map.shards().forEach(shard -> all.add(ShardMapFormat.row(shard)));
     map.reserved().forEach(shard -> all.add(ShardMapFormat.row(shard)));
-    map.reserved().forEach(shard -> all.add(ShardMapFormat.row(shard)));
     map.nodes().forEach(node -> all.add(ShardMapFormat.row(node)));
     rows.witnesses.forEach(node -> all.add(SiteRows.witness(node, true)));
     return all;

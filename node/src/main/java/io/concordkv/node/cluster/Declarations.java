@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 /// The declarations of one version of the [ShardMap]. Immutable. `KeyspaceChanges.change` applies
 /// the updates that it computes.
 public final class Declarations {
+  /// Limit of the indexes times their shards in a cluster.
+  private static final int MAX_INDEX_PARTS = 1024;
+
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,62}");
 
   // Each member keeps all declarations in memory, and no tenant may use up the room of the others.
@@ -138,5 +141,21 @@ public final class Declarations {
   private static ConcordException refusal(String reason) {
     var code = ErrorCode.BAD_DECLARATION;
     return new ConcordException(code, code.message() + ": " + reason);
+  }
+
+  /// Whether a keyspace can get further indexes or shards, within the limit of their product in the
+  /// cluster. Running splits count as complete.
+  public boolean hasRoomFor(int keyspace, int moreIndexes, int moreShards) {
+    int added =
+        moreIndexes * (futureShards(keyspace) + moreShards)
+            + moreShards * of(keyspace, Declaration.Kind.INDEX).size();
+    int parts =
+        all(Declaration.Kind.INDEX).stream().mapToInt(each -> futureShards(each.keyspace())).sum();
+    return added == 0 || parts + added <= MAX_INDEX_PARTS;
+  }
+
+  private int futureShards(int keyspace) {
+    long halves = map.reserved().stream().filter(half -> half.keyspace() == keyspace).count();
+    return map.shardsOf(keyspace).size() + (int) (halves / 2);
   }
 }

@@ -58,13 +58,15 @@ public final class SplitPlans {
         keyspace.partitioning().hash(),
         "its keyspace is not sharded. Create one with --shards, and copy the keys");
     require(!keyspace.closing(), "its keyspace is being dropped");
-    require(!keyspace.isHidden(), "its keyspace is an unfinished copy");
     require(!keyspace.isHidden(), "its keyspace is still being restored or copied");
     require(parent.buckets() > 1, "it has only one bucket. Use more different tags or paths");
     require(running < MAX_SPLITS, MAX_SPLITS + " splits are running. Try again when one has ended");
     require(
         map.shardsOf(keyspace.id()).size() + running < MAX_SHARDS,
         "a keyspace has at most 1,024 shards");
+    require(
+        map.declarations().hasRoomFor(keyspace.id(), 0, 1),
+        "a cluster may have 1,024 indexes, and each counts once for each shard. Drop one");
     return new ShardMapUpdate(map.version(), halfRows(parent, map.nextShard(), true));
   }
 

@@ -287,6 +287,7 @@ final class CopiedKeyspaces {
   void retire(ShardMapDraft draft) {
     var map = draft.map();
     if (copies.sink().plan() != null) {
+      inheritDatacenters(draft);
       replaced(map)
           .forEach(each ->
               draft.put(
@@ -310,6 +311,18 @@ final class CopiedKeyspaces {
       } else if (outdated && source != null && !keyspace.isHidden()) {
         // It may know outcomes until its drop is in the cut.
         draft.put(PortableKeyspace.named(keyspace, keyspace.id(), hiddenName(source)));
+      }
+    }
+  }
+
+  /// The datacenters of a replaced keyspace may have changed since the restore began.
+  private void inheritDatacenters(ShardMapDraft draft) {
+    var map = draft.map();
+    for (var source : copies.keyspaces().values()) {
+      var namesake = map.keyspace(source.name());
+      var successor = local(map, source);
+      if (namesake != null && successor != null) {
+        draft.locate(successor.id(), map.sites().policy(namesake.id()));
       }
     }
   }

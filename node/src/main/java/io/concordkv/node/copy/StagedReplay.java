@@ -8,6 +8,7 @@ import io.concordkv.node.command.Command;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.command.ShardRole;
+import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.JournalKeys;
 import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.requests.ShardContext;
@@ -44,6 +45,12 @@ final class StagedReplay {
 
   /// Replays the items before the number `items`. `then` runs when that ends or takes long.
   void run(long cutStamp, long items, Runnable then) {
+    if (cutStamp >= journal.stamp() && items > journal.staged() && shard.leadsAfterRecovery()) {
+      throw CopyErrors.of(
+          ErrorCode.STANDBY_REFUSED,
+          "shard %d has lost a part of its copy in an unsafe recovery. Cancel the restore, or set up a new standby with empty directories"
+              .formatted(shard.group()));
+    }
     answer();
     waiting = then;
     timer = shard.env().loop().after(PATIENCE, this::answer);

@@ -2,6 +2,7 @@ package io.concordkv.node.requests;
 
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.command.Command;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.replica.Replica;
 import io.concordkv.transport.Transport;
@@ -25,4 +26,13 @@ public record ShardContext(
     PendingWrites writes,
     LinearizableReads reads,
     ReadAdmission admission,
-    BooleanSupplier witness) {}
+    BooleanSupplier witness) {
+  /// Whether the shard of a keyspace has had an unsafe recovery, and this replica leads it with all
+  /// entries of earlier terms applied.
+  public boolean leadsAfterRecovery() {
+    var leadership = writes().steps().leadership();
+    return leadership.here()
+        && leadership.term() >= Command.Recover.SKIPPED_TERMS
+        && leadership.term() == state().applied().last().term();
+  }
+}

@@ -137,10 +137,28 @@ public final class ShardSplits {
     }
     if (shard.state().tables().split().isRunning()) {
       parents.putIfAbsent(shard.group(), false);
+    } else if (isIncompleteHalf(shard)) {
+      reportIncomplete(shard.group());
     } else if (splitBytes > 0
         && shard.state().roleRefusal() == null
         && shard.state().store().bytes() > splitBytes) {
       splitLarge(shard);
+    }
+  }
+
+  private boolean isIncompleteHalf(ShardContext local) {
+    var shard = local.leadsAfterRecovery() ? host.map().get().shard(local.group()) : null;
+    return shard != null
+        && shard.parent() != 0
+        && !shard.reserved()
+        && !local.state().tables().split().isFilled();
+  }
+
+  private void reportIncomplete(long id) {
+    if (attemptedNanos.putIfAbsent(id, env.clock().nanos()) == null) {
+      observer.accept(
+          "shard %d of keyspace %s serves nothing: an unsafe recovery has lost the end of its split. Recover another member instead, or run `concord backup restore --replace` for the keyspace"
+              .formatted(id, host.map().get().nameOfShard(id)));
     }
   }
 

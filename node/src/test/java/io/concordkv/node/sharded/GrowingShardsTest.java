@@ -12,6 +12,7 @@ import io.concordkv.node.AsUser;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.TestNodes;
+import io.concordkv.node.UnsafeRecovery;
 import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
@@ -19,18 +20,22 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.auth.RolePermission;
+import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.KeyspaceDescriptor.HashInput;
 import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardRouter;
 import io.concordkv.node.cluster.ShardedLeaseIds;
+import io.concordkv.node.cluster.SplitPlans;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /// Splits, leases and permissions of a sharded keyspace when members fail or lack room.
@@ -222,5 +227,60 @@ final class GrowingShardsTest {
             () -> admitted.set(true));
     nodes.simulation.runFor(Duration.ofSeconds(1));
     return admitted.get();
+  }
+
+  @Test
+  void splits_keep_the_limit_of_indexes_times_shards() {
+    var map =
+        map()
+            .with(
+                map()
+                    .create(
+                        NAME,
+                        KeyspaceSettings.DEFAULT,
+                        Partitioning.hashed(HashInput.KEY, 0),
+                        Collections.nCopies(15, List.of(node().id()))));
+    int keyspace = Objects.requireNonNull(map.keyspace(NAME)).id();
+    for (int i = 0; i < 64; i++) {
+      map =
+          map.with(
+              map.declarations()
+                  .put(
+                      new Declaration(
+                          keyspace, Declaration.Kind.INDEX, "i" + i, i, Bytes.of("m"))));
+    }
+    var full = map.with(SplitPlans.begin(map, FIRST));
+    assertThatThrownBy(() -> SplitPlans.begin(full, FIRST + 1))
+        .hasMessageContaining("1,024 indexes");
+  }
+
+  @Test
+  void a_half_that_was_recovered_from_an_incomplete_replica_is_reported() {
+    nodes = TestNodes.found(3, NodeConfig.DEFAULT);
+    create(1);
+    put("a", 0);
+    var survivor =
+        Stream.of("n1", "n2")
+            .filter(
+                name -> nodes.one(name).node().id() != replica(FIRST).replica().status().leader())
+            .findFirst()
+            .orElseThrow();
+    nodes.deafen(survivor, FIRST + 1);
+    node().splits().begin(FIRST, expected());
+    var state = nodes.one(survivor).node().defaultShard().stateMachine();
+    nodes.until("it is split", () -> state.shardMap().wasDropped(FIRST));
+    long cluster = node().cluster();
+    List.of("n0", "n1", "n2").forEach(nodes::stop);
+    var done = new AtomicBoolean();
+    UnsafeRecovery.run(
+        nodes.simulation.env(survivor), NodeConfig.DEFAULT, cluster, "test", _ -> done.set(true));
+    nodes.until("it is recovered", done::get);
+    log.clear();
+    nodes.start(survivor).node().splits().observe(log::add);
+    nodes.settle();
+    var half = Objects.requireNonNull(nodes.one(survivor).node().hosted(FIRST + 1));
+    assertThat(half.stateMachine().tables().split().isFilled()).isFalse();
+    assertThat(half.replica().status().leader()).isNotZero();
+    assertThat(log).singleElement().asString().contains("shard 3 of keyspace orders", "--replace");
   }
 }

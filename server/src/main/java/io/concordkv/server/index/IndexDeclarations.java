@@ -13,9 +13,6 @@ import java.util.List;
 
 /// The changes of the shard map that create, rebuild and drop the indexes of a keyspace.
 record IndexDeclarations(ShardMap map, int keyspace) {
-  /// Limit of the indexes times their shards in a cluster.
-  private static final int MAX_PARTS = 1024;
-
   private static final SecureRandom IDS = new SecureRandom();
 
   List<Declaration> all() {
@@ -43,11 +40,7 @@ record IndexDeclarations(ShardMap map, int keyspace) {
       }
       return map.declarations().put(present);
     }
-    int parts =
-        map.declarations().all(Declaration.Kind.INDEX).stream()
-            .mapToInt(each -> map.shardsOf(each.keyspace()).size())
-            .sum();
-    if (parts + map.shardsOf(keyspace).size() > MAX_PARTS) {
+    if (!map.declarations().hasRoomFor(keyspace, 1, 0)) {
       throw IndexSchema.badDeclaration(
           "a cluster may have 1,024 indexes, and each counts once for each shard. Drop one");
     }

@@ -16,13 +16,17 @@ import io.concordkv.mvcc.Operation;
 import io.concordkv.node.UnsafeRecovery;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.cluster.SitePolicy;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.copy.ClusterCall;
+import io.concordkv.node.copy.ClusterJournals;
 import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.node.copy.ClusterSink;
 import io.concordkv.node.copy.ClusterSource;
+import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.JournalKeys;
 import io.concordkv.node.journal.JournalRecords;
+import io.concordkv.node.journal.PairState;
 import io.concordkv.node.standby.StandbyStatus;
 import io.concordkv.node.table.ShardKeys;
 import io.concordkv.node.transaction.CommitOutcome;
@@ -34,6 +38,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -140,16 +145,7 @@ class ClusterCopyTest {
     sites.create(east, "b");
     base(2);
     base(3);
-    List<Operation> put =
-        List.of(new Operation.Put(Bytes.of("k"), Bytes.EMPTY, 0, false, false, false));
-    var parts =
-        Stream.of(2, 3)
-            .map(id -> new CommitRequest.Part(id, Principal.NOBODY, List.of(), List.of(), put))
-            .toList();
-    var request =
-        new CommitRequest(parts, Priority.NORMAL, null, Bytes.of("0123456789abcdef"), false, 5000);
-    sites.<CommitOutcome>ask(reply -> node(east).transactions().commit(request, reply));
-    sites.pass(3);
+    commitInBoth();
     assertThat(needs(2)).as("prepare, resolve").containsExactly("{}", "{3=2}");
     assertThat(needs(3)).as("decide, forget").containsExactly("{2=2}", "{2=3}");
   }
@@ -187,7 +183,7 @@ class ClusterCopyTest {
     assertThat(records(before).needsBase()).isTrue();
 
     long restored = base(1).getLast().position();
-    recover();
+    recover(east);
     assertThat(records(restored).needsBase()).isTrue();
   }
 
@@ -268,7 +264,7 @@ class ClusterCopyTest {
     sites.create(east, "a");
     sites.put(east, "a", "k");
     sites.<Boolean>call(reply -> source.retain(ShardPositions.NONE, reply));
-    recover();
+    recover(east);
     var read = new ShardPositions(new TreeMap<>(Map.of(1L, 3L, 2L, 3L)));
     sites.<Boolean>call(reply -> source.retain(read, reply));
     sites.until(() -> TwoSites.shard(east, "a").stateMachine().journal().isRecording());
@@ -283,14 +279,79 @@ class ClusterCopyTest {
     }
   }
 
-  private void recover() {
-    long cluster = node(east).cluster();
-    east.stop();
-    var env = sites.simulation.env("east0");
+  private void recover(SimSite site) {
+    long cluster = node(site).cluster();
+    site.stop();
+    var env = sites.simulation.env(site.name + "0");
     sites.<UnsafeRecovery.Done>call(
         reply -> UnsafeRecovery.run(env, sites.config, cluster, "test", reply::done));
     env.kill();
-    east.start();
+    site.start();
+    sites.pass(3);
+  }
+
+  @Test
+  void a_recovered_standby_that_lacks_a_part_of_its_cut_names_the_way_out() {
+    sites.create(east, "a");
+    sites.<StandbyStatus>ask(
+        reply -> node(west).standby().follow("east", Duration.ZERO, false, reply));
+    sites.until(() -> west.is(PairState::complete));
+    // The cut gets an item that only lost replicas have staged.
+    var context = ((ClusterJournals) node(west).journals()).context();
+    var shard = context.copies().liveShards().getLast();
+    var ahead = shard.at(shard.items() + 1, shard.position() + 1, shard.revision() + 1);
+    sites.<Boolean>call(reply -> context.update(() -> List.of(ClusterCopies.row(ahead)), reply));
+    recover(west);
+    List.of("k", "l", "m").forEach(key -> sites.put(east, "a", key));
+    sites.pass(5);
+    assertThat(sites.ask(node(west).standby()::status).problem())
+        .contains("unsafe recovery", "set up a new standby");
+  }
+
+  @Test
+  void a_replacing_keyspace_gets_the_latest_datacenters_of_the_replaced_one() {
+    node(east).placement().publish(new TreeMap<>(Map.of("datacenter", "east")));
+    sites.create(east, "a");
+    var sink = staged(sink(east, Scope.REPLACE));
+    var policy = new SitePolicy(List.of("east"), List.of("east"));
+    sites.<ShardMap>ask(reply -> node(east).keyspaces().locate("a", _ -> policy, reply));
+    promote(sink);
+    var map = SimSite.map(node(east));
+    assertThat(map.sites().policy(Objects.requireNonNull(map.keyspace("a")).id()))
+        .isEqualTo(policy);
+  }
+
+  @Test
+  void a_promotion_commits_an_intent_whose_decision_is_in_the_cut() {
+    sites.create(east, "a");
+    sites.create(east, "b");
+    var sink = staged(sink(west, Scope.EMPTY_CLUSTER));
+    commitInBoth();
+    var cut = new TreeMap<Long, Long>();
+    for (long shard : List.of(2L, 3L)) {
+      JournalSource.Records read = sites.call(reply -> source.records(shard, 1, reply));
+      var first = read.records().getFirst();
+      sites.<Boolean>call(reply -> sink.append(shard, List.of(first), reply));
+      cut.put(shard, first.position());
+    }
+    sites.<Boolean>call(reply -> sink.commit(new ShardPositions(cut), reply));
+    sites.pass(2);
+    promote(sink);
+    assertThat(sites.keys(west, "a")).containsExactly("k");
+    assertThat(sites.keys(west, "b")).containsExactly("k");
+  }
+
+  /// Puts `k` into the first two keyspaces, in one transaction.
+  private void commitInBoth() {
+    List<Operation> put =
+        List.of(new Operation.Put(Bytes.of("k"), Bytes.EMPTY, 0, false, false, false));
+    var parts =
+        Stream.of(2, 3)
+            .map(id -> new CommitRequest.Part(id, Principal.NOBODY, List.of(), List.of(), put))
+            .toList();
+    var request =
+        new CommitRequest(parts, Priority.NORMAL, null, Bytes.of("0123456789abcdef"), false, 5000);
+    sites.<CommitOutcome>ask(reply -> node(east).transactions().commit(request, reply));
     sites.pass(3);
   }
 }
