@@ -88,9 +88,12 @@ public final class ChaosRun {
       cluster.start();
       var spectators = new WatchWorkload(cluster);
       var load = load(cluster, chance);
-      long begun = System.nanoTime();
+      
       var trouble = new FaultSchedule(cluster, chance.split());
       try {
+        // On a busy machine, the faults could otherwise leave no answer to check.
+        RealCluster.eventually("a first write is acknowledged", () -> once.acknowledged() > 0);
+        long begun = System.nanoTime();
         trouble.until(() -> System.nanoTime() - begun - duration.toNanos() >= 0);
       } finally {
         over = true;
