@@ -48,7 +48,7 @@ final class BadInputIT {
         concord("server", "--snapshot-cuont=5"),
         "unknown flag --snapshot-cuont (did you mean --snapshot-count?)");
     refused(concord("etcd", "-nmae=x"), "unknown flag --nmae (did you mean --name?)");
-    refused(concord("get", "a", "--prefx"), "unknown flag: --prefx");
+    refused(LocalCommand.run("get", "a", "--prefx"), "unknown flag: --prefx");
   }
 
   @Test
@@ -81,8 +81,8 @@ final class BadInputIT {
 
   @Test
   void the_data_of_another_cluster_is_refused() {
-    try (var other = ProcessCluster.start("another-cluster", 1)) {
-      other.kill(0);
+    try (var other = ProcessCluster.inProcess("another-cluster", 1)) {
+      other.member(0).stop();
       refused(
           concord(
               "server",

@@ -7,7 +7,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -43,7 +42,7 @@ final class ClosedOutputIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"get k @", "watch k --rev=1 @", "--help"})
+  @ValueSource(strings = {"get k @", "watch k --rev=1 @"})
   void a_closed_pipe_ends_a_command_without_a_message(String line) throws Exception {
     checkClosedPipe(line);
   }
@@ -59,6 +58,7 @@ final class ClosedOutputIT {
         "status @",
         "engine list",
         "help exit-codes",
+        "--help",
         "put --help",
         "server --help",
         "etcd --version",
@@ -101,7 +101,6 @@ final class ClosedOutputIT {
       input.write("get k\nput after-the-end v\n".getBytes(StandardCharsets.UTF_8));
     }
     ends(process, 141, "");
-    var after = Ran.program(Map.of(), "", command("get after-the-end @"));
-    assertThat(after.succeeded()).isEmpty();
+    assertThat(NODES.client().kv().get("after-the-end")).isEmpty();
   }
 }

@@ -62,7 +62,8 @@ final class CommandBytesIT {
   private static void replay(JsonNode scenario) {
     var flags = scenario.path("flags").valueStream().map(JsonNode::asString);
     try (var cluster =
-        ProcessCluster.start(name(scenario).replace('/', '-'), 1, flags.toArray(String[]::new))) {
+        ProcessCluster.inProcess(
+            name(scenario).replace('/', '-'), 1, flags.toArray(String[]::new))) {
       var pattern = new RecordedText();
       pattern.bind("endpoint", cluster.endpoints());
       pattern.replace("golden", ProcessCluster.name(0));

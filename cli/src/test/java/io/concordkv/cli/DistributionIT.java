@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -52,9 +53,8 @@ final class DistributionIT {
         .contains("ldap", "oidc", "json-schema");
   }
 
-  /// The directory of the programs has a blank in its name.
-  @Test
-  void the_commands_that_a_new_cluster_suggests_work_in_a_shell() throws IOException {
+  /// Returns the port for clients.
+  private static int configureOneNode() throws IOException {
     var ports = LoopbackPorts.free(2);
     var example = Files.readString(home.resolve("config.example.env"));
     Files.writeString(
@@ -63,6 +63,27 @@ final class DistributionIT {
             .replace("SERVER_NODE_COUNT=3", "SERVER_NODE_COUNT=1")
             .replace("SERVER_CLIENT_PORT_BASE=2379", "SERVER_CLIENT_PORT_BASE=" + ports.get(0))
             .replace("SERVER_PEER_PORT_BASE=3379", "SERVER_PEER_PORT_BASE=" + ports.get(1)));
+    return ports.get(0);
+  }
+
+  @Test
+  void a_local_cluster_starts_and_serves() throws IOException {
+    var endpoint = "--endpoints=127.0.0.1:" + configureOneNode();
+    try {
+      assertThat(run(Map.of(), "concord", "cluster", "start").succeeded()).contains("Now try:");
+      assertThat(LocalCommand.run(endpoint, "put", "k", "v").succeeded()).isEqualTo("OK\n");
+    } finally {
+      run(Map.of(), "concord", "cluster", "delete");
+      Files.delete(home.resolve("config.env"));
+    }
+  }
+
+  /// The directory of the programs has a blank in its name.
+  @Tag("long")
+  @Test
+  void the_commands_that_a_new_cluster_suggests_work_in_a_shell() throws IOException {
+    var _ = configureOneNode();
+
     try {
       var suggested =
           run(Map.of(), "concord", "cluster", "start")

@@ -30,7 +30,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /// Runs `concord dump` on the files of a real node.
 final class DumpIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final JsonMapper JSON = new JsonMapper();
 
   @TempDir private Path directory;
@@ -119,7 +119,7 @@ final class DumpIT {
 
   @Test
   void the_log_of_a_running_node_has_every_request_in_order_with_its_revision() throws IOException {
-    try (var cluster = ProcessCluster.start("dump", 1);
+    try (var cluster = ProcessCluster.inProcess("dump", 1);
         var client = cluster.client(PATIENCE)) {
       var data = cluster.dataDirectory(0);
       var expected = act(client);
@@ -146,7 +146,7 @@ final class DumpIT {
       // Saving a snapshot flushes the state; stopping the node does not.
       concord(Stream.of("snapshot", "save", "now", "--endpoints=" + cluster.endpoints()))
           .succeeded();
-      cluster.server(0).terminate(PATIENCE);
+      cluster.member(0).stop();
       stored(data);
       damaged(data);
     }
@@ -267,9 +267,8 @@ final class DumpIT {
     assertThat(dump("pb", "Nonsense", other).err()).contains("there is no message \"Nonsense\"");
     assertThat(dump("wal", other, "-o", "xml").err()).contains("text and json");
     assertThat(dump().err()).contains("dump wal");
-    assertThat(ServerUnderTest.run("dump", "--help").succeeded())
-        .contains("wal", "snapshot", "sst", "manifest", "pb");
-    assertThat(ServerUnderTest.run("dump", "wal", "--help").succeeded()).contains("--committed");
+    assertThat(LocalCommand.help("dump")).contains("wal", "snapshot", "sst", "manifest", "pb");
+    assertThat(LocalCommand.help("dump wal")).contains("--committed");
   }
 
   @Test

@@ -20,18 +20,21 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Runs `concord engine`, as a process where it is killed or moves a store.
+/// Runs `concord engine`, as a process where it is killed.
 final class EngineIT {
   private static final Path ROOT = Path.of(System.getProperty("concord.root", "..")).normalize();
-  private static final int PAIRS = 200_000;
-  private static final int BATCH = 10_000;
+  private static final int BATCHES = 20;
+
+  /// So many pairs that a command still runs when it is killed.
+  private static final int MANY_PAIRS = 200_000;
+
+  private int pairs = 2_000;
 
   @TempDir private Path directory;
 
@@ -52,20 +55,19 @@ final class EngineIT {
         Stream.concat(Stream.of("engine"), Stream.of(words)).toArray(String[]::new));
   }
 
-  /// The help goes to the output of the process.
-  private String help(String command) {
-    return Ran.program(Map.of(), "", command(command, "--help")).succeeded();
-  }
-
   private List<String> move(String from, String to) {
     return command("migrate", "--from=" + from, "--to=" + to, store().toString());
   }
 
+  private Ran migrate(String from, String to) {
+    return engine("migrate", "--from=" + from, "--to=" + to, store().toString());
+  }
+
   private void fill() {
     try (var db = ConcordDb.open(store(), Options.DEFAULT)) {
-      for (int i = 0; i < PAIRS; i += BATCH) {
+      for (int i = 0; i < pairs; i += pairs / BATCHES) {
         var batch = new WriteBatch();
-        for (int j = i; j < i + BATCH; j++) {
+        for (int j = i; j < i + pairs / BATCHES; j++) {
           batch.put(Bytes.of("key-" + j), Bytes.of("value-" + j));
         }
         db.write(batch);
@@ -75,8 +77,8 @@ final class EngineIT {
 
   private long count(String engine) {
     try (var db = ConcordDb.open(store(), Options.DEFAULT.withEngine(engine))) {
-      assertThat(db.get(Bytes.of("key-" + (PAIRS - 1))))
-          .isEqualTo(Bytes.of("value-" + (PAIRS - 1)));
+      assertThat(db.get(Bytes.of("key-" + (pairs - 1))))
+          .isEqualTo(Bytes.of("value-" + (pairs - 1)));
       return db.count(KeyRange.ALL);
     }
   }
@@ -89,7 +91,9 @@ final class EngineIT {
         .contains("lsm", "bplustree", "array", "redblack", "hash", "skiplist", "jsonfile");
     assertThat(engine("show", "lsm").out())
         .contains("memtable-bytes", "1 KiB to 1 GiB; default 32 MiB");
-    assertThat(help("verify")).contains("--output").doesNotContain("--endpoints");
+    assertThat(LocalCommand.help("engine verify"))
+        .contains("--output")
+        .doesNotContain("--endpoints");
     assertThat(engine("verify", "-w", "json", directory.toString()).err())
         .contains("unknown flag: -w");
     var unknown = engine("show", "nonesuch");
@@ -99,39 +103,48 @@ final class EngineIT {
 
   @Test
   void a_store_migrates_back_and_forth_and_errors_change_nothing() {
+    checkMigration();
+  }
+
+  private void checkMigration() {
     fill();
     assertThat(engine("migrate", "--from=lsm", "--to=bplustree", directory.toString()).err())
         .contains("is not the directory of an embedded store");
-    var wrong = Ran.program(Map.of(), "", move("hash", "bplustree"));
+    var wrong = migrate("hash", "bplustree");
     assertThat(wrong.exit()).isEqualTo(1);
     assertThat(wrong.err()).contains("kept by the engine 'lsm', not by 'hash'");
-    var refused = Ran.program(Map.of(), "", move("lsm", "nonesuch"));
+    var refused = migrate("lsm", "nonesuch");
     assertThat(refused.exit()).isEqualTo(1);
     assertThat(refused.err()).contains("there is no engine 'nonesuch'");
 
-    var there = Ran.program(Map.of(), "", move("lsm", "bplustree"));
+    var there = migrate("lsm", "bplustree");
     assertThat(there)
-        .isEqualTo(new Ran(0, "moved " + PAIRS + " pairs from lsm to bplustree\n", ""));
-    assertThat(count("bplustree")).isEqualTo(PAIRS);
-    assertThat(Ran.program(Map.of(), "", move("bplustree", "lsm")).exit()).isZero();
-    assertThat(count("lsm")).isEqualTo(PAIRS);
+        .isEqualTo(new Ran(0, "moved " + pairs + " pairs from lsm to bplustree\n", ""));
+    assertThat(count("bplustree")).isEqualTo(pairs);
+    assertThat(migrate("bplustree", "lsm").exit()).isZero();
+    assertThat(count("lsm")).isEqualTo(pairs);
   }
 
   @Tag("long")
   @Test
   void a_killed_migration_loses_nothing() throws Exception {
+    pairs = MANY_PAIRS;
     fill();
     var names = List.of("lsm", "bplustree");
     for (int i = 0; i < 5; i++) {
       var from = engineOf();
       var to = names.get(1 - names.indexOf(from));
       killed(move(from, to), 250 + 250 * i);
-      assertThat(count(engineOf())).isEqualTo(PAIRS);
+      assertThat(count(engineOf())).isEqualTo(pairs);
     }
   }
 
   @Test
   void compaction_reclaims_overwritten_and_deleted_data() throws IOException {
+    checkCompaction();
+  }
+
+  private void checkCompaction() throws IOException {
     fill();
     assertThat(engine("compact", store().toString()).succeeded()).startsWith("gave back ");
     long full = bytes(".sst");
@@ -152,7 +165,7 @@ final class EngineIT {
             "gave back %,d of %,d bytes%n".formatted(Math.max(0, before - bytes("")), before));
     // The size of the log depends on what earlier background work has already deleted.
     assertThat(bytes(".sst")).isLessThan(full * 2 / 3);
-    assertThat(count("lsm")).isEqualTo(left).isLessThan(PAIRS);
+    assertThat(count("lsm")).isEqualTo(left).isLessThan(pairs);
     assertThat(engine("compact", store().toString()).succeeded()).startsWith("gave back ");
 
     assertThat(engine("compact", directory.toString()).err())
@@ -162,7 +175,22 @@ final class EngineIT {
     try (var _ = ConcordDb.open(store(), Options.DEFAULT)) {
       assertThat(engine("compact", store().toString()).exit()).isEqualTo(6);
     }
-    assertThat(help("compact")).contains("--archive", "ConcordDb.compact");
+    assertThat(LocalCommand.help("engine compact")).contains("--archive", "ConcordDb.compact");
+  }
+
+  @Tag("long")
+  @Test
+  void a_large_store_migrates_and_is_compacted() throws IOException {
+    pairs = MANY_PAIRS;
+    checkMigration();
+    checkCompaction();
+  }
+
+  @Tag("long")
+  @Test
+  void a_large_store_is_repaired() throws Exception {
+    pairs = MANY_PAIRS;
+    checkRepair();
   }
 
   private long bytes(String extension) throws IOException {
@@ -210,6 +238,10 @@ final class EngineIT {
 
   @Test
   void a_damaged_store_is_detected_and_its_intact_part_is_recovered() throws Exception {
+    checkRepair();
+  }
+
+  private void checkRepair() throws Exception {
     fill();
     var store = store().toString();
     var good = engine("verify", store);
@@ -221,7 +253,7 @@ final class EngineIT {
     assertThat(whole.out()).contains("\"engine\":\"lsm\"", "\"damaged\":0", "\"lost\":0");
     assertThat(engine("repair", store, "--to", copy).exit()).isEqualTo(6);
     try (var db = ConcordDb.open(Path.of(copy), Options.DEFAULT)) {
-      assertThat(db.count(KeyRange.ALL)).isEqualTo(PAIRS);
+      assertThat(db.count(KeyRange.ALL)).isEqualTo(pairs);
     }
 
     var segment = first(store().resolve("log"), ".seg");
@@ -236,7 +268,7 @@ final class EngineIT {
     assertThat(repaired.exit()).isEqualTo(3);
     assertThat(repaired.out()).contains("damaged file log/", "commits of the log");
     try (var db = ConcordDb.open(saved, Options.DEFAULT)) {
-      assertThat(db.count(KeyRange.ALL)).isLessThan(PAIRS);
+      assertThat(db.count(KeyRange.ALL)).isLessThan(pairs);
     }
     assertThat(engine("verify", directory.toString()).err()).contains("name the engine");
     assertThat(engine("verify", directory + "/nothing").exit()).isEqualTo(6);
@@ -247,6 +279,7 @@ final class EngineIT {
   @Tag("long")
   @Test
   void a_damaged_store_is_not_backed_up() throws IOException {
+    pairs = MANY_PAIRS;
     fill();
     assertThat(engine("backup", store().toString(), backup("good").toString()).exit()).isZero();
     var table = first(store().resolve("engine"), ".sst");
@@ -369,7 +402,7 @@ final class EngineIT {
     var broken = engine("backups", directory.resolve("backups").toString());
     assertThat(broken.exit()).isEqualTo(3);
     assertThat(broken.out()).contains("it was never completed", "tue is based on mon");
-    assertThat(help("backup")).contains("--base", "--rate", "ConcordDb.backup");
+    assertThat(LocalCommand.help("engine backup")).contains("--base", "--rate", "ConcordDb.backup");
   }
 
   private void awaitArchived(Options options, long commit) {
@@ -383,12 +416,13 @@ final class EngineIT {
   @Tag("long")
   @Test
   void a_killed_backup_is_invalid_and_can_be_repeated() throws Exception {
+    pairs = MANY_PAIRS;
     fill();
     var words =
         new String[] {"backup", "--rate=131072", store().toString(), backup("one").toString()};
     for (int i = 0; i < 4; i++) {
       killed(command(words), 400 + 400 * i);
-      assertThat(count("lsm")).isEqualTo(PAIRS);
+      assertThat(count("lsm")).isEqualTo(pairs);
       if (Files.exists(backup("one"))) {
         assertThat(restore("one").exit()).isNotZero();
       }
@@ -396,12 +430,13 @@ final class EngineIT {
     words[1] = "--rate=1073741824";
     assertThat(engine(words).exit()).isZero();
     assertThat(restore("one").exit()).isZero();
-    assertThat(restored()).isEqualTo(PAIRS);
+    assertThat(restored()).isEqualTo(pairs);
   }
 
   @Tag("long")
   @Test
   void a_killed_restore_leaves_no_store_and_can_be_repeated() throws Exception {
+    pairs = MANY_PAIRS;
     fill();
     assertThat(engine("backup", store().toString(), backup("one").toString()).exit()).isZero();
     var target = directory.resolve("restored");
@@ -409,11 +444,11 @@ final class EngineIT {
     for (int i = 0; i < 5; i++) {
       killed(words, 250 + 60 * i);
       if (Files.exists(target)) {
-        assertThat(restored()).isEqualTo(PAIRS);
+        assertThat(restored()).isEqualTo(pairs);
       }
     }
     assertThat(restore("one").exit()).isZero();
-    assertThat(restored()).isEqualTo(PAIRS);
+    assertThat(restored()).isEqualTo(pairs);
   }
 
   private static void killed(List<String> command, long millis) throws Exception {

@@ -34,10 +34,11 @@ final class EtcdMigrationIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
 
-  private final ProcessCluster source = ProcessCluster.start("migration-source", 1);
-  private final ProcessCluster target = ProcessCluster.start("migration-target", 1);
-  private final ConcordClient from = source.client(Duration.ofSeconds(10));
-  private final ConcordClient into = target.client(Duration.ofSeconds(10));
+  private final ProcessCluster source =
+      ProcessCluster.inProcess("migration-source", 1, "--bcrypt-cost=4");
+  private final ProcessCluster target = ProcessCluster.inProcess("migration-target", 1);
+  private final ConcordClient from = source.client(LIMIT);
+  private final ConcordClient into = target.client(LIMIT);
 
   @AfterEach
   void stop() {
@@ -292,6 +293,8 @@ final class EtcdMigrationIT {
   @Tag("long")
   @Test
   void both_clusters_may_restart() {
+    source.separate(0);
+    target.separate(0);
     fill(500, 10);
     try (var run = new Run()) {
       run.says("the target has all changes");

@@ -30,6 +30,8 @@ public final class Etcdctl {
     var command = new ArrayList<String>();
     command.add(path());
     command.add("--endpoints=" + endpoints);
+    // For a busy machine. Flags of the caller come later, and so take precedence.
+    command.addAll(List.of("--dial-timeout=30s", "--command-timeout=30s"));
     command.addAll(arguments);
     return command;
   }

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Keyspaces of three server processes, with the clients of etcd and with `concord`.
+/// Keyspaces of three servers, with the clients of etcd and with `concord`.
 final class KeyspaceProcessesIT {
   private static final ByteSequence KEY = ByteSequence.from("k", UTF_8);
 
@@ -307,6 +307,7 @@ final class KeyspaceProcessesIT {
   @Tag("long")
   @Test
   void scans_and_watches_over_many_shards_outlive_a_member() {
+    NODES.cluster().separate(1);
     createSharded("many", 6, 3);
     var prefix = GetOption.builder().isPrefix(true).build();
     var seen = ConcurrentHashMap.<String>newKeySet();
@@ -374,12 +375,12 @@ final class KeyspaceProcessesIT {
     for (int i = 0; i < names.size(); i++) {
       listen.add(names.get(i) + "=http://127.0.0.1:" + ports.get(i));
     }
-    NODES.cluster().kill(2);
+    NODES.cluster().member(2).stop();
     NODES
         .cluster()
         .settings(2, NODES.cluster().all(), "--keyspace-listen=" + String.join(",", listen));
     NODES.cluster().restart(2);
-    NODES.cluster().server(2).awaitReady(ProcessCluster.READY);
+    NODES.cluster().member(2).awaitReady(ProcessCluster.READY);
     for (int i = 0; i < names.size(); i++) {
       var endpoint = "127.0.0.1:" + ports.get(i);
       Etcdctl.run(endpoint, "", List.of("put", "k", names.get(i))).succeeded();

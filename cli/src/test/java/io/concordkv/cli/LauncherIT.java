@@ -64,15 +64,14 @@ final class LauncherIT {
     assertThat(ran.err()).isEmpty();
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"", "de_DE.ISO-8859-1"})
-  void file_names_need_no_locale(String locale, @TempDir Path directory) {
-    checkFileName(locale, directory);
+  @Test
+  void file_names_need_no_locale(@TempDir Path directory) {
+    checkFileName("", directory);
   }
 
   @Tag("long")
   @ParameterizedTest
-  @ValueSource(strings = {"C", "POSIX", "C.UTF-8", "en_US.UTF-8", "none"})
+  @ValueSource(strings = {"C", "POSIX", "C.UTF-8", "en_US.UTF-8", "de_DE.ISO-8859-1", "none"})
   void file_names_work_in_more_locales(String locale, @TempDir Path directory) {
     checkFileName(locale, directory);
   }
@@ -155,16 +154,26 @@ final class LauncherIT {
     return directory.resolve("bin").resolve("concord");
   }
 
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(
       strings = {"a b  c", "it's \"$HOME\" `id`", "%20#?*&;+!", "gr\u00f6\u00dfe", "a:b c"})
   void a_checkout_may_have_any_name(String name, @TempDir Path directory) throws IOException {
+    checkCheckout(name, directory);
+  }
+
+  private static void checkCheckout(String name, Path directory) throws IOException {
     var home = Files.createDirectories(directory.resolve("home of " + name));
     var concord = copy(directory.resolve(name));
     var ran =
         Ran.program(Map.of("HOME", home.toString()), "", List.of(concord.toString(), "--version"));
     assertThat(ran.succeeded()).startsWith("concord ");
     assertThat(home).as("a run leaves nothing behind").isEmptyDirectory();
+  }
+
+  @Test
+  void a_checkout_may_have_many_special_characters(@TempDir Path directory) throws IOException {
+    checkCheckout("a  b it's \"$HOME\" `id` %20#?*&;+! gr\u00f6\u00dfe", directory);
   }
 
   @Tag("long")

@@ -79,7 +79,7 @@ public final class Load implements AutoCloseable {
   public void awaitAcknowledged(int count) {
     Eventually.holds(
         count + " writes are acknowledged",
-        Duration.ofSeconds(60),
+        Duration.ofMinutes(3),
         () -> acknowledged.size() >= count);
   }
 

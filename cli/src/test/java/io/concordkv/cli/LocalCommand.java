@@ -8,14 +8,41 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToIntFunction;
 
-/// Runs a command in this process. That takes milliseconds, and the start of a process a second. It
-/// does not know the commands that `Concord.main` runs itself, such as `server` and `recover`.
+/// Runs a command in this process. That takes milliseconds, and the start of a process a second.
+/// Commands that `Concord.main` runs itself, such as `recover`, need [#printing].
 public final class LocalCommand {
   private LocalCommand() {}
 
+  /// Runs a command with a default time limit that suits a busy machine.
   public static Ran run(String... words) {
-    return run(Map.of(), "", List.of(words));
+    return run(Map.of("CONCORD_COMMAND_TIMEOUT", "30s"), "", List.of(words));
+  }
+
+  /// Runs a command that prints to the streams of the process. Its errors may also have log lines
+  /// of servers in this process.
+  public static Ran printing(ToIntFunction<List<String>> command, String... words) {
+    var out = new ByteArrayOutputStream();
+    var err = new ByteArrayOutputStream();
+    var usualOut = System.out;
+    var usualErr = System.err;
+    System.setOut(new PrintStream(out, true, StandardCharsets.UTF_8));
+    System.setErr(new PrintStream(err, true, StandardCharsets.UTF_8));
+    try {
+      int exit = command.applyAsInt(List.of(words));
+      return new Ran(
+          exit, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+    } finally {
+      System.setOut(usualOut);
+      System.setErr(usualErr);
+    }
+  }
+
+  /// Returns the help of a command.
+  static String help(String command) {
+    return printing(words -> run(Map.of(), "", words).exit(), (command + " --help").split(" "))
+        .succeeded();
   }
 
   public static Ran run(Map<String, String> environment, String input, List<String> words) {

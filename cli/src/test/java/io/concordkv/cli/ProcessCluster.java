@@ -1,5 +1,7 @@
 package io.concordkv.cli;
 
+import io.concordkv.cli.programs.InProcessServer;
+import io.concordkv.cli.programs.StartedServer;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
@@ -12,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalInt;
@@ -20,8 +23,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/// A cluster of server processes on loopback ports. Data and logs are below `target`, and stay
-/// there after a failed test.
+/// A cluster on loopback ports, whose servers are processes or run in the process of the test. Data
+/// and the logs of processes are below `target`, and stay there after a failed test.
 public final class ProcessCluster implements AutoCloseable {
   public static final Duration READY = Duration.ofSeconds(60);
 
@@ -34,7 +37,10 @@ public final class ProcessCluster implements AutoCloseable {
   private final List<Integer> clientPorts = new ArrayList<>();
   private final List<Integer> peerPorts = new ArrayList<>();
   private final List<String> flags;
-  private final List<ServerUnderTest> servers = new ArrayList<>();
+  private final List<StartedServer> servers = new ArrayList<>();
+
+  /// The servers that start in the process of the test.
+  private final BitSet inProcess = new BitSet();
 
   /// The cluster settings of each server.
   private final List<List<String>> settings = new ArrayList<>();
@@ -59,6 +65,19 @@ public final class ProcessCluster implements AutoCloseable {
   /// Starts the first `founders` of `size` servers; the others can join later.
   public static ProcessCluster start(String name, int founders, int size, String... flags) {
     return new ProcessCluster(name, size, List.of(flags)).found(founders);
+  }
+
+  /// As [#start(String, int, String...)], in the process of the test. A server that the test kills
+  /// or freezes needs [#separate] first.
+  public static ProcessCluster inProcess(String name, int size, String... flags) {
+    return inProcess(name, size, size, flags);
+  }
+
+  /// Starts the first `founders` in the process of the test; the others can join as processes.
+  public static ProcessCluster inProcess(String name, int founders, int size, String... flags) {
+    var cluster = new ProcessCluster(name, size, List.of(flags));
+    cluster.inProcess.set(0, founders);
+    return cluster.found(founders);
   }
 
   /// As [#start(String, int, String...)], with another heap for each server.
@@ -190,15 +209,19 @@ public final class ProcessCluster implements AutoCloseable {
     }
   }
 
-  private ServerUnderTest launch(int index) {
+  private StartedServer launch(int index) {
     var arguments = new ArrayList<String>();
-    arguments.add("server");
+
     arguments.add("--name=" + name(index));
     arguments.add("--data-dir=" + dataDirectory(index));
     arguments.add("--listen-client-urls=http://127.0.0.1:" + clientPorts.get(index));
     arguments.add("--listen-peer-urls=http://127.0.0.1:" + peerPorts.get(index));
     arguments.addAll(settings.get(index));
     flags.forEach(flag -> arguments.add(flag.replace("{data}", dataDirectory(index).toString())));
+    if (inProcess.get(index)) {
+      return new InProcessServer(arguments);
+    }
+    arguments.addFirst("server");
     return ServerUnderTest.start(
         launcher, heapMegabytes, directory.resolve(name(index) + ".log"), arguments);
   }
@@ -237,13 +260,35 @@ public final class ProcessCluster implements AutoCloseable {
     return ConcordClient.open(new ClientOptions(all, DIAL, callTimeout));
   }
 
-  public ServerUnderTest server(int index) {
+  public StartedServer member(int index) {
     return servers.get(index);
+  }
+
+  /// Returns a server that is a process.
+  public ServerUnderTest server(int index) {
+    if (servers.get(index) instanceof ServerUnderTest process) {
+      return process;
+    }
+    throw new IllegalStateException(name(index) + " is no process: call separate first");
+  }
+
+  /// Restarts a server as a process, unless it is one, and waits until it is ready.
+  public void separate(int index) {
+    if (inProcess.get(index)) {
+      member(index).stop();
+      restartAsProcess(index);
+      member(index).awaitReady(READY);
+    }
+  }
+
+  public void restartAsProcess(int index) {
+    inProcess.clear(index);
+    restart(index);
   }
 
   /// Kills a server like a power failure: without messages and without a flush.
   public void kill(int index) {
-    servers.get(index).kill();
+    server(index).kill();
   }
 
   public void restart(int index) {
@@ -272,6 +317,6 @@ public final class ProcessCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    servers.forEach(ServerUnderTest::kill);
+    StartedServer.stopAll(servers);
   }
 }

@@ -7,11 +7,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /// The result of a finished program: exit code and output.
 public record Ran(int exit, String out, String err) {
-  private static final long LIMIT_SECONDS = 60;
+  private static final long LIMIT_SECONDS = 180;
+
+  /// The common pool may have a single thread, and a program stops while one of its pipes is full.
+  private static final Executor OWN_THREAD = task -> Thread.ofPlatform().daemon().start(task);
 
   public static Ran program(Map<String, String> environment, String input, List<String> command) {
     return program(environment, input, command, LIMIT_SECONDS);
@@ -23,15 +27,18 @@ public record Ran(int exit, String out, String err) {
       var builder = new ProcessBuilder(command);
       builder.environment().putAll(environment);
       var process = builder.start();
-      var out = CompletableFuture.supplyAsync(() -> all(process.getInputStream()));
-      var err = CompletableFuture.supplyAsync(() -> all(process.getErrorStream()));
+      var out = CompletableFuture.supplyAsync(() -> all(process.getInputStream()), OWN_THREAD);
+      var err = CompletableFuture.supplyAsync(() -> all(process.getErrorStream()), OWN_THREAD);
       try (var in = process.getOutputStream()) {
         in.write(input.getBytes(StandardCharsets.UTF_8));
       } catch (IOException e) {
         // The program may end without reading its input.
       }
       if (!process.waitFor(limitSeconds, TimeUnit.SECONDS)) {
-        process.destroyForcibly();
+        // Unlike Process.destroyForcibly, this leaves the output readable.
+        var children = process.descendants().toList();
+        process.toHandle().destroyForcibly();
+        children.forEach(ProcessHandle::destroyForcibly);
         throw new AssertionError(command + " does not end: " + out.join() + err.join());
       }
       return new Ran(process.exitValue(), out.join(), err.join());

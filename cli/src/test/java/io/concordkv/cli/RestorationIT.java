@@ -57,7 +57,7 @@ final class RestorationIT {
     Eventually.holds(
         "the server logs it",
         ProcessCluster.READY,
-        () -> OLD.cluster().server(0).output().contains(LEFT_OUT));
+        () -> OLD.cluster().member(0).output().contains(LEFT_OUT));
   }
 
   /// Starts `bin/etcd` with other addresses and another token than those of the restoration.

@@ -1,14 +1,13 @@
 package io.concordkv.cli;
 
 import io.concordkv.client.ConcordClient;
-import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/// Server processes with a client that all tests of a class share.
+/// Servers in this process, with a client, that all tests of a class share.
 public final class RunningCluster implements BeforeAllCallback, AfterAllCallback {
   private final String name;
   private final int size;
@@ -26,9 +25,9 @@ public final class RunningCluster implements BeforeAllCallback, AfterAllCallback
 
   @Override
   public void beforeAll(ExtensionContext context) {
-    var started = ProcessCluster.start(name, size, flags);
+    var started = ProcessCluster.inProcess(name, size, flags);
     cluster = started;
-    client = started.client(Duration.ofSeconds(10));
+    client = started.client(ProcessCluster.READY);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.concordkv.cli;
 
+import io.concordkv.cli.programs.StartedServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -16,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /// A process of the program, started by its launcher from the packaged build.
-public final class ServerUnderTest {
+public final class ServerUnderTest implements StartedServer {
   static final int HEAP_MEGABYTES = 512;
   private static final String READY = "ready to serve client requests";
   public static final Path LAUNCHER =
@@ -113,6 +114,7 @@ public final class ServerUnderTest {
     ready.completeExceptionally(new AssertionError("the server ended:\n" + output()));
   }
 
+  @Override
   public void awaitReady(Duration limit) {
     try {
       ready.get(limit.toMillis(), TimeUnit.MILLISECONDS);
@@ -125,6 +127,7 @@ public final class ServerUnderTest {
     }
   }
 
+  @Override
   public String output() {
     return String.join("\n", output);
   }
@@ -160,6 +163,11 @@ public final class ServerUnderTest {
   public void kill() {
     process.destroyForcibly();
     awaitExit(Duration.ofSeconds(20));
+  }
+
+  @Override
+  public void stop() {
+    kill();
   }
 
   /// Sends SIGTERM and returns the exit code.

@@ -38,7 +38,7 @@ final class StartFlagsIT {
   @Tag("long")
   @Test
   void members_find_each_other_in_another_cluster() {
-    try (var registry = ProcessCluster.start("registry", 1);
+    try (var registry = ProcessCluster.inProcess("registry", 1);
         var client = registry.client(Duration.ofSeconds(10))) {
       var _ = client.kv().put("/_etcd/registry/t1/_config/size", "2");
       var ports = LoopbackPorts.free(6);
@@ -73,6 +73,7 @@ final class StartFlagsIT {
         .contains("names no other member", "concord member add a --peer-urls");
   }
 
+  @Tag("long")
   @Test
   void the_log_can_be_on_another_disk_and_a_single_survivor_becomes_the_cluster()
       throws IOException {
@@ -122,8 +123,16 @@ final class StartFlagsIT {
   }
 
   @Test
+  void the_log_names_the_address_of_the_console() {
+    try (var cluster = ProcessCluster.start("console-address", 1)) {
+      assertThat(cluster.server(0).output())
+          .contains("web console url=http://127.0.0.1:" + cluster.clientPort(0) + "/console/");
+    }
+  }
+
+  @Test
   void the_gateway_forwards_connections_to_a_member_that_works() {
-    try (var cluster = ProcessCluster.start("gateway", 1)) {
+    try (var cluster = ProcessCluster.inProcess("gateway", 1)) {
       var ports = LoopbackPorts.free(2);
       var gateway =
           ServerUnderTest.start(

@@ -24,13 +24,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// Transactions over several keyspaces of three server processes. The tests whose names begin with
-/// `example` contain the examples of `docs/transactions.md`.
+/// Transactions over several keyspaces of three servers. The tests whose names begin with `example`
+/// contain the examples of `docs/transactions.md`.
 final class TransactionsIT {
   private static final Path CHECKOUT = Path.of(System.getProperty("concord.root", ".."));
   private static final Pattern EXAMPLE = Pattern.compile("(?s)```java\n(.*?)```");
 
-  @RegisterExtension static final RunningCluster NODES = new RunningCluster("transactions", 3);
+  @RegisterExtension
+  static final RunningCluster NODES = new RunningCluster("transactions", 3, "--bcrypt-cost=4");
 
   /// Runs `concord` with the words of a command line.
   private String run(String words) {
@@ -174,7 +175,7 @@ final class TransactionsIT {
         """
             .formatted(stock);
     var words = List.of("--endpoints=" + NODES.cluster().endpoints(), "transaction", "commit");
-    var ran = Ran.program(Map.of(), input, ServerUnderTest.command(words));
+    var ran = LocalCommand.run(Map.of(), input, words);
     assertThat(ran.exit()).as(ran.err()).isZero();
     return ran.out() + ran.err();
   }

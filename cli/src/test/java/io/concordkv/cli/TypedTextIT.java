@@ -82,17 +82,26 @@ final class TypedTextIT {
 
   @Test
   void arguments_keep_their_bytes_in_an_unknown_locale() {
-    checkArguments("none");
+    var script =
+        """
+        LC_ALL=none "$@" put "$(printf '\\303\\274')" "@$(printf '\\377 \\t\\n"\\303')"
+        """;
+    var words = new ArrayList<>(List.of("sh", "-c", script, "sh"));
+    words.addAll(command());
+    assertThat(Ran.program(Map.of(), "", words).succeeded()).isEqualTo("OK\n");
+    assertThat(stored()).isEqualTo(Map.of("\\xc3\\xbc", "\\x40\\xff\\x20\\x09\\x0a\\x22\\xc3"));
+  }
+
+  private List<String> command() {
+    return ServerUnderTest.command(
+        List.of("--endpoints=" + endpoints(), "--dial-timeout=60s", "--command-timeout=60s"));
   }
 
   @Tag("long")
   @ParameterizedTest
-  @ValueSource(strings = {"", "C", "C.UTF-8"})
+  @ValueSource(strings = {"", "C", "C.UTF-8", "none"})
   void arguments_keep_their_bytes_in_every_locale(String locale) {
-    checkArguments(locale);
-  }
 
-  private void checkArguments(String locale) {
     var script =
         """
         unset LC_ALL LC_CTYPE LANG
@@ -103,9 +112,9 @@ final class TypedTextIT {
         "$@" put -- --prefix -1 &&
         "$@" put '' x; "$@" get "$(printf '\\303\\274')" "$(printf '\\303\\275')"
         """;
-    var command = ServerUnderTest.command(List.of("--endpoints=" + endpoints()));
+
     var words = new ArrayList<>(List.of("sh", "-c", script, "sh", locale));
-    words.addAll(command);
+    words.addAll(command());
     var ran = Ran.program(Map.of(), "", words);
 
     assertThat(ran.out()).isEqualTo("OK\nOK\nOK\nü\n\ufffd \ufffd\n");

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -62,6 +63,7 @@ final class FrozenMemberIT {
       })
   void every_command_goes_to_another_member(String line) {
     int frozen = follower();
+    NODES.cluster().separate(frozen);
     NODES.cluster().server(frozen).freeze();
     try {
       var words = new ArrayList<>(Arrays.asList(line.split(" ")));
@@ -77,6 +79,7 @@ final class FrozenMemberIT {
   @Tag("long")
   @Test
   void a_watch_returns_each_event_once_while_members_freeze_in_turn() throws Exception {
+    IntStream.range(0, NODES.cluster().size()).forEach(NODES.cluster()::separate);
     try (var client = NODES.cluster().client(Duration.ofSeconds(10));
         var watcher = client.watch().open(all(0))) {
       var told = new ArrayList<String>();

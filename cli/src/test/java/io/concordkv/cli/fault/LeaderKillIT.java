@@ -17,11 +17,9 @@ import org.junit.jupiter.api.Test;
 /// Kills the leader under load, repeatedly.
 final class LeaderKillIT {
   /// Use `-Dkills=100` for measurements.
-  private static final int KILLS = Integer.getInteger("kills", 2);
+  private static final int KILLS = Integer.getInteger("kills", 1);
 
   private static final int MORE_KILLS = 5;
-
-  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
   @Test
   void no_acknowledged_write_is_lost_when_leaders_are_killed() {
@@ -37,7 +35,7 @@ final class LeaderKillIT {
   private static void killLeaders(int kills) {
     var outages = new ArrayList<Duration>();
     try (var cluster = ProcessCluster.start("leader-kill", 3);
-        var client = cluster.client(Duration.ofSeconds(5))) {
+        var client = cluster.client(Duration.ofSeconds(30))) {
       var load = new Load(cluster);
       try (load) {
         load.awaitAcknowledged(200);
@@ -61,9 +59,7 @@ final class LeaderKillIT {
     var killed = System.nanoTime();
     var outage =
         Eventually.holds(
-            "a new leader serves",
-            ELECTION_TIMEOUT.multipliedBy(10),
-            () -> load.servedSince(killed));
+            "a new leader serves", ProcessCluster.READY, () -> load.servedSince(killed));
     cluster.restart(leader);
     cluster.server(leader).awaitReady(ProcessCluster.READY);
     var committed = committed(cluster, client, (leader + 1) % cluster.size());

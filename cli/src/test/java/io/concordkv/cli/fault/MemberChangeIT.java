@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.concordkv.cli.Etcdctl;
 import io.concordkv.cli.Eventually;
 import io.concordkv.cli.Load;
+import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.Ran;
 import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.process.RecoverCommand;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
@@ -167,8 +169,18 @@ final class MemberChangeIT {
 
   @Test
   void one_member_continues_alone_after_a_permanent_loss_of_the_quorum() {
-    try (var cluster = ProcessCluster.start("recover", 3);
-        var client = cluster.client(Duration.ofSeconds(5));
+    recoverFirstMember(ProcessCluster.inProcess("recover", 3));
+  }
+
+  @Tag("long")
+  @Test
+  void one_member_continues_alone_after_all_were_killed() {
+    recoverFirstMember(ProcessCluster.start("recover-killed", 3));
+  }
+
+  private static void recoverFirstMember(ProcessCluster cluster) {
+    try (cluster;
+        var client = cluster.client(ProcessCluster.READY);
         var inKeyspace =
             ConcordClient.open(
                 ClientOptions.of(cluster.endpoint(0).text())
@@ -189,7 +201,7 @@ final class MemberChangeIT {
       long number = client.cluster().members(true).getHeader().getClusterId();
       var id = Long.toHexString(number);
       for (int i = 0; i < 3; i++) {
-        cluster.kill(i);
+        cluster.member(i).stop();
       }
       var directory = "--data-dir=" + cluster.dataDirectory(0);
       assertThat(recover(directory, "--cluster-id=" + id).err()).contains("add --unsafe");
@@ -208,27 +220,28 @@ final class MemberChangeIT {
           .doesNotContain("only member of cluster");
       var data = cluster.dataDirectory(0).toString();
       var decimal = Long.toUnsignedString(number);
-      assertThat(recover("--data-dir", data, "--cluster-id", decimal, "--unsafe").succeeded())
+      assertThat(
+              ServerUnderTest.run(
+                      "recover", "--data-dir", data, "--cluster-id", decimal, "--unsafe")
+                  .succeeded())
           .contains("is now the only member of cluster " + id);
 
       cluster.restart(0);
-      cluster.server(0).awaitReady(ProcessCluster.READY);
+      cluster.member(0).awaitReady(ProcessCluster.READY);
       client.kv().put("m", "x");
       assertThat(client.cluster().members(true).getMembersList()).hasSize(1);
       assertThat(client.kv().get("k").orElseThrow().getValue().toStringUtf8()).isEqualTo("v");
       assertThat(inKeyspace.kv().get("k").orElseThrow().getValue().toStringUtf8())
           .isEqualTo("of a");
       inKeyspace.kv().put("l", "of a");
-      cluster.restart(1);
+      cluster.restartAsProcess(1);
       assertThat(cluster.server(1).awaitExit(EXIT)).isZero();
       assertThat(cluster.server(1).output()).contains("was removed from the cluster");
     }
   }
 
   private static Ran recover(String... arguments) {
-    var words = new ArrayList<>(List.of("recover"));
-    words.addAll(List.of(arguments));
-    return ServerUnderTest.run(words.toArray(String[]::new));
+    return LocalCommand.printing(RecoverCommand::run, arguments);
   }
 
   @Tag("long")
@@ -246,7 +259,7 @@ final class MemberChangeIT {
   @Test
   void etcdctl_changes_the_members() {
     Etcdctl.assumePresent();
-    try (var cluster = ProcessCluster.start("etcdctl-members", 1, 2);
+    try (var cluster = ProcessCluster.inProcess("etcdctl-members", 1, 2);
         var client = cluster.client(Duration.ofSeconds(5))) {
       var at = cluster.endpoint(0).text();
       var added =

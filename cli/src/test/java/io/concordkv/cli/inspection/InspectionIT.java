@@ -20,6 +20,7 @@ class InspectionIT
           "inspection",
           3,
           "--cors=none",
+          "--bcrypt-cost=4",
           "--audit-log-dir={data}-audit",
           "--warning-unary-request-duration=1us");
 

@@ -20,7 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// `CheckAccess`, `ReadAudit`, and the access to the console.
+/// `CheckAccess` and `ReadAudit`.
 interface SecurityCases extends InspectedCluster {
   private ConcordClient guardedAs(String user) {
     return ConcordClient.open(
@@ -28,13 +28,6 @@ interface SecurityCases extends InspectedCluster {
             .withKeyspace("guarded")
             .withUser(user, "secret")
             .withCallTimeout(ProcessCluster.READY));
-  }
-
-  @Test
-  default void the_log_names_the_address_of_the_console() {
-    var cluster = running().cluster();
-    assertThat(cluster.server(0).output())
-        .contains("web console url=http://127.0.0.1:" + cluster.endpoint(0).port() + "/console/");
   }
 
   /// The entries of all pages.

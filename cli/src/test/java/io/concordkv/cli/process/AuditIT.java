@@ -8,7 +8,6 @@ import io.concordkv.cli.ServerUnderTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,12 +19,12 @@ final class AuditIT {
   void writes_are_logged_and_the_chain_survives_a_kill() throws IOException {
     var log = directory.resolve("audit");
     try (var cluster = ProcessCluster.start("audit", 1, "--audit-log-dir=" + log);
-        var client = cluster.client(Duration.ofSeconds(5))) {
+        var client = cluster.client(ProcessCluster.READY)) {
       client.kv().put("audited-key", "hidden-value");
       client.kv().get("audited-key");
       Eventually.holds(
           "the entry is written",
-          Duration.ofSeconds(10),
+          ProcessCluster.READY,
           () -> text(log).contains("\"keys\":[{\"key\":\"audited-key\"}]"));
       assertThat(text(log))
           .contains("\"rpc\":\"KV/Put\"")

@@ -2,6 +2,7 @@ package io.concordkv.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.Ran;
 import io.concordkv.cli.ServerUnderTest;
@@ -9,9 +10,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,15 +22,27 @@ final class EncryptionIT {
 
   @Test
   void a_server_leaves_no_plain_data_and_names_a_missing_key() throws IOException {
+    check(List.of());
+  }
+
+  @Tag("long")
+  @Test
+  void all_parts_of_an_encrypted_directory_can_be_dumped() throws IOException {
+    check(List.of("manifest", "snapshot", "sst"));
+  }
+
+  /// @param parts what is dumped besides the log
+  private void check(List<String> parts) throws IOException {
     var keys = directory.resolve("keys");
-    Files.writeString(keys, ServerUnderTest.run("encryption", "new-key", "first").succeeded());
+    Files.writeString(
+        keys, LocalCommand.printing(EncryptionCommand::run, "new-key", "first").succeeded());
     try (var cluster = ProcessCluster.start("encryption", 1, "--encryption-key-file=" + keys);
-        var client = cluster.client(Duration.ofSeconds(5))) {
+        var client = cluster.client(ProcessCluster.READY)) {
       for (int i = 0; i < 100; i++) {
         client.kv().put("hidden-key-" + i, "hidden-value-" + i);
       }
       var at = "--endpoints=" + cluster.endpoint(0).text();
-      assertThat(ServerUnderTest.run(at, "snapshot", "save", "full").succeeded()).contains("saved");
+      assertThat(LocalCommand.run(at, "snapshot", "save", "full").succeeded()).contains("saved");
       var data = cluster.dataDirectory(0);
       assertNothingIsRevealed(data);
       cluster.kill(0);
@@ -43,10 +56,11 @@ final class EncryptionIT {
       var start = ServerUnderTest.run("server", "--data-dir=" + data);
       assertThat(start.exit()).isNotZero();
       assertThat(start.out() + start.err()).contains("is encrypted, and no key is given");
-      var status = ServerUnderTest.run("encryption", "status", data.toString()).succeeded();
+      var status =
+          LocalCommand.printing(EncryptionCommand::run, "status", data.toString()).succeeded();
       assertThat(status).contains("first");
 
-      for (var part : List.of("manifest", "snapshot", "sst")) {
+      for (var part : parts) {
         var command = ServerUnderTest.command(List.of("dump", part, data.toString()));
         assertThat(Ran.program(environment, "", command).succeeded()).as(part).isNotEmpty();
       }
@@ -61,7 +75,8 @@ final class EncryptionIT {
       cluster.kill(0);
       var decrypt = ServerUnderTest.command(List.of("encryption", "decrypt", data.toString()));
       assertThat(Ran.program(environment, "", decrypt).succeeded()).contains("files decrypted");
-      assertThat(Ran.program(Map.of(), "", dump).succeeded()).contains("hidden-key-7");
+      assertThat(LocalCommand.run("dump", "wal", data.toString(), "--committed").succeeded())
+          .contains("hidden-key-7");
     }
   }
 

@@ -43,7 +43,7 @@ final class MonitoringFilesIT {
       throws IOException, InterruptedException {
     var labels = new TreeMap<String, Set<String>>();
     labels.put("up", new HashSet<>(ADDED));
-    try (var cluster = ProcessCluster.start("monitoring", 2);
+    try (var cluster = ProcessCluster.inProcess("monitoring", 2);
         var http = HttpClient.newHttpClient()) {
       for (int i = 0; i < cluster.size(); i++) {
         var url = URI.create("http://127.0.0.1:" + cluster.clientPort(i) + "/metrics");

@@ -30,10 +30,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /// Connections with each kind of wrong certificate, and of another protocol, to the ports of three
@@ -222,9 +221,18 @@ final class RefusedConnectionsIT {
     assertThat(ready.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"tcp", "grpc"})
-  void wrong_certificates_are_refused_and_the_cluster_continues(String wire) throws Exception {
+  @Test
+  void wrong_certificates_are_refused_and_the_cluster_continues() throws Exception {
+    checkCluster("tcp");
+  }
+
+  @Tag("long")
+  @Test
+  void members_that_use_grpc_refuse_wrong_certificates() throws Exception {
+    checkCluster("grpc");
+  }
+
+  private void checkCluster(String wire) throws Exception {
     for (var ready : List.of(start(0, wire), start(1, wire), start(2, wire))) {
       await(ready);
     }

@@ -21,11 +21,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /// The behaviour of a server towards a service manager: notifications, signals and exit status.
 final class SystemdIT {
@@ -60,11 +60,20 @@ final class SystemdIT {
     throw new AssertionError("the server ended:\n" + said);
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void systemd_is_notified_of_start_and_stop(boolean isAbstract, @TempDir Path directory)
+  @Test
+  void systemd_is_notified_of_start_and_stop(@TempDir Path directory) throws Exception {
+    checkNotifications(directory.resolve("a socket").toString(), directory);
+  }
+
+  @Tag("long")
+  @Test
+  void an_abstract_socket_is_notified(@TempDir Path directory) throws Exception {
+    checkNotifications("@concord " + directory, directory);
+  }
+
+  private static void checkNotifications(String name, Path directory)
       throws IOException, InterruptedException {
-    var name = isAbstract ? "@concord " + directory : directory.resolve("a socket").toString();
+
     var told = new LinkedBlockingQueue<String>();
     try (var group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory())) {
       var socket =
@@ -94,6 +103,7 @@ final class SystemdIT {
     }
   }
 
+  @Tag("long")
   @Test
   void a_missing_socket_is_ignored(@TempDir Path directory)
       throws IOException, InterruptedException {
@@ -108,6 +118,7 @@ final class SystemdIT {
     }
   }
 
+  @Tag("long")
   @ParameterizedTest
   @CsvSource({"HUP, 129", "INT, 130", "TERM, 143"})
   void a_signal_stops_the_server(String signal, int exit, @TempDir Path directory)
@@ -134,7 +145,8 @@ final class SystemdIT {
       awaitReady(server);
       server.children().forEach(child -> kill("TERM", child.pid()));
       var rest = new String(server.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      assertThat(rest).contains("Terminated", "exit 143");
+      assertThat(rest)
+          .contains("\"caller\":\"RunningServer\",\"msg\":\"stopped\"", "Terminated", "exit 143");
     } finally {
       server.descendants().forEach(ProcessHandle::destroyForcibly);
     }

@@ -1,4 +1,4 @@
-/// Programs of other projects that tests run.
+/// Programs that tests run: servers, and those of other projects.
 @NullMarked
 package io.concordkv.cli.programs;
 

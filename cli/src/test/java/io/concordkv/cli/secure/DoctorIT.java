@@ -13,6 +13,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -29,7 +30,7 @@ class DoctorIT {
       throws Exception {
     try (var cluster = new SecureCluster(directory, 3, true)) {
       for (int i = 0; i < 3; i++) {
-        cluster.start(i, cluster.members(3), "new");
+        cluster.startProcess(i, cluster.members(3), "new");
       }
       for (int i = 0; i < 3; i++) {
         cluster.server(i).awaitReady(ProcessCluster.READY);
@@ -48,12 +49,12 @@ class DoctorIT {
       doctor(plain, "user name is empty");
       doctor(plain, "permission denied", "--user=web:pw");
 
-      cluster.server(2).kill();
+      cluster.server(2).stop();
       assertThat(doctor(plain, "Degraded: n2 is down, and the next failure stops", PASSWORD).exit())
           .isZero();
       assertThat(doctor(certificate, "Degraded: n2 is down", "--strict").exit()).isOne();
 
-      cluster.server(1).kill();
+      cluster.server(1).stop();
       var lost = "Unavailable: no quorum, because n1 and n2 are down";
       assertThat(doctor(certificate, lost).exit()).isOne();
       assertThat(doctor(plain, lost, "--auth-jwt-token=" + token).exit()).isOne();
@@ -92,11 +93,9 @@ class DoctorIT {
   /// Repeats the command until its output has a match of `expected`.
   private static Ran doctor(List<String> connection, String expected, String... flags) {
     var words =
-        Stream.of(List.of("doctor"), connection, List.of(flags))
-            .flatMap(List::stream)
-            .toArray(String[]::new);
+        Stream.of(List.of("doctor"), connection, List.of(flags)).flatMap(List::stream).toList();
     return InspectedCluster.until(
-        () -> LocalCommand.run(words),
+        () -> LocalCommand.run(Map.of(), "", words),
         ran -> Pattern.compile(expected).matcher(ran.out() + ran.err()).find());
   }
 }

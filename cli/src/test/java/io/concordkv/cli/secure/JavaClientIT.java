@@ -293,16 +293,16 @@ final class JavaClientIT {
     for (int i = 0; i < count; i += 100) {
       var batch = new KvBatch();
       for (int j = i; j < Math.min(count, i + 100); j++) {
-        batch.put("pages/%05d".formatted(j), "old");
+        batch.put("long-scan/%05d".formatted(j), "old");
       }
       var _ = client.kv().txn(batch);
     }
-    var pairs = client.kv().scanPrefix("pages/");
-    var _ = client.kv().put("pages/%05d".formatted(count - 1), "new");
+    var pairs = client.kv().scanPrefix("long-scan/");
+    var _ = client.kv().put("long-scan/%05d".formatted(count - 1), "new");
     assertThat(pairs.stream().map(pair -> pair.getValue().toStringUtf8()))
         .hasSize(count)
         .containsOnly("old");
-    assertThat(client.kv().deletePrefix("pages/").getDeleted()).isEqualTo(count);
+    assertThat(client.kv().deletePrefix("long-scan/").getDeleted()).isEqualTo(count);
   }
 
   @Test

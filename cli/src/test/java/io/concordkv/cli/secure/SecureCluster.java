@@ -2,6 +2,8 @@ package io.concordkv.cli.secure;
 
 import io.concordkv.cli.ServerUnderTest;
 import io.concordkv.cli.command.GlobalOptions;
+import io.concordkv.cli.programs.InProcessServer;
+import io.concordkv.cli.programs.StartedServer;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.tls.IssuedCertificate;
@@ -19,13 +21,13 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Server processes that demand certificates of clients and of each other.
+/// Servers that demand certificates of clients and of each other.
 final class SecureCluster implements AutoCloseable {
   private final Path directory;
   private final List<Integer> ports;
   private final boolean plain;
   private final List<String> flags;
-  private final List<ServerUnderTest> servers = new ArrayList<>();
+  private final List<StartedServer> servers = new ArrayList<>();
   private final IssuedCertificate authority = issue("authority", null);
 
   /// @param size number of servers that may start
@@ -99,11 +101,22 @@ final class SecureCluster implements AutoCloseable {
         .collect(Collectors.joining(","));
   }
 
+  /// Starts a server in the process of the test.
   void start(int index, String members, String state) {
+    keep(index, new InProcessServer(arguments(index, members, state)));
+  }
+
+  /// Starts a server as a process, which [StartedServer#stop] kills.
+  void startProcess(int index, String members, String state) {
+    var arguments = arguments(index, members, state);
+    arguments.addFirst("server");
+    keep(index, ServerUnderTest.start(directory.resolve("n" + index + ".log"), arguments));
+  }
+
+  private List<String> arguments(int index, String members, String state) {
     var arguments =
         new ArrayList<>(
             List.of(
-                "server",
                 "--name=n" + index,
                 "--data-dir=" + directory.resolve("n" + index),
                 "--listen-client-urls=" + clientUrl(index) + (plain ? "," + plainUrl(index) : ""),
@@ -118,7 +131,10 @@ final class SecureCluster implements AutoCloseable {
       arguments.add(prefix + "trusted-ca-file=" + file("authority.pem"));
     }
     arguments.addAll(flags);
-    var server = ServerUnderTest.start(directory.resolve("n" + index + ".log"), arguments);
+    return arguments;
+  }
+
+  private void keep(int index, StartedServer server) {
     if (index < servers.size()) {
       servers.set(index, server);
     } else {
@@ -126,7 +142,7 @@ final class SecureCluster implements AutoCloseable {
     }
   }
 
-  ServerUnderTest server(int index) {
+  StartedServer server(int index) {
     return servers.get(index);
   }
 
@@ -159,6 +175,6 @@ final class SecureCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    servers.forEach(ServerUnderTest::kill);
+    StartedServer.stopAll(servers);
   }
 }

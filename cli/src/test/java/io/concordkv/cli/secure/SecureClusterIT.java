@@ -34,7 +34,7 @@ final class SecureClusterIT {
   void certificates_of_a_running_cluster_can_be_replaced() {
     try (var cluster = new SecureCluster(directory, 3)) {
       for (int i = 0; i < 3; i++) {
-        cluster.start(i, cluster.members(3), "new");
+        cluster.startProcess(i, cluster.members(3), "new");
       }
       for (int i = 0; i < 3; i++) {
         cluster.server(i).awaitReady(ProcessCluster.READY);
@@ -42,9 +42,9 @@ final class SecureClusterIT {
       try (var client = cluster.client(0)) {
         client.kv().put("a", "1");
       }
-      cluster.server(2).kill();
+      cluster.server(2).stop();
       cluster.replaceCertificates();
-      cluster.start(2, cluster.members(3), "new");
+      cluster.startProcess(2, cluster.members(3), "new");
       cluster.server(2).awaitReady(ProcessCluster.READY);
       for (int i = 0; i < 3; i++) {
         try (var client = cluster.client(i)) {
@@ -129,7 +129,8 @@ final class SecureClusterIT {
             "--listen-client-urls=" + socket + "," + secure,
             "--advertise-client-urls=" + socket)) {
       for (int run = 0; run < 2; run++) {
-        cluster.start(0, cluster.members(1), "new");
+        // The killed process leaves the files of its sockets to the second run.
+        cluster.startProcess(0, cluster.members(1), "new");
         cluster.server(0).awaitReady(ProcessCluster.READY);
         var ran = concord(socket, List.of(), "put", "a", "1");
         assertThat(ran.succeeded()).isEqualTo("OK\n");
@@ -144,7 +145,7 @@ final class SecureClusterIT {
             ProcessCluster.READY,
             () -> cluster.server(0).output().contains("rejected client=" + directory.resolve("t")));
         assertThat(cluster.server(0).output()).doesNotContain("SO_KEEPALIVE");
-        cluster.server(0).kill();
+        cluster.server(0).stop();
       }
     }
   }

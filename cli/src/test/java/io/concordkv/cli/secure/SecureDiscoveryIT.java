@@ -1,6 +1,6 @@
 package io.concordkv.cli.secure;
 
-import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.programs.InProcessServer;
 import io.concordkv.transport.LoopbackPorts;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,7 +24,6 @@ final class SecureDiscoveryIT {
       var flags =
           new ArrayList<>(
               List.of(
-                  "etcd",
                   "--name=a",
                   "--data-dir=" + directory.resolve("a"),
                   "--listen-client-urls=http://127.0.0.1:" + ports.get(0),
@@ -35,11 +34,11 @@ final class SecureDiscoveryIT {
                   "--discovery-dial-timeout=30s",
                   "--discovery-endpoints=" + registry.clientUrl(0)));
       registry.clientFlags().forEach(flag -> flags.add(flag.replace("--", "--discovery-")));
-      var member = ServerUnderTest.start(directory.resolve("a.log"), flags);
+      var member = new InProcessServer(flags);
       try {
         member.awaitReady(LIMIT);
       } finally {
-        member.kill();
+        member.stop();
       }
     }
   }

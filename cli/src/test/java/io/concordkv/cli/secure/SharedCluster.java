@@ -18,8 +18,8 @@ import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
-/// Three server processes with TLS that several test classes share. They start with the first class
-/// and run until the last one has ended. Each port also accepts connections without TLS.
+/// Three servers with TLS that several test classes share. They start with the first class and run
+/// until the last one has ended. Each port also accepts connections without TLS.
 final class SharedCluster implements BeforeAllCallback, AfterAllCallback {
   static final String USER = "root";
   static final String PASSWORD = "secret";

@@ -34,8 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/// The Java client with sharded keyspaces of three server processes. Each test has a keyspace of
-/// its own.
+/// The Java client with sharded keyspaces of three servers. Each test has a keyspace of its own.
 final class ShardedClientIT {
   private static final int SHARDS = 8;
   private static final String PASSED_ON = "concordkv_server_proxied_calls_total ";
@@ -139,6 +138,8 @@ final class ShardedClientIT {
   @Tag("long")
   @Test
   void a_watch_continues_exactly_after_a_lost_member() throws InterruptedException {
+    NODES.cluster().separate(1);
+    NODES.cluster().separate(2);
     try (var client = create("watched", 0)) {
       client.kv().put("app/0", "before");
       var pairs = client.kv().scanPrefix("app/");

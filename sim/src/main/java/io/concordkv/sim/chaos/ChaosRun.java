@@ -88,7 +88,7 @@ public final class ChaosRun {
       cluster.start();
       var spectators = new WatchWorkload(cluster);
       var load = load(cluster, chance);
-      
+
       var trouble = new FaultSchedule(cluster, chance.split());
       try {
         // On a busy machine, the faults could otherwise leave no answer to check.

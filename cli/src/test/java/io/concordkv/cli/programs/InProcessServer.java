@@ -1,0 +1,62 @@
+package io.concordkv.cli.programs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import io.concordkv.cli.config.ServerSettings;
+import io.concordkv.cli.options.ServerOptions;
+import io.concordkv.cli.process.RunningServer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.slf4j.LoggerFactory;
+
+/// A server in the process of the test. It shares the loaded and compiled code, for which a new
+/// process needs seconds.
+public final class InProcessServer implements StartedServer {
+  private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+  private final Queue<String> lines = new ConcurrentLinkedQueue<>();
+  private final Queue<Object> ends = new ConcurrentLinkedQueue<>();
+  private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
+  private final RunningServer server;
+
+  private final AppenderBase<ILoggingEvent> log =
+      new AppenderBase<>() {
+        @Override
+        protected void append(ILoggingEvent event) {
+          lines.add(event.getFormattedMessage());
+        }
+      };
+
+  /// @param flags those of `concord server`, without the ones for the log and for encryption
+  public InProcessServer(List<String> flags) {
+    var options = ServerOptions.of(ServerSettings.of(flags, Map.of(), List.of()), "");
+    server = RunningServer.start(options, ends::add, ends::add);
+    log.start();
+    root.addAppender(log);
+    server.whenReady(() -> ready.complete(true));
+  }
+
+  @Override
+  public void awaitReady(Duration limit) {
+    assertThat(ready).as(() -> ends + "\n" + output()).succeedsWithin(limit);
+  }
+
+  /// Returns the messages of all servers in this process since this one opened its ports.
+  @Override
+  public String output() {
+    return String.join("\n", lines);
+  }
+
+  @Override
+  public void stop() {
+    server.close();
+    root.detachAppender(log);
+    assertThat(ends).as("events that would have ended a process").isEmpty();
+  }
+}
