@@ -54,7 +54,7 @@ final class ReadIndexRequests {
         raft,
         token,
         electionTicks,
-        Math.max(Math.ceilDiv(electionTicks, 4), RETRY.dividedBy(tick)));
+        Math.max(Math.ceilDiv(electionTicks, 4), RETRY.toNanos() / tick.toNanos()));
   }
 
   /// False if too many reads wait.

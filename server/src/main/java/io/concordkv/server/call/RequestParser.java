@@ -1,5 +1,6 @@
 package io.concordkv.server.call;
 
+import java.util.function.Supplier;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.Parser;
@@ -33,12 +34,13 @@ public final class RequestParser<Q> implements MethodDescriptor.Marshaller<Recei
           "grpc: error unmarshalling request: proto: cannot parse invalid wire-format data");
 
   private final Parser<Q> parser;
-  private final Descriptor type;
+  private final Supplier<Descriptor> type;
   private final int limitBytes;
   private final MemoryAccount memory;
 
+  /// @param type is not called before the first request, since descriptors take long to build
   /// @param memory refuses a message that it cannot hold, before the message takes the memory
-  RequestParser(Parser<Q> parser, Descriptor type, int limitBytes, MemoryAccount memory) {
+  RequestParser(Parser<Q> parser, Supplier<Descriptor> type, int limitBytes, MemoryAccount memory) {
     this.type = type;
     this.memory = memory;
     this.parser = parser;
@@ -76,7 +78,7 @@ public final class RequestParser<Q> implements MethodDescriptor.Marshaller<Recei
 
   private ReceivedMessage<Q> parse(byte[] bytes) {
     try {
-      long weight = MessageWeight.of(bytes, type);
+      long weight = MessageWeight.of(bytes, type.get());
       if (weight > KeyspaceMemory.CALL_BYTES && weight > memory.freeBytes()) {
         return new ReceivedMessage.Refused<>(ErrorStatuses.of(memory.refusal(weight)));
       }

@@ -59,8 +59,7 @@ public final class ServiceBuilder {
 
   private <Q extends Message, A> ServiceBuilder add(
       MethodSpec<Q, A> spec, ServerCallHandler<ReceivedMessage<Q>, A> handler) {
-    var type = spec.getMethodDescriptor().getInputType();
-    var requests = new RequestParser<>(spec.parser(), type, limitBytes, memory.requests());
+    var requests = new RequestParser<>(spec.parser(), spec.emptyRequest()::getDescriptorForType, limitBytes, memory.requests());
     var method = spec.method().toBuilder(requests, spec.method().getResponseMarshaller());
     service.addMethod(method.setSchemaDescriptor(spec).build(), handler);
     return this;

@@ -148,8 +148,13 @@ public final class MethodSpec<Q extends Message, A> implements ProtoMethodDescri
 
   @SuppressWarnings("unchecked") // A generated message has the parser of its own type.
   public Parser<Q> parser() {
+    return (Parser<Q>) emptyRequest().getParserForType();
+  }
+
+  /// The request without any field.
+  public Q emptyRequest() {
     var requests = (MethodDescriptor.PrototypeMarshaller<Q>) method.getRequestMarshaller();
-    return (Parser<Q>) Objects.requireNonNull(requests.getMessagePrototype()).getParserForType();
+    return Objects.requireNonNull(requests.getMessagePrototype());
   }
 
   /// The highest permission that a call needs.

@@ -23,7 +23,7 @@ final class RequestParserTest {
       MemoryBudget.ofHeap(128 << 20).account(MemoryUse.REQUESTS, "default");
 
   private final RequestParser<PutRequest> inbound =
-      new RequestParser<>(PutRequest.parser(), PutRequest.getDescriptor(), LIMIT, MEMORY);
+      new RequestParser<>(PutRequest.parser(), PutRequest::getDescriptor, LIMIT, MEMORY);
 
   @Test
   void a_message_is_read_with_its_size() {
@@ -35,7 +35,7 @@ final class RequestParserTest {
   @Test
   void a_small_message_of_too_many_objects_is_refused_before_it_is_parsed() {
     var parser =
-        new RequestParser<>(TxnRequest.parser(), TxnRequest.getDescriptor(), 2 << 20, MEMORY);
+        new RequestParser<>(TxnRequest.parser(), TxnRequest::getDescriptor, 2 << 20, MEMORY);
     var compares = Collections.nCopies(1_000_000, Compare.getDefaultInstance());
     var txn = TxnRequest.newBuilder().addAllCompare(compares).build().toByteArray();
     assertThat(parser.parse(new Whole(txn)))
