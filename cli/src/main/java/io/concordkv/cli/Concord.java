@@ -72,7 +72,7 @@ public final class Concord {
                   : client(output, session -> execute(session, exact));
           case "train" -> TrainingRun.run();
           case "train-commands" ->
-              quiet(() -> TrainingCommands.run(List.of(rest.getFirst().split(",", -1))));
+              client(output, _ -> TrainingCommands.run(List.of(rest.getFirst().split(",", -1)), Concord::execute));
           case "train-load" -> TrainingLoad.run(List.of(rest.getFirst().split(",", -1)));
           default -> client(output, session -> execute(session, exact));
         };
@@ -91,6 +91,8 @@ public final class Concord {
   }
 
   private static int client(StandardOutput output, Work work) {
+    // gRPC would unpack and load Netty's native library, which clients do not use.
+    System.setProperty("io.netty.transport.noNative", "true");
     return quiet(() -> {
       var out = ResultOutput.ofProcess(new BufferedOutputStream(output));
       var session = new CommandSession(System.in, out, System.err, System.getenv());

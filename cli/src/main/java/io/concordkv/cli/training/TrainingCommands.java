@@ -1,11 +1,10 @@
 package io.concordkv.cli.training;
 
+import java.util.function.ToIntBiFunction;
 import io.concordkv.cli.command.CommandSession;
-import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.envfile.ClientDefaults;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ResultOutput;
-import io.concordkv.cli.shell.SharedCommands;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -18,10 +17,18 @@ import java.util.Map;
 /// The commands of a training run, in a process of their own. The build creates the start-up cache
 /// of all commands except servers from its record.
 public final class TrainingCommands {
-  private TrainingCommands() {}
+  private final ToIntBiFunction<CommandSession, String[]> program;
 
-  /// Runs common commands with the servers at `endpoints`.
-  public static int run(List<String> endpoints) {
+  private TrainingCommands(ToIntBiFunction<CommandSession, String[]> program) {
+    this.program = program;
+  }
+
+  /// Runs common commands of `program` with the servers at `endpoints`.
+  public static int run(List<String> endpoints, ToIntBiFunction<CommandSession, String[]> program) {
+    return new TrainingCommands(program).run(endpoints);
+  }
+
+  private int run(List<String> endpoints) {
     var endpoint = "--endpoints=" + endpoints.getFirst();
     command(endpoint, "put", "a", "1");
     command(endpoint, "get", "a");
@@ -48,11 +55,11 @@ public final class TrainingCommands {
     }
   }
 
-  private static void command(String... words) {
+  private void command(String... words) {
     var nowhere = new PrintStream(OutputStream.nullOutputStream(), true);
     var out = new ResultOutput(OutputStream.nullOutputStream());
     try (var session = new CommandSession(InputStream.nullInputStream(), out, nowhere, Map.of())) {
-      SharedCommands.line(new RootCommand(session), List.of(words)).execute(words);
+      program.applyAsInt(session, words);
     }
   }
 }

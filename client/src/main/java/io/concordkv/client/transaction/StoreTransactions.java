@@ -16,7 +16,6 @@ public final class StoreTransactions {
   public static final int MAX_RUNS = 100;
 
   private static final int KEY_BYTES = 16;
-  private static final SecureRandom RANDOM = new SecureRandom();
 
   private final StoreCalls calls;
   private final ContendedKeys contended = new ContendedKeys();
@@ -102,7 +101,12 @@ public final class StoreTransactions {
   /// Returns a new idempotency key.
   public static ByteString newKey() {
     var key = new byte[KEY_BYTES];
-    RANDOM.nextBytes(key);
+    KeyRandom.SHARED.nextBytes(key);
     return ByteString.copyFrom(key);
+  }
+
+  /// Loaded with the first key, because the providers of the JDK delay the start of a client.
+  private static final class KeyRandom {
+    static final SecureRandom SHARED = new SecureRandom();
   }
 }
