@@ -111,6 +111,21 @@
         <version>3.6.3</version>
         <executions>
           <execution>
+            <!-- The cache cannot hold picocli's classes for Java 5. Loading them would take a fifth of a command. -->
+            <id>upgrade-picocli</id>
+            <phase>package</phase>
+            <goals><goal>exec</goal></goals>
+            <configuration>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>-XX:TieredStopAtLevel=1</argument>
+                <argument>--class-path=target/lib/picocli-${picocli.version}.jar</argument>
+                <argument>src/build/UpgradeClassFiles.java</argument>
+                <argument>target/lib/picocli-${picocli.version}.jar</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <execution>
             <id>start-up-cache</id>
             <phase>pre-integration-test</phase>
             <goals><goal>exec</goal></goals>
