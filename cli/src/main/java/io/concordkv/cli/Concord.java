@@ -72,7 +72,11 @@ public final class Concord {
                   : client(output, session -> execute(session, exact));
           case "train" -> TrainingRun.run();
           case "train-commands" ->
-              client(output, _ -> TrainingCommands.run(List.of(rest.getFirst().split(",", -1)), Concord::execute));
+              client(
+                  output,
+                  _ ->
+                      TrainingCommands.run(
+                          List.of(rest.getFirst().split(",", -1)), Concord::execute));
           case "train-load" -> TrainingLoad.run(List.of(rest.getFirst().split(",", -1)));
           default -> client(output, session -> execute(session, exact));
         };

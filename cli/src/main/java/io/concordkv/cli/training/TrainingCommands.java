@@ -1,6 +1,5 @@
 package io.concordkv.cli.training;
 
-import java.util.function.ToIntBiFunction;
 import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.envfile.ClientDefaults;
 import io.concordkv.cli.outcome.ExitCode;
@@ -13,6 +12,7 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToIntBiFunction;
 
 /// The commands of a training run, in a process of their own. The build creates the start-up cache
 /// of all commands except servers from its record.
@@ -59,7 +59,7 @@ public final class TrainingCommands {
     var nowhere = new PrintStream(OutputStream.nullOutputStream(), true);
     var out = new ResultOutput(OutputStream.nullOutputStream());
     try (var session = new CommandSession(InputStream.nullInputStream(), out, nowhere, Map.of())) {
-      program.applyAsInt(session, words);
+      var _ = program.applyAsInt(session, words);
     }
   }
 }

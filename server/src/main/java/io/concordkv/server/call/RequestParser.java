@@ -1,6 +1,5 @@
 package io.concordkv.server.call;
 
-import java.util.function.Supplier;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.Parser;
@@ -16,6 +15,7 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.function.Supplier;
 
 /// Parses requests. Requests that are too large or malformed are refused with the status of a
 /// server written in Go, which the checks of grpc-java do not send.

@@ -59,7 +59,12 @@ public final class ServiceBuilder {
 
   private <Q extends Message, A> ServiceBuilder add(
       MethodSpec<Q, A> spec, ServerCallHandler<ReceivedMessage<Q>, A> handler) {
-    var requests = new RequestParser<>(spec.parser(), spec.emptyRequest()::getDescriptorForType, limitBytes, memory.requests());
+    var requests =
+        new RequestParser<>(
+            spec.parser(),
+            spec.emptyRequest()::getDescriptorForType,
+            limitBytes,
+            memory.requests());
     var method = spec.method().toBuilder(requests, spec.method().getResponseMarshaller());
     service.addMethod(method.setSchemaDescriptor(spec).build(), handler);
     return this;
