@@ -1,7 +1,9 @@
 package io.concordkv.cli.site;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.concordkv.base.crypt.Encryption;
 import io.concordkv.base.crypt.EncryptionKey;
 import io.concordkv.base.crypt.EncryptionKeys;
@@ -14,7 +16,20 @@ import io.concordkv.cli.process.RunningServer;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.proto.etcdserverpb.AuthGrpc;
+import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.etcdserverpb.PutRequest;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.v1.KeyRange;
+import io.concordkv.proto.v1.ReadRequest;
+import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.transport.LoopbackPorts;
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
@@ -106,6 +121,7 @@ final class StandbyPairIT {
           "the standby reports its lag",
           Trial.PATIENCE,
           () -> metrics(WEST).contains("\nconcordkv_standby_lag_seconds "));
+      checkRefusalsOfTheStandby();
       var first = client.kv().put("k", "1").getHeader();
       assertThat(first.getClusterId()).isEqualTo(east.cluster());
       long lease = client.lease().grant(600).getID();
@@ -127,6 +143,35 @@ final class StandbyPairIT {
       assertThat(concord(EAST, "standby detach --yes").succeeded()).contains("Role: alone");
     }
     assertThat(ends).isEmpty();
+  }
+
+  private void checkRefusalsOfTheStandby() {
+    var key = ByteString.copyFromUtf8("k");
+    var refusal = "UNAVAILABLE: concordkv: not the primary";
+    var channel =
+        ManagedChannelBuilder.forAddress("127.0.0.1", ports.get(WEST)).usePlaintext().build();
+    try {
+      var stranger = KVGrpc.newBlockingStub(needingLeader(channel, "foreign.1"));
+      assertThatThrownBy(() -> stranger.put(PutRequest.newBuilder().setKey(key).build()))
+          .hasMessageStartingWith(refusal);
+      var local = RangeRequest.newBuilder().setKey(key).setSerializable(true).build();
+      assertThatThrownBy(() -> stranger.range(local)).hasMessageContaining("invalid auth token");
+      var login = AuthenticateRequest.newBuilder().setName("root").setPassword("secret").build();
+      var token = AuthGrpc.newBlockingStub(channel).authenticate(login).getToken();
+      var read = ReadRequest.newBuilder().addRanges(KeyRange.newBuilder().setKey(key)).build();
+      assertThatThrownBy(() -> StoreGrpc.newBlockingStub(needingLeader(channel, token)).read(read))
+          .hasMessageStartingWith(refusal);
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  private static Channel needingLeader(Channel channel, String token) {
+    var headers = new Metadata();
+    headers.put(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER), "true");
+    headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
+    return ClientInterceptors.intercept(
+        channel, MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
   private void follow() {

@@ -4,20 +4,29 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.journal.PairRole;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.etcdserverpb.LeaseGrpc;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.health.HealthGrpc;
+import io.concordkv.proto.v1.IndexesGrpc;
+import io.concordkv.proto.v1.SeriesGrpc;
+import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.server.call.LeaderRule;
+import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.clients.ClientConnections;
 import io.concordkv.server.metrics.MetricSamples;
 import io.concordkv.server.metrics.MetricSource;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.ForwardingServerCall;
+import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +42,14 @@ public final class PrimaryGate implements ServerInterceptor, MetricSource {
 
   /// A younger connection stays, so that a client without another address does not dial in a loop.
   private static final long YOUNG_MILLIS = 250;
+
+  private static final Set<String> DATA_SERVICES =
+      Set.of(
+          KVGrpc.SERVICE_NAME,
+          LeaseGrpc.SERVICE_NAME,
+          StoreGrpc.SERVICE_NAME,
+          IndexesGrpc.SERVICE_NAME,
+          SeriesGrpc.SERVICE_NAME);
 
   private static final Logger LOG = LoggerFactory.getLogger(PrimaryGate.class);
 
@@ -78,7 +95,22 @@ public final class PrimaryGate implements ServerInterceptor, MetricSource {
       gated.close(ErrorStatuses.of(ErrorCode.NOT_PRIMARY), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    return next.startCall(gated, headers);
+    gated.needsPrimary =
+        LeaderRule.askedFor(headers)
+            && DATA_SERVICES.contains(String.valueOf(method.getServiceName()));
+    return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(
+        next.startCall(gated, headers)) {
+      @Override
+      public void onMessage(Q request) {
+        // Plain bytes are passed on, and the next member judges them.
+        if (request instanceof byte[]
+            || (request instanceof ReceivedMessage.Message<?>(RangeRequest range, var _, var _)
+                && range.getSerializable())) {
+          gated.needsPrimary = false;
+        }
+        super.onMessage(request);
+      }
+    };
   }
 
   private static boolean isHealth(MethodDescriptor<?, ?> method) {
@@ -87,6 +119,8 @@ public final class PrimaryGate implements ServerInterceptor, MetricSource {
 
   private final class GatedCall<Q, A>
       extends ForwardingServerCall.SimpleForwardingServerCall<Q, A> {
+    volatile boolean needsPrimary;
+
     GatedCall(ServerCall<Q, A> call) {
       super(call);
     }
@@ -100,7 +134,12 @@ public final class PrimaryGate implements ServerInterceptor, MetricSource {
     }
 
     @Override
-    public void close(Status status, Metadata trailers) {
+    public void close(Status result, Metadata trailers) {
+      // A token holds in one cluster. While both refuse a call, its client must not log in to them
+      // in turn: it would soon give up.
+      boolean futileLogin =
+          needsPrimary && !role.serves() && result.getCode() == Status.Code.UNAUTHENTICATED;
+      var status = futileLogin ? ErrorStatuses.of(ErrorCode.NOT_PRIMARY) : result;
       super.close(status, trailers);
       var connection = ClientConnection.of(getAttributes());
       // During a switchover, this cluster may be the next primary.

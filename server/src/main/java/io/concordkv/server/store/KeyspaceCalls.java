@@ -2,6 +2,7 @@ package io.concordkv.server.store;
 
 import com.google.protobuf.MessageLite;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.CallGroup;
@@ -164,8 +165,12 @@ public final class KeyspaceCalls {
 
   private void fail(String keyspace, Status status) {
     if (end()) {
+      var text = String.valueOf(status.getDescription());
+      // Clients know the refusal of a standby by its first words.
       failed.accept(
-          status.withDescription("keyspace " + keyspace + ": " + status.getDescription()));
+          text.startsWith(ErrorCode.NOT_PRIMARY.message())
+              ? status
+              : status.withDescription("keyspace " + keyspace + ": " + text));
     }
   }
 
