@@ -17,9 +17,21 @@ public final class StoppedException extends RuntimeException {
   public static StoppedException failed(Throwable cause) {
     return new StoppedException(
         "the store has stopped after an error: "
+            + pluginOf(cause)
             + Objects.requireNonNullElse(cause.getMessage(), cause.toString())
             + ". Close it, remove the cause and open it again: every write acknowledged as durable"
             + " is there",
         cause);
+  }
+
+  /// The name of the plugin in which `cause` was thrown, as a prefix. Empty: none.
+  private static String pluginOf(Throwable cause) {
+    for (var frame : cause.getStackTrace()) {
+      var loader = frame.getClassLoaderName();
+      if (loader != null && loader.startsWith("plugin ")) {
+        return loader + ": ";
+      }
+    }
+    return "";
   }
 }

@@ -31,6 +31,9 @@ public final class FaultyPlugin {
   /// Set while a call hangs. The plugin has its own copy of each static field.
   static final String HANGS = "faulty.plugin.hangs";
 
+  /// While it is set, the engine does not open.
+  static final String BROKEN = "faulty.plugin.broken";
+
   private FaultyPlugin() {}
 
   /// Writes the folder of the plugin.
@@ -124,6 +127,9 @@ public final class FaultyPlugin {
 
     @Override
     public Engine open(Env env, String directory, Settings settings) {
+      if (Boolean.getBoolean(BROKEN)) {
+        throw new IllegalStateException("it is broken");
+      }
       return lsm.open(env, directory, settings);
     }
 

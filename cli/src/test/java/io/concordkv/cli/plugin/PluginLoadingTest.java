@@ -69,6 +69,33 @@ class PluginLoadingTest {
   }
 
   @Test
+  void a_failed_engine_is_named_and_loses_nothing(@TempDir Path plugins, @TempDir Path store)
+      throws IOException {
+    FaultyPlugin.install(plugins.resolve("brittle"), 1);
+    try (var db = ConcordDb.open(store, Options.DEFAULT.withEngine("lsm"))) {
+      db.put(Bytes.of("a"), Bytes.of("1"));
+    }
+    System.setProperty(FaultyPlugin.BROKEN, "true");
+    try {
+      var failed =
+          LocalCommand.run(
+              "engine",
+              "migrate",
+              "--plugin-dir=" + plugins,
+              "--from=lsm",
+              "--to=third-party",
+              store.toString());
+      assertThat(failed.err()).contains("plugin brittle: it is broken");
+      try (var db = ConcordDb.open(store, Options.DEFAULT.withEngine("lsm"))) {
+        assertThat(db.get(Bytes.of("a"))).isEqualTo(Bytes.of("1"));
+      }
+    } finally {
+      System.clearProperty(FaultyPlugin.BROKEN);
+      Engines.unregister("third-party");
+    }
+  }
+
+  @Test
   void a_plugin_for_the_first_version_of_the_api_works(@TempDir Path plugins) throws Exception {
     var folder = Files.createDirectory(plugins.resolve("no-secrets"));
     var jar = Files.readAllBytes(Path.of("src/test/resources/released/no-secrets.jar.base64"));

@@ -16,7 +16,8 @@ final class PluginClassLoader extends URLClassLoader {
   }
 
   PluginClassLoader(String name, URL[] jars) {
-    super(name, jars, getPlatformClassLoader());
+    // An embedded store finds this name in the stack trace of a failed engine.
+    super("plugin " + name, jars, getPlatformClassLoader());
   }
 
   @Override
