@@ -12,7 +12,6 @@
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
-    <maven.compiler.testRelease>25</maven.compiler.testRelease>
     <test.compiler.level>1</test.compiler.level>
   </properties>
 

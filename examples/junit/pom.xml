@@ -28,6 +28,7 @@
     <dependency><groupId>io.concordkv</groupId><artifactId>client</artifactId><version>${concord.version}</version></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>junit</artifactId><version>${concord.version}</version><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -39,7 +40,10 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.6.1</version>
-        <configuration><failIfNoTests>true</failIfNoTests></configuration>
+        <configuration>
+          <failIfNoTests>true</failIfNoTests>
+          <includes><include>*Test</include><include>*Property</include></includes>
+        </configuration>
       </plugin>
     </plugins>
   </build>

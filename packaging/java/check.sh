@@ -1,6 +1,6 @@
 #!/bin/sh
 # Tries the installed Java modules as their users do, outside the checkout and on Java 17: the READMEs of examples/plugin
-# and examples/junit, and a login with a token of the npm package oidc-provider.
+# and examples/junit, the tests of the client, and a login with a token of the npm package oidc-provider.
 # It needs `make install`, etcdctl, npm and openssl. JAVA17_HOME names the JDK. It uses four ports from
 # CONCORD_TEST_PORT (26100) on.
 set -eu
@@ -21,6 +21,7 @@ trap 'kill -9 $pids 2>/dev/null || true; rm -rf "$work"' EXIT
 trap 'exit 1' HUP INT TERM
 cp -R "$root/examples/plugin" "$root/examples/junit" "$work/"
 cp "$root/packaging/java/ConnectionsTest.java" "$work/junit/src/test/java/example/"
+cp -R "$root/client/src/test" "$work/junit/src/"
 cd "$work"
 
 # Runs block $2 of the README in the folder $1.
@@ -72,6 +73,6 @@ expect Enabled etcdctl auth enable
 expect OK etcdctl --user="ci/job:$(token concord)" put greeting hello
 expect 'authentication failed' etcdctl --user="ci/job:$(token other)" put greeting hello
 
-echo "test-java: the client and @ConcordTest with the libraries of Spring Boot"
+echo "test-java: the tests of the client, and @ConcordTest with the libraries of Spring Boot"
 readme junit 1
 echo "test-java: passed"

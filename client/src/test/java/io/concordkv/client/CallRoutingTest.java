@@ -286,7 +286,7 @@ final class CallRoutingTest {
       kv.put("k", "1");
       spare.thaw();
       assertThat(first.writes).hasValue(1);
-      while (calls.members().getFirst().fresh()) {
+      while (calls.members().get(0).fresh()) {
         Thread.onSpinWait();
       }
       relay.freeze();

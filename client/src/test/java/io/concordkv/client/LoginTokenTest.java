@@ -17,7 +17,7 @@ final class LoginTokenTest {
         var client = ConcordClient.open(member.options("secret"))) {
       var calls =
           IntStream.range(0, 20)
-              .mapToObj(_ -> client.kv().putAsync(PutRequest.getDefaultInstance()))
+              .mapToObj(ignored -> client.kv().putAsync(PutRequest.getDefaultInstance()))
               .toArray(CompletableFuture[]::new);
       CompletableFuture.allOf(calls).join();
       assertThat(member.writes).hasValue(20);

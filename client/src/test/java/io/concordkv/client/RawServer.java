@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.thread.ClientThreads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -26,7 +27,7 @@ final class RawServer implements AutoCloseable {
   /// Sends these characters to each client, each as a byte, and closes the connection.
   static RawServer greeting(String bytes) {
     var server = silent();
-    Thread.ofPlatform().daemon().start(() -> server.greet(bytes));
+    ClientThreads.start("raw-server", () -> server.greet(bytes));
     return server;
   }
 
@@ -36,7 +37,7 @@ final class RawServer implements AutoCloseable {
         try (var client = listener.accept()) {
           client.getOutputStream().write(bytes.getBytes(StandardCharsets.ISO_8859_1));
           client.shutdownOutput();
-          var _ = client.getInputStream().readAllBytes();
+          var unused = client.getInputStream().readAllBytes();
         }
       }
     } catch (IOException closed) {

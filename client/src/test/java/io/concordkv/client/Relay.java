@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.thread.ClientThreads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -19,7 +20,7 @@ final class Relay implements AutoCloseable {
   Relay(int target) throws IOException {
     this.target = target;
     this.listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-    Thread.ofPlatform().daemon().start(this::accept);
+    ClientThreads.start("relay", this::accept);
   }
 
   String endpoint() {
@@ -55,8 +56,8 @@ final class Relay implements AutoCloseable {
           sockets.add(client);
           sockets.add(server);
         }
-        Thread.ofPlatform().daemon().start(() -> pass(client, server));
-        Thread.ofPlatform().daemon().start(() -> pass(server, client));
+        ClientThreads.start("relay", () -> pass(client, server));
+        ClientThreads.start("relay", () -> pass(server, client));
       }
     } catch (IOException closed) {
       // The test is over.

@@ -49,7 +49,7 @@ final class SnapshotStreamTest {
   private static ByteString read(List<ByteString> parts) throws Exception {
     var server = sending(parts);
     try (var client = ConcordClient.open("127.0.0.1:" + server.getPort());
-        var stream = client.maintenance().snapshot(client.maintenance().endpoints().getFirst())) {
+        var stream = client.maintenance().snapshot(client.maintenance().endpoints().get(0))) {
       var all = ByteString.EMPTY;
       for (var next = stream.next(); next != null; next = stream.next()) {
         all = all.concat(next);

@@ -38,7 +38,7 @@ final class MemoryStore implements StoreCalls {
   private final Set<ByteString> committed = new HashSet<>();
 
   private Keyspace keyspace(String name) {
-    return keyspaces.computeIfAbsent(name, _ -> new Keyspace());
+    return keyspaces.computeIfAbsent(name, ignored -> new Keyspace());
   }
 
   /// Writes as another client.

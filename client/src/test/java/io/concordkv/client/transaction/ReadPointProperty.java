@@ -31,7 +31,7 @@ final class ReadPointProperty {
 
     /// Gives all `keys` a new value at once.
     void change(List<Key> keys) {
-      var content = new HashMap<>(contents.getLast());
+      var content = new HashMap<>(contents.get(contents.size() - 1));
       var value = Integer.toString(contents.size());
       for (var key : keys) {
         store.put(key.keyspace(), key.name(), value);
@@ -52,7 +52,7 @@ final class ReadPointProperty {
     var random = new Random(seed);
     var changing = new ChangingStore();
     changing.change(KEYS);
-    var _ =
+    var unused =
         new StoreTransactions(changing.store)
             .run(
                 TransactionIsolation.SERIALIZABLE,
@@ -66,7 +66,8 @@ final class ReadPointProperty {
                         .anyMatch(content -> content.entrySet().containsAll(seen.entrySet()));
                     // The changes end, so that a later run succeeds.
                     if (changing.contents.size() < READS && random.nextBoolean()) {
-                      changing.change(KEYS.stream().filter(_ -> random.nextInt(3) == 0).toList());
+                      changing.change(
+                          KEYS.stream().filter(ignored -> random.nextInt(3) == 0).toList());
                     }
                   }
                   return seen;

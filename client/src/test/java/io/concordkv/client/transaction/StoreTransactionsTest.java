@@ -60,7 +60,7 @@ final class StoreTransactionsTest {
         });
     assertThat(seen).as("all ranges at one point in time").hasSize(1);
     assertThat(runs).hasValue(keyspaces.size());
-    assertThat(store.reads.getLast().getRangesList()).hasSameSizeAs(keyspaces);
+    assertThat(last(store.reads).getRangesList()).hasSameSizeAs(keyspaces);
     assertThat(store.commits).isEmpty();
   }
 
@@ -88,13 +88,13 @@ final class StoreTransactionsTest {
       if (seen.size() == 1) {
         store.put("a", "k", "2");
       }
-      tx.put("b", "copy", seen.getLast());
+      tx.put("b", "copy", last(seen));
       return null;
     });
     assertThat(seen).containsExactly("1", "2");
     assertThat(store.get("b", "copy")).isEqualTo("2");
     assertThat(store.commits).extracting(CommitRequest::getIdempotencyKey).doesNotHaveDuplicates();
-    assertThat(store.commits.getLast().getRank().getNumber()).isEqualTo(1);
+    assertThat(last(store.commits).getRank().getNumber()).isEqualTo(1);
   }
 
   /// Another client changes `a` and `b` together between the two reads.
@@ -124,8 +124,8 @@ final class StoreTransactionsTest {
     assertThat(store.commits).isEmpty();
     transact(tx -> tx.get("a", "none").isEmpty() && tx.get("b", "none").isEmpty());
     assertThat(store.commits).hasSize(1);
-    assertThat(store.commits.getFirst().getValidateCount()).isEqualTo(2);
-    assertThat(store.commits.getFirst().getWritesCount()).isZero();
+    assertThat(store.commits.get(0).getValidateCount()).isEqualTo(2);
+    assertThat(store.commits.get(0).getWritesCount()).isZero();
   }
 
   /// The second key of `a` is older than the first read of `a`, so it was true at the read point.
@@ -168,8 +168,8 @@ final class StoreTransactionsTest {
           tx.put("a", "q", "other prefix");
           return List.of(tx.scanPrefix("a", "p/").toString(), tx.get("a", "p/2").toString());
         });
-    assertThat(seen.getFirst()).contains("p/1", "p/3").doesNotContain("p/2", "other");
-    assertThat(seen.getLast()).isEqualTo("Optional.empty");
+    assertThat(seen.get(0)).contains("p/1", "p/3").doesNotContain("p/2", "other");
+    assertThat(last(seen)).isEqualTo("Optional.empty");
   }
 
   @Test
@@ -181,7 +181,7 @@ final class StoreTransactionsTest {
       if (counts.size() == 1) {
         store.put("a", "p/2", "1");
       }
-      tx.put("b", "count", counts.getLast().toString());
+      tx.put("b", "count", last(counts).toString());
       return null;
     });
     assertThat(counts).containsExactly(1, 2);
@@ -236,11 +236,11 @@ final class StoreTransactionsTest {
       tx.put("b", "copy", tx.getForUpdate("a", "k").orElse("none"));
       return null;
     });
-    var lock = store.locks.getFirst();
+    var lock = store.locks.get(0);
     assertThat(lock.getRangesList()).containsExactly(key("a", "k"));
     assertThat(lock.getExclusive()).isTrue();
     // The commit with this rank ends the lock.
-    assertThat(store.commits.getFirst().getRank().getNumber()).isEqualTo(99);
+    assertThat(store.commits.get(0).getRank().getNumber()).isEqualTo(99);
     assertThat(store.released).isEmpty();
   }
 
@@ -269,7 +269,7 @@ final class StoreTransactionsTest {
       return null;
     });
     assertThat(runs).containsExactly(0, 1);
-    var lock = store.locks.getFirst();
+    var lock = store.locks.get(0);
     assertThat(lock.getRangesList()).containsExactlyInAnyOrder(key("a", "k"), key("b", "copy"));
     assertThat(lock.getRank().getNumber()).isEqualTo(1);
     assertThat(store.get("b", "copy")).isEqualTo("2");
@@ -278,7 +278,7 @@ final class StoreTransactionsTest {
   /// Adds 1 to two counters. Another client changes the first one during the run `disturbed`.
   private void count(StoreTransactions transactions, int disturbed) {
     var runs = new ArrayList<Integer>();
-    var _ =
+    var unused =
         transactions.run(
             TransactionIsolation.SERIALIZABLE,
             tx -> {
@@ -312,8 +312,7 @@ final class StoreTransactionsTest {
     count(transactions, 0);
     assertThat(store.reads).hasSize(reads);
     assertThat(store.locks).hasSize(3);
-    assertThat(store.locks.getLast().getRangesList())
-        .containsExactly(key("a", "hot"), key("b", "hot"));
+    assertThat(last(store.locks).getRangesList()).containsExactly(key("a", "hot"), key("b", "hot"));
     assertThat(store.get("a", "hot") + " " + store.get("b", "hot")).isEqualTo("13 3");
   }
 
@@ -324,7 +323,7 @@ final class StoreTransactionsTest {
     count(transactions, 1);
     store.put("c", "k", "old");
     var seen = new ArrayList<String>();
-    var _ =
+    var unused =
         transactions.run(
             TransactionIsolation.SERIALIZABLE,
             tx -> {
@@ -353,7 +352,7 @@ final class StoreTransactionsTest {
 
   @Test
   void all_requests_have_the_priority() {
-    var _ =
+    var unused =
         new StoreTransactions(store)
             .run(
                 TransactionIsolation.SERIALIZABLE,
@@ -363,7 +362,11 @@ final class StoreTransactionsTest {
                   return 0;
                 },
                 IllegalStateException::new);
-    assertThat(store.locks.getFirst().getPriority()).isEqualTo(Priority.LOW);
-    assertThat(store.commits.getFirst().getPriority()).isEqualTo(Priority.LOW);
+    assertThat(store.locks.get(0).getPriority()).isEqualTo(Priority.LOW);
+    assertThat(store.commits.get(0).getPriority()).isEqualTo(Priority.LOW);
+  }
+
+  private static <T> T last(List<T> all) {
+    return all.get(all.size() - 1);
   }
 }
