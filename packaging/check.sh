@@ -92,6 +92,11 @@ with_archive() {
   tar xzf "$root"/target/concordkv-*.tar.gz
   home=$(echo "$PWD"/concordkv-*)
   libraries=$(find "$home/lib" -name '*.jar' ! -name '*slf4j*' ! -name '*logback*' | tr '\n' :)
+  quietly "$home/bin/concord" plugin list
+  for plugin in "$root"/plugins/*/src; do
+    plugin=$(basename "${plugin%/src}")
+    grep -qw "$plugin" build.out || fail "the archive lacks the plugin $plugin"
+  done
   install_python "$home/clients/python"
   build_typescript
   quietly go -C go mod edit -replace="$module=$home/clients/go"
