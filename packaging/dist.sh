@@ -38,7 +38,7 @@ mkdir -p "$tree/proto/src/main"
 cp -R proto/src/main/protobuf "$tree/proto/src/main/"
 tar --create --exclude=node_modules --exclude=__pycache__ --exclude=dist --exclude=build --exclude=proto \
   --exclude='*.tgz' clients | tar --extract --directory="$tree"
-rm -f "$tree"/clients/*/check.sh "$tree/deploy/check.sh"
+rm -f "$tree"/clients/*/check.sh "$tree/clients/with-standby.sh" "$tree/deploy/check.sh"
 
 # Pages about tests need the sources.
 cp -R docs "$tree/"

@@ -75,4 +75,5 @@ run() { # SANITIZER SERVER
   CONCORDKV_TEST_SERVER=$2 "$out/$1/tests/concordkv_tests" --gtest_brief=1
 }
 run address "$root/bin/etcd"
+../with-standby.sh "$out/address/tests/concordkv_tests" --gtest_brief=1 --gtest_filter='Standby.*'
 TSAN_OPTIONS="suppressions=$PWD/tests/tsan.supp" run thread "${etcd:-$root/bin/etcd}"

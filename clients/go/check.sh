@@ -35,4 +35,5 @@ if [ -n "$etcd" ]; then
   echo "with $etcd:"
   cat "$logs/etcd"
 fi
+../with-standby.sh go test $race -count=1 ./internal/standby || failed=1
 exit "$failed"

@@ -16,4 +16,5 @@ ruff format --check --no-cache . ../../examples/failover/counter.py
 ruff check --no-cache . ../../examples/failover/counter.py
 mypy
 CONCORD_TEST_SERVER='' pytest -q
+../with-standby.sh pytest -q tests/test_standby.py
 [ -z "$etcd" ] || CONCORD_TEST_SERVER=$etcd pytest -q

@@ -16,4 +16,5 @@ tsc -p test
 biome ci --error-on-warnings --colors=off
 publint --strict
 CONCORD_TEST_SERVER='' node --test-reporter=spec build/all.js
+../with-standby.sh node --test-reporter=spec build/standby.js
 [ -z "$etcd" ] || CONCORD_TEST_SERVER=$etcd node --test-reporter=spec build/all.js

@@ -10,6 +10,9 @@ namespace {
 
 /// Time without an answer after which another member gets a repeatable call.
 constexpr std::chrono::milliseconds copy_after{500};
+/// Time that must be left to ask a standby, or a member without a replica, again. An attempt that the deadline
+/// interrupts would turn a clear refusal into an unknown outcome.
+constexpr std::chrono::milliseconds last_attempt{500};
 
 bool contains(const std::vector<Member*>& members, const Member* member) {
   return std::find(members.begin(), members.end(), member) != members.end();
@@ -79,8 +82,11 @@ void CallRoute::search() {
       candidates.push_back(member);
     }
   }
-  std::stable_partition(candidates.begin(), candidates.end(),
-                        [this](const Member* member) { return !contains(failed_, member); });
+  for (auto* member : failed_) {
+    if (std::erase(candidates, member) > 0) {
+      candidates.push_back(member);
+    }
+  }
   if (candidates.empty()) {
     search_at_ = TimePoint::max();
     return;
@@ -120,9 +126,12 @@ std::optional<Result<std::unique_ptr<MessageLite>>> CallRoute::finish(Copy& copy
     return unexpected(repeatable ? overdue(method_.name(), *copy.member, status)
                                  : outcome_unknown(method_.name(), *copy.member, status));
   }
-  const bool not_executed = status.unsent || says_no_leader(status) || says_wrong_member(status) ||
-                            status.text.starts_with("concordkv: this member has no replica") ||
-                            status.text.starts_with("concordkv: not the primary");
+  const bool elsewhere = status.text.starts_with("concordkv: this member has no replica") ||
+                         status.text.starts_with("concordkv: not the primary");
+  if (elsewhere && copies_.empty() && contains(failed_, copy.member) && deadline_ - Clock::now() < last_attempt) {
+    return unexpected(rejected(method_.name(), *copy.member, status));
+  }
+  const bool not_executed = status.unsent || says_no_leader(status) || says_wrong_member(status) || elsewhere;
   const bool failed_member = !status.answered || status.code == Code::unavailable;
   if (not_executed || (repeatable && failed_member)) {
     search_after(*copy.member, status);
@@ -142,10 +151,8 @@ void CallRoute::search_after(Member& member, const Status& status) {
     std::erase(members_, &member);
   }
   core_.move_on_from(member);
-  const bool again = contains(failed_, &member);
-  if (!again) {
-    failed_.push_back(&member);
-  }
+  const bool again = std::erase(failed_, &member) > 0;
+  failed_.push_back(&member);
   if (!search_) {
     search_at_ = again ? Clock::now() + MemberSearch::pause : Clock::now();
   }

@@ -50,7 +50,7 @@ class CallRoute {
   std::shared_ptr<Signal> signal_ = std::make_shared<Signal>();
   std::vector<Member*> members_;
   std::vector<Copy> copies_;
-  /// Members that failed this call once. Before the next attempt there is a pause.
+  /// Members that failed this call, the latest one last. Before their next attempt there is a pause.
   std::vector<Member*> failed_;
   std::optional<MemberSearch> search_;
   /// The time of the next search.

@@ -60,6 +60,13 @@ void Core::move_on_from(const Member& member) noexcept {
   }
 }
 
+bool Core::is_outdated(std::int64_t generation) noexcept {
+  auto newest = newest_generation_.load();
+  while (newest < generation && !newest_generation_.compare_exchange_weak(newest, generation)) {
+  }
+  return generation > 0 && generation < newest;
+}
+
 Result<std::unique_ptr<MessageLite>> Core::exchange(const Method& method, const MessageLite& request,
                                                     const MessageLite& answer, TimePoint deadline) {
   for (std::size_t login = 1;; login++) {

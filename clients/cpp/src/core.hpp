@@ -73,6 +73,8 @@ class Core {
   void prefer(const Member& member) noexcept;
   /// Prefers the member after `member`, if that one is still preferred.
   void move_on_from(const Member& member) noexcept;
+  /// Notes the answer to a check. Returns whether its primary has missed a failover, and would lose changes.
+  bool is_outdated(std::int64_t generation) noexcept;
 
   /// Whether the keyspace is sharded. It asks a member unless one has answered before.
   Result<bool> sharded(TimePoint deadline);
@@ -99,6 +101,7 @@ class Core {
   Options options_;
   std::vector<std::unique_ptr<Member>> members_;
   std::atomic<std::size_t> preferred_ = 0;
+  std::atomic<std::int64_t> newest_generation_ = 0;
   std::atomic<bool> sharded_ = false;
   std::atomic<bool> answered_ = false;
   Login login_;

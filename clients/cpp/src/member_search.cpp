@@ -30,7 +30,10 @@ void MemberSearch::begin(Check& check) {
 }
 
 void MemberSearch::collect(Check& check, TimePoint now) {
-  const Status status = check.call->status();
+  Status status = check.call->status();
+  if (core_.is_outdated(status.generation)) {
+    status = {.code = Code::unavailable, .text = "another cluster has become the primary"};
+  }
   check.call.reset();
   check.leaderless = says_no_leader(status);
   // A server without the health service, or with an answer of its own, is alive.

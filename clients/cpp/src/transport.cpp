@@ -8,6 +8,7 @@
 #include <grpcpp/impl/codegen/proto_utils.h>
 #include <grpcpp/security/credentials.h>
 
+#include <charconv>
 #include <condition_variable>
 #include <deque>
 #include <functional>
@@ -177,7 +178,13 @@ class Exchange {
   void finish() {
     const auto self = std::move(self_);
     status_ = convert(grpc_status_);
-    status_.sharded = grpc_status_.ok() && context_.GetServerInitialMetadata().contains("concord-member");
+    if (grpc_status_.ok()) {
+      const auto& headers = context_.GetServerInitialMetadata();
+      status_.sharded = headers.contains("concord-member");
+      if (const auto found = headers.find("concord-generation"); found != headers.end()) {
+        std::from_chars(found->second.begin(), found->second.end(), status_.generation);
+      }
+    }
     done_.store(true, std::memory_order_release);
     signal_->notify();
     poller_.end_call();

@@ -46,6 +46,8 @@ struct Status {
   bool unsent = false;
   /// Whether a successful answer comes from a sharded keyspace.
   bool sharded = false;
+  /// Positive in the answer to a health check if it comes from the primary of a pair.
+  std::int64_t generation = 0;
 };
 
 struct Headers {

@@ -168,7 +168,7 @@ std::optional<Result<std::vector<Event>>> WatchState::step_search(TimePoint now)
 std::optional<Result<std::vector<Event>>> WatchState::connect(Member& member) {
   auto token = core_->login().token(after(Clock::now(), core_->options().call_timeout));
   if (!token) {
-    if (token.error().kind == ErrorKind::rejected) {
+    if (token.error().kind == ErrorKind::rejected && token.error().code != Code::unavailable) {
       return end(std::move(token).error());
     }
     interrupt(std::move(token).error());
@@ -232,6 +232,7 @@ std::optional<Result<std::vector<Event>>> WatchState::disconnected(const Status&
   Error reason = rejected(watch_method.name(), *member_, status);
   if (refused_tokens_ < Login::max_logins && core_->login().renews(token_, status.text)) {
     refused_tokens_++;
+    core_->prefer(*member_);  // the login must reach its cluster
     return std::nullopt;
   }
   if (says_wrong_member(status)) {

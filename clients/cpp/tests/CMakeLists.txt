@@ -13,7 +13,8 @@ add_executable(concordkv_tests
   keyspace_test.cpp
   kv_test.cpp
   options_test.cpp
-  readme_test.cpp)
+  readme_test.cpp
+  standby_test.cpp)
 target_include_directories(concordkv_tests PRIVATE ../src)
 target_include_directories(concordkv_tests SYSTEM PRIVATE "${proto_out}" "${CMAKE_CURRENT_BINARY_DIR}")
 target_link_libraries(concordkv_tests PRIVATE concordkv::concordkv protobuf::libprotobuf GTest::gtest_main)

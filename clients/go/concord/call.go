@@ -45,6 +45,10 @@ const (
 	// leader that has just died. Each later attempt gets twice the time, since the cluster may be slow.
 	firstLimit = time.Second
 
+	// lastAttempt is the time that must be left to ask a standby, or a member without a replica, again. An
+	// attempt that the deadline interrupts would turn a clear refusal into an unknown outcome.
+	lastAttempt = 500 * time.Millisecond
+
 	// maxLogins limits the logins of a request whose tokens are refused.
 	maxLogins = 3
 )
@@ -229,6 +233,10 @@ func call[T any](
 		case repeat:
 			doubt = true
 		case moveOn:
+			deadline, _ := ctx.Deadline()
+			if open == 0 && servedElsewhere(last.err) && failed.has(last.member) && time.Until(deadline) < lastAttempt {
+				return fail()
+			}
 		}
 		if ctx.Err() != nil || logins > maxLogins {
 			return fail()
@@ -283,6 +291,8 @@ func try[T any](
 		result.verdict = refused
 	case result.verdict == moveOn && wrongRole(err):
 		return result
+	case servedElsewhere(err):
+		c.moveOnFrom(m)
 	}
 	if t.answered.Load() && !errors.Is(err, rpctypes.ErrNoLeader) {
 		m.hasAnswered()
@@ -294,9 +304,12 @@ func try[T any](
 }
 
 var (
-	servedElsewhere = regexp.MustCompile(`^concordkv: (this member has no replica|not the primary)`)
+	askAnother      = regexp.MustCompile(`^concordkv: (this member has no replica|not the primary)`)
 	failedValidator = regexp.MustCompile(`^(keyspace \S+: )?concordkv: validator `)
 )
+
+// servedElsewhere tells whether a healthy member has referred a request to other members.
+func servedElsewhere(err error) bool { return err != nil && askAnother.MatchString(plain(err)) }
 
 // judge decides what follows from the result of a request.
 func judge(r request, t *trace, err error) verdict {
@@ -309,8 +322,10 @@ func judge(r request, t *trace, err error) verdict {
 		return relogin
 	case answered && (errors.Is(err, rpctypes.ErrNoLeader) || errors.Is(err, rpctypes.ErrTooManyRequests) || wrongRole(err)):
 		return moveOn
-	case answered && servedElsewhere.MatchString(plain(err)):
+	case answered && servedElsewhere(err):
 		return moveOn
+	case answered && failedValidator.MatchString(plain(err)):
+		return refused
 	case !t.sent.Load():
 		// Other codes are failures of this process, such as an invalid message.
 		if code == codes.Unavailable || code == codes.Canceled || code == codes.DeadlineExceeded {
@@ -322,7 +337,7 @@ func judge(r request, t *trace, err error) verdict {
 			return refused
 		}
 		return repeat
-	case answered && (refusal(code) || conflict(err) || failedValidator.MatchString(plain(err))):
+	case answered && (refusal(code) || conflict(err)):
 		return refused
 	}
 	return unclear

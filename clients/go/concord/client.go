@@ -25,6 +25,9 @@ type Client struct {
 	// sharded tells whether the answers come from a sharded keyspace. Open gets the first one.
 	sharded atomic.Bool
 
+	// generation is that of the newest primary that a check has found.
+	generation atomic.Int64
+
 	// ctx ends when the client is closed.
 	ctx    context.Context
 	cancel context.CancelFunc

@@ -59,6 +59,9 @@ type member struct {
 	// id is the id of the member in its cluster, or 0 before the first check.
 	id atomic.Uint64
 
+	// generation is positive if the last check has found the primary of a pair.
+	generation atomic.Int64
+
 	// answered is the time of the last answer, in nanoseconds since epoch. It is 0 after a failure.
 	answered atomic.Int64
 
@@ -156,10 +159,15 @@ func (m *member) check(c *Client) *probe {
 		c.spawn(func() {
 			ctx, cancel := context.WithTimeout(c.ctx, checkTimeout)
 			defer cancel()
+			role := make(chan error, 1)
+			c.spawn(func() { role <- c.checkGeneration(ctx, m) })
 			t := &trace{}
 			answer, err := askStatus(context.WithValue(ctx, traceKey{}, t), m.connection())
 			p.health, p.err = healthOf(answer, err, t)
-			switch {
+			switch unusable := <-role; {
+			case unusable != nil && p.health != unreachable:
+				p.health, p.err = unreachable, unusable
+				m.answered.Store(0)
 			case err == nil:
 				p.leader = answer.Leader
 				m.id.Store(answer.Header.MemberId)

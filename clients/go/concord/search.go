@@ -41,10 +41,16 @@ func (s *memberSet) remove(m *member) {
 // pick returns a member that can serve a request, and adds it to excluded.
 func (c *Client) pick(ctx context.Context, r request, excluded *memberSet) (*member, error) {
 	m := c.members[c.preferred.Load()]
-	if (m.silence() < freshness || r.repeatable && m.answered.Load() != 0) && excluded.add(m) {
+	if (m.silence() < freshness || r.repeatable && m.answered.Load() != 0) && !c.isOutdated(m) && excluded.add(m) {
 		return m, nil
 	}
 	return c.find(ctx, r, excluded)
+}
+
+// moveOnFrom prefers the member after m, if m is still preferred.
+func (c *Client) moveOnFrom(m *member) {
+	index := slices.Index(c.members, m)
+	c.preferred.CompareAndSwap(int32(index), int32((index+1)%len(c.members)))
 }
 
 // errNoCandidate ends a search without members that may get the request.

@@ -254,6 +254,9 @@ func (w *Watcher) run() error {
 		case refusal(codeOf(err)) && !wrongRole(err), exceedsLimit(err):
 			return &Error{Op: w.op, Endpoint: m.endpoint, Err: err, Next: nextStep(err)}
 		default:
+			if servedElsewhere(err) {
+				w.client.moveOnFrom(m)
+			}
 			m.hasFailed()
 			w.interruption.Store(&err)
 			sleep(w.ctx, min(time.Duration(failures)*retryPause, maxWatchPause))

@@ -8,7 +8,7 @@ import {
 } from "@bufbuild/protobuf";
 import { OverdueError, RejectedError, says } from "./errors.js";
 import { toBuffer } from "./keys.js";
-import { type Headers, Member, NEEDS_LEADER, type Request, type Stream } from "./member.js";
+import { Generations, type Headers, Member, NEEDS_LEADER, type Request, type Stream } from "./member.js";
 import { type CallOptions, type ClientOptions, checkOptions, loadTls, parseEndpoints, type User } from "./options.js";
 import { Store } from "./proto/concord/store_pb.js";
 import { Auth } from "./proto/etcd/rpc_pb.js";
@@ -46,7 +46,10 @@ export class Calls {
     const tls = loadTls(options.tls);
     this.keyspace = keyspace;
     this.#timeoutMillis = positive("timeoutMillis", options.timeoutMillis ?? 5000);
-    this.router = new Router(parseEndpoints(options).map((each) => new Member(each, tls, selection, this.life.signal)));
+    const generations = new Generations();
+    this.router = new Router(
+      parseEndpoints(options).map((each) => new Member(each, tls, selection, this.life.signal, generations)),
+    );
     this.#headers = { ...selection, token: token.trim() };
     this.#own = user && password ? [{ keyspace, header: "token", user, password }] : [];
     this.#others = Object.entries(keyspaceUsers).map(([name, each]) => ({

@@ -32,6 +32,18 @@ export interface Request<A> {
   decode: (answer: Buffer) => A;
 }
 
+/** The newest primary that a client has seen. An older one has missed a failover, and would lose writes. */
+export class Generations {
+  #newest = 0;
+
+  /** Notes the answer to a check. Only the primary of a pair has a positive generation. */
+  isOutdated(headers: grpc.Metadata): boolean {
+    const generation = Number(headers.get("concord-generation")[0]) || 0;
+    this.#newest = Math.max(this.#newest, generation);
+    return generation > 0 && generation < this.#newest;
+  }
+}
+
 /** The connection to one member. Calls fail with their plain status; the router decides what it means for a write. */
 export class Member {
   /** Whether the keyspace of the client is sharded, as of the last successful check. */
@@ -45,6 +57,7 @@ export class Member {
     tls: SecureContext,
     private readonly selection: Headers,
     private readonly closed: AbortSignal,
+    private readonly generations: Generations,
   ) {
     const [credentials, naming] = security(endpoint, tls);
     this.#client = new grpc.Client(endpoint.target, credentials, { ...CHANNEL_OPTIONS, ...naming });
@@ -130,9 +143,11 @@ export class Member {
     }
     const headers = { ...this.selection, ...NEEDS_LEADER };
     const request = { path: "/grpc.health.v1.Health/Check", body: Buffer.alloc(0), headers, decode: () => true };
+    let outdated = false;
     try {
       await this.unary(request, CHECK_MILLIS, this.closed, (answer) => {
         this.sharded = answer.get("concord-member").length > 0;
+        outdated = this.generations.isOutdated(answer);
       });
     } catch (error) {
       if (!(error instanceof RejectedError)) throw error;
@@ -141,7 +156,9 @@ export class Member {
         return error;
       }
     }
-    return undefined;
+    if (!outdated) return undefined;
+    this.#freshUntil = 0;
+    return new RejectedError("another cluster has become the primary", grpc.status.UNAVAILABLE, this.endpoint.text);
   }
 }
 

@@ -8,7 +8,7 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
 from dataclasses import dataclass, field
 
 from ._errors import OverdueError, RejectedError
-from ._member import NEEDS_LEADER, Headers, Member, Stream, T
+from ._member import NEEDS_LEADER, Generations, Headers, Member, Stream, T
 from ._method import A, Method, Q
 from ._options import Options, Password, Tls, check_options, load_credentials, parse_endpoints
 from ._router import Route, Router
@@ -42,7 +42,8 @@ class Calls:
         tls = options.get("tls")
         credentials = load_credentials(tls or Tls())
         selection = _selection(self.keyspace)
-        self.router = Router([Member(each, credentials, selection) for each in parse_endpoints(endpoints, bool(tls))])
+        addresses, generations = parse_endpoints(endpoints, bool(tls)), Generations()
+        self.router = Router([Member(each, credentials, selection, generations) for each in addresses])
         self._headers = [*selection, ("token", options["token"].strip())] if options.get("token") else selection
         self._own = (
             [_Login(self.keyspace, "token", options["user"], options["password"])] if options.get("user") else []

@@ -37,15 +37,31 @@ _CHANNEL_OPTIONS = (
 )
 
 
+class Generations:
+    """The newest primary that a client has seen. An older one has missed a failover, and would lose writes."""
+
+    def __init__(self) -> None:
+        self._newest = 0
+
+    def is_outdated(self, header: str) -> bool:
+        """Notes the answer to a check. Only the primary of a pair has a positive generation."""
+        generation = int(header) if header.isdecimal() else 0
+        self._newest = max(self._newest, generation)
+        return 0 < generation < self._newest
+
+
 class Member:
     """Calls fail with the plain status as a `RejectedError`. The router decides what this means for a write."""
 
-    def __init__(self, endpoint: Endpoint, credentials: grpc.ChannelCredentials, selection: Headers) -> None:
+    def __init__(
+        self, endpoint: Endpoint, credentials: grpc.ChannelCredentials, selection: Headers, generations: Generations
+    ) -> None:
         self.endpoint = endpoint
         self.sharded: bool | None = None
         """Whether the keyspace of the client is sharded, as of the last successful check."""
         self._credentials = credentials
         self._selection = selection
+        self._generations = generations
         self._fresh_until = 0.0
         self._check: asyncio.Task[RejectedError | None] | None = None
         self._closed = False
@@ -110,7 +126,11 @@ class Member:
             send: grpc.aio.UnaryUnaryMultiCallable[bytes, bytes] = self._channel.unary_unary(Health.Check.path)
             call = send(b"", metadata=headers, timeout=_CHECK_SECONDS)
             await self.answer(call)
-            self.sharded = (await call.initial_metadata()).get("concord-member") is not None
+            received = await call.initial_metadata()
+            if self._generations.is_outdated(str(received.get("concord-generation"))):
+                self._fresh_until = 0
+                return RejectedError("another cluster has become the primary", StatusCode.UNAVAILABLE)
+            self.sharded = received.get("concord-member") is not None
         except RejectedError as error:
             # Any other refusal is an answer, such as that of a proxy without the health service.
             if error.reason == NO_LEADER or error.code == StatusCode.DEADLINE_EXCEEDED or is_network_failure(error):

@@ -1,0 +1,43 @@
+package concord
+
+import (
+	"context"
+	"errors"
+	"strconv"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/metadata"
+)
+
+var errOutdated = errors.New("another cluster has become the primary")
+
+// checkGeneration asks for the generation of a member's cluster. It fails if the member is outdated or silent.
+func (c *Client) checkGeneration(ctx context.Context, m *member) error {
+	var headers metadata.MD
+	t := &trace{}
+	ctx = context.WithValue(context.WithValue(ctx, traceKey{}, t), anonymousKey{}, "")
+	service := grpc_health_v1.NewHealthClient(m.connection().ActiveConnection())
+	_, err := service.Check(ctx, &grpc_health_v1.HealthCheckRequest{}, grpc.Header(&headers))
+	if err != nil && !t.answered.Load() {
+		return err
+	}
+	var generation int64
+	if values := headers.Get("concord-generation"); len(values) > 0 {
+		generation, _ = strconv.ParseInt(values[0], 10, 64)
+	}
+	m.generation.Store(generation)
+	for newest := c.generation.Load(); newest < generation; newest = c.generation.Load() {
+		c.generation.CompareAndSwap(newest, generation)
+	}
+	if c.isOutdated(m) {
+		return errOutdated
+	}
+	return nil
+}
+
+// isOutdated tells whether m belongs to a primary that has missed a failover. It would lose changes.
+func (c *Client) isOutdated(m *member) bool {
+	generation := m.generation.Load()
+	return generation > 0 && generation < c.generation.Load()
+}
