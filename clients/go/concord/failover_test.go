@@ -190,7 +190,7 @@ func TestFrozenMember(t *testing.T) {
 // Without a majority, changes are refused and never applied; serializable reads work.
 func TestNoLeader(t *testing.T) {
 	client, ctx := open(t), limited(t)
-	_, err := client.Put(ctx, "leaderless/a", nil)
+	_, err := client.Put(ctx, "leaderless/a", nil, concord.Repeatable()) // a former leader may just have thawed
 	must(t, err)
 	leader, err := cluster.Leader()
 	must(t, err)
