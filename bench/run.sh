@@ -1,7 +1,8 @@
 #!/bin/sh
 # Measures a fresh three-node cluster of what was built here; with ETCD=path, interleaved with one of
 # that binary. Shorter or narrower with ROUNDS=1 SECONDS_PER=2 PREPARE=5 WARMUP=1 WORKLOADS=put,get CLIENTS=100.
-# STEPS=start,load,single,lone,idle,memory measures new nodes; STEPS=none or WORKLOADS=none leaves a part out.
+# STEPS=start,slices,load,single,lone,idle,memory measures new nodes; STEPS=none or WORKLOADS=none leaves a part out.
+# Each client has a connection of its own, up to CONNECTIONS=100.
 # WITH=tls, WITH=auth or WITH=tls,auth measures secured clusters.
 # AT=0 asks the leader only, AT=1 a follower, AT=3 a learner (which takes WORKLOADS=get-serializable).
 # BEFORE=path/bin/etcd measures an earlier build in place of etcd.

@@ -22,10 +22,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 
-/// The connections of the clients: about one per hundred clients, spread evenly over the nodes like
-/// those of a balanced client. One thread serves all connections and runs the load.
+/// The connections of the clients: one for each up to CONNECTIONS (100), spread evenly over the
+/// nodes, and at least one to each node. One thread serves all connections and runs the load.
 public final class ClientChannels implements AutoCloseable {
-  private static final int CLIENTS_PER_CHANNEL = 100;
+  private static final int MAX_CHANNELS = BenchVariables.number("CONNECTIONS", 100);
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
   private static final Metadata.Key<String> KEYSPACE =
       Metadata.Key.of("concord-keyspace", Metadata.ASCII_STRING_MARSHALLER);
@@ -36,28 +36,27 @@ public final class ClientChannels implements AutoCloseable {
   /// @param token identifies a user; empty: none
   ClientChannels(List<Integer> ports, int clients, ClusterAccess access, String token) {
     group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
-    int perNode = Math.max(1, Math.round((float) clients / CLIENTS_PER_CHANNEL / ports.size()));
-    for (int i = 0; i < perNode; i++) {
-      for (int port : ports) {
-        var builder =
-            NettyChannelBuilder.forAddress(
-                    new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
-                .eventLoopGroup(group)
-                .channelType(EpollSocketChannel.class)
-                .directExecutor()
-                .maxInboundMessageSize(MAX_MESSAGE_BYTES);
-        if (access.tls()) {
-          builder.sslContext(trustAll());
-        } else {
-          builder.usePlaintext();
-        }
-        if (!token.isEmpty()) {
-          var header = new Metadata();
-          header.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
-          builder.intercept(MetadataUtils.newAttachHeadersInterceptor(header));
-        }
-        channels.add(builder.build());
+    int count = Math.max(ports.size(), Math.min(clients, MAX_CHANNELS));
+    for (int i = 0; i < count; i++) {
+      int port = ports.get(i % ports.size());
+      var builder =
+          NettyChannelBuilder.forAddress(
+                  new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
+              .eventLoopGroup(group)
+              .channelType(EpollSocketChannel.class)
+              .directExecutor()
+              .maxInboundMessageSize(MAX_MESSAGE_BYTES);
+      if (access.tls()) {
+        builder.sslContext(trustAll());
+      } else {
+        builder.usePlaintext();
       }
+      if (!token.isEmpty()) {
+        var header = new Metadata();
+        header.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
+        builder.intercept(MetadataUtils.newAttachHeadersInterceptor(header));
+      }
+      channels.add(builder.build());
     }
   }
 

@@ -5,6 +5,7 @@ import io.concordkv.bench.process.ServerCpu;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -20,6 +21,7 @@ final class FirstMinute {
   /// One kind of measurement. Each starts a cluster of its own.
   enum Step {
     START,
+    SLICES,
     LOAD,
     SINGLE,
     LONE,
@@ -48,6 +50,12 @@ final class FirstMinute {
   /// One row of the table.
   enum Figure {
     START("start of three nodes until all are healthy", "ms"),
+    SLICE_1("puts of 100 clients, seconds 0 to 10", "puts/s"),
+    SLICE_2("the same, seconds 10 to 20", "puts/s"),
+    SLICE_3("the same, seconds 20 to 30", "puts/s"),
+    SLICE_4("the same, seconds 30 to 40", "puts/s"),
+    SLICES_CPU("the same, processor time in all 40 seconds", "us/put"),
+    SLICES_MEMORY("the same, resident memory of a node at the end", "MB"),
     LOAD("first 100,000 puts of three nodes, 1000 clients", "puts/s"),
     RESTART("SIGKILL of all three with 100,000 keys, until all are healthy", "ms"),
     SINGLE("first 20,000 puts of a single node, 100 clients", "puts/s"),
@@ -73,6 +81,7 @@ final class FirstMinute {
   private static final int LOAD_PUTS = 100_000;
   private static final int SINGLE_PUTS = 20_000;
   private static final long SETTLE_MILLIS = 5_000;
+  private static final long SLICE_MILLIS = 10_000;
   private static final long IDLE_MILLIS = 10_000;
   private static final long MINUTE_MILLIS = 60_000;
 
@@ -102,6 +111,7 @@ final class FirstMinute {
   private void take(Step step, Target target) {
     switch (step) {
       case START -> start(target, BenchCluster.NODES).close();
+      case SLICES -> slices(target);
       case LOAD -> load(target);
       case SINGLE -> single(target);
       case LONE -> lone(target);
@@ -124,6 +134,21 @@ final class FirstMinute {
     } catch (RuntimeException e) {
       cluster.close();
       throw e;
+    }
+  }
+
+  private void slices(Target target) {
+    try (var cluster = start(target, BenchCluster.NODES)) {
+      long cpu = ServerCpu.micros(cluster.processIds());
+      long puts = 0;
+      for (var slice : EnumSet.range(Figure.SLICE_1, Figure.SLICE_4)) {
+        var figures = LoadMeasurement.take(cluster, ClientWorkload.PUT, 100, 0, SLICE_MILLIS);
+        add(slice, target, figures.opsPerSecond());
+        puts += figures.operations();
+      }
+      cpu = ServerCpu.micros(cluster.processIds()) - cpu;
+      add(Figure.SLICES_CPU, target, (double) cpu / puts);
+      add(Figure.SLICES_MEMORY, target, residentMegabytes(cluster));
     }
   }
 
