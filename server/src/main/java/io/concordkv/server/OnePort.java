@@ -269,6 +269,7 @@ final class OnePort {
             new ReadTimeoutHandler(NetworkLimits.HTTP_SILENCE_SECONDS));
         pipeline.addAfter("silence", "http", new HttpConnection(doors.http));
       } else {
+        pipeline.addBefore(HttpConnection.DECODER, "pings", new PingAnswers());
         announced.forEach(context::fireUserEventTriggered);
       }
       pipeline.remove(this);
