@@ -107,7 +107,7 @@ public final class TrainingLoad {
   private static RangeRequest range(int from, int to, boolean serializable) {
     return RangeRequest.newBuilder()
         .setKey(key(from))
-        .setRangeEnd(key(to))
+        .setRangeEnd(to == from + 1 ? ByteString.EMPTY : key(to))
         .setSerializable(serializable)
         .build();
   }
