@@ -1,9 +1,11 @@
 package io.concordkv.cli.training;
 
 import io.concordkv.cli.command.CommandSession;
+import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.envfile.ClientDefaults;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ResultOutput;
+import io.concordkv.cli.shell.SharedCommands;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -23,12 +25,19 @@ public final class TrainingCommands {
     this.program = program;
   }
 
-  /// Runs common commands of `program` with the servers at `endpoints`.
-  public static int run(List<String> endpoints, ToIntBiFunction<CommandSession, String[]> program) {
-    return new TrainingCommands(program).run(endpoints);
+  /// Runs common commands with the servers at `endpoints`.
+  public static int run(List<String> endpoints) {
+    return run(
+        endpoints,
+        (session, words) -> SharedCommands.line(new RootCommand(session)).execute(words));
   }
 
-  private int run(List<String> endpoints) {
+  /// Runs common commands of `program` with the servers at `endpoints`.
+  public static int run(List<String> endpoints, ToIntBiFunction<CommandSession, String[]> program) {
+    return new TrainingCommands(program).runAll(endpoints);
+  }
+
+  private int runAll(List<String> endpoints) {
     var endpoint = "--endpoints=" + endpoints.getFirst();
     command(endpoint, "put", "a", "1");
     command(endpoint, "get", "a");
