@@ -24,6 +24,7 @@ RUN bin/start-up-cache
 # Flags take precedence over these variables.
 ENV PATH=/opt/concordkv/bin:$PATH \
   CONCORD_DATA_DIR=/data \
+  CONCORD_STRICT_DETACH=true \
   CONCORD_CLOSE_NEW_KEYSPACES=true \
   CONCORD_KEYSPACE_LISTEN_EXCLUSIVE=true \
   CONCORD_CORS=none \

@@ -9,6 +9,9 @@ listen-peer-urls: http://127.0.0.1:2380
 close-new-keyspaces: true
 keyspace-listen-exclusive: true
 
+# A primary keeps its fence while its standby may take over.
+strict-detach: true
+
 # Only the console may call this server from a browser. Name other pages as https://a.example,...
 cors: none
 

@@ -137,7 +137,7 @@ public final class Node {
             shards::replica);
     var copies = new CopyContext(env, id(), cluster(), access, keyspaces());
     journals = new ClusterJournals(copies, transport, shards::journal);
-    pair = new ClusterPair(journals);
+    pair = new ClusterPair(journals, config.members());
     shards.obey(pair::refusal);
     lostVersions = new LostMapVersions(hosted.stateMachine()::shardMap, keyspaces()::change);
     backups =

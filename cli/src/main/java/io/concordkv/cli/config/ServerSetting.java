@@ -111,6 +111,7 @@ public enum ServerSetting {
   PEER_CLUSTER(
       "",
       "the other cluster of a standby pair, with its client URLs: east=https://e1:2379,https://e2:2379"),
+  STRICT_DETACH("false", "a primary with a fence refuses to detach while its standby is silent"),
   PEER_CLUSTER_USER("", "name:password of a user with the role root in that cluster"),
   PEER_CLUSTER_CA_FILE("", "PEM file with the authorities of that cluster"),
   PEER_CLUSTER_CERT_FILE("", "PEM file with a client certificate for that cluster"),

@@ -155,6 +155,7 @@ public final class LocalCluster {
                   "--data-dir=" + directory.resolve(node.name()),
                   "--listen-client-urls=" + node.listenUrl(),
                   "--listen-peer-urls=" + node.peerUrl(),
+                  "--strict-detach=true",
                   "--close-new-keyspaces=true",
                   "--keyspace-listen-exclusive=true"));
       command.addAll(sites().flags(node, all, plan.roundTripMillis()));

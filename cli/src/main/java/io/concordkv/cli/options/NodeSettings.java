@@ -71,7 +71,8 @@ final class NodeSettings {
         settings.number(ServerSetting.LEARNER_PROMOTION_MARGIN, 0, 1_000_000),
         settings.duration(ServerSetting.REPLACE_AFTER),
         PlacementSettings.balancing(settings),
-        settings.number(ServerSetting.SHARD_SPLIT_BYTES, 0, Long.MAX_VALUE));
+        settings.number(ServerSetting.SHARD_SPLIT_BYTES, 0, Long.MAX_VALUE),
+        settings.flag(ServerSetting.STRICT_DETACH));
   }
 
   private static LeaderRules leaders(ServerSettings settings) {

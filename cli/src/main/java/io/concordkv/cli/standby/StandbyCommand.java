@@ -200,8 +200,7 @@ public final class StandbyCommand {
   static final class Detach extends Confirmed {
     @Option(
         names = "--standby-is-stopped",
-        description =
-            "you have stopped all members of the standby; a primary with a fence then needs it")
+        description = "you have stopped all members of the standby; overrides --strict-detach")
     private boolean standbyIsStopped;
 
     @Override

@@ -14,13 +14,15 @@ import org.jspecify.annotations.Nullable;
 /// @param replaceAfter time of silence after which other nodes get the replicas of a node
 /// @param balancing what the leader balances; null: it moves no replica to balance nodes
 /// @param splitBytes the size above which this node splits the shards that it leads; 0: none
+/// @param strictDetach whether a primary with a fence refuses to detach from a silent standby
 public record MemberRules(
     boolean strict,
     int maxLearners,
     long promotionMargin,
     Duration replaceAfter,
     @Nullable BalancingStrategy balancing,
-    long splitBytes) {
+    long splitBytes,
+    boolean strictDetach) {
   public static final Duration REPLACE_AFTER = Duration.ofMinutes(10);
 
   public static final MemberRules DEFAULT = new MemberRules(true, 1, 0);
@@ -36,6 +38,16 @@ public record MemberRules(
       Duration replaceAfter,
       @Nullable BalancingStrategy balancing) {
     this(strict, maxLearners, promotionMargin, replaceAfter, balancing, 0);
+  }
+
+  public MemberRules(
+      boolean strict,
+      int maxLearners,
+      long promotionMargin,
+      Duration replaceAfter,
+      @Nullable BalancingStrategy balancing,
+      long splitBytes) {
+    this(strict, maxLearners, promotionMargin, replaceAfter, balancing, splitBytes, false);
   }
 
   public MemberRules {

@@ -3,6 +3,7 @@ package io.concordkv.node.standby;
 import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.copy.CallPayloads;
 import io.concordkv.node.copy.ClusterJournals;
@@ -41,12 +42,17 @@ public final class ClusterPair implements Standby {
 
   /// Called on the loop.
   public ClusterPair(ClusterJournals journals) {
+    this(journals, MemberRules.DEFAULT);
+  }
+
+  /// Called on the loop.
+  public ClusterPair(ClusterJournals journals, MemberRules rules) {
     this.journals = journals;
     context = journals.context();
     told = context.copies().pair();
     watch = new PeerWatch(context, this::sweep);
     driver = new PairDriver(journals, watch);
-    commands = new PairCommands(journals, watch);
+    commands = new PairCommands(journals, watch, rules.strictDetach());
     journals.registerPairStatus(() -> CallPayloads.encode(localStatus()::write));
   }
 

@@ -37,8 +37,10 @@ final class PairCommands {
   private final CopyContext context;
   private final ClusterCopies copies;
   private final PeerWatch watch;
+  private final boolean strictDetach;
 
-  PairCommands(ClusterJournals journals, PeerWatch watch) {
+  PairCommands(ClusterJournals journals, PeerWatch watch, boolean strictDetach) {
+    this.strictDetach = strictDetach;
     this.journals = journals;
     this.watch = watch;
     context = journals.context();
@@ -311,11 +313,18 @@ final class PairCommands {
     if (copies.pair().role() != PairRole.STANDBY) {
       requireRole(PairRole.PRIMARY);
       if (standbyIsStopped || copies.pair().fenceMillis() == 0) {
-        detachPrimary(standbyIsStopped, reply);
+        detachPrimary(standbyIsStopped || !strictDetach, reply);
       } else {
         releaseFence(
             Completion.of(
-                _ -> detachPrimary(true, reply), error -> reply.failed(stillFenced(error))));
+                _ -> detachPrimary(true, reply),
+                error -> {
+                  if (strictDetach) {
+                    reply.failed(stillFenced(error));
+                  } else {
+                    detachPrimary(true, reply);
+                  }
+                }));
       }
       return;
     }

@@ -16,6 +16,7 @@ import io.concordkv.mvcc.watch.WatchSink;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Header;
+import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.auth.AuthChange;
@@ -35,9 +36,9 @@ import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 
 class PairCommandsTest {
-  private final TwoSites sites = new TwoSites(1 << 20);
-  private final SimSite east = sites.east;
-  private final SimSite west = sites.west;
+  private TwoSites sites = new TwoSites(1 << 20);
+  private SimSite east = sites.east;
+  private SimSite west = sites.west;
 
   private void run(SimSite site, BiConsumer<Standby, Reply<StandbyStatus>> command) {
     sites.<StandbyStatus>ask(reply -> command.accept(node(site).standby(), reply));
@@ -50,6 +51,14 @@ class PairCommandsTest {
             standby.follow("east", Duration.ofSeconds(fenceSeconds), discard, reply));
     sites.until(
         () -> west.is(pair -> pair.complete() && pair.fenceMillis() == fenceSeconds * 1000L));
+  }
+
+  private void useStrictDetach() {
+    sites =
+        new TwoSites(
+            1 << 20, new MemberRules(true, 1, 0, MemberRules.REPLACE_AFTER, null, 0, true));
+    east = sites.east;
+    west = sites.west;
   }
 
   private void failover(boolean stopped) {
@@ -138,7 +147,7 @@ class PairCommandsTest {
     sites.pass(4);
     assertThatThrownBy(() -> sites.put(east, "default", "b"))
         .hasMessageContaining("standby detach");
-    run(east, (standby, reply) -> standby.detach(true, reply));
+    run(east, Standby::detach);
     assertThat(sites.keys(east, "default")).containsExactly("a");
   }
 
@@ -260,6 +269,7 @@ class PairCommandsTest {
 
   @Test
   void a_cut_off_primary_cannot_detach_from_a_standby_that_trusts_its_fence() {
+    useStrictDetach();
     follow(3, false);
     east.mute = true;
     assertThatThrownBy(() -> run(east, Standby::detach))
@@ -267,6 +277,15 @@ class PairCommandsTest {
     failover(false);
     assertThatThrownBy(() -> sites.put(east, "default", "k"))
         .hasMessageContaining("not the primary");
+  }
+
+  @Test
+  void a_strict_primary_detaches_from_a_stopped_standby() {
+    useStrictDetach();
+    follow(3, false);
+    east.mute = true;
+    run(east, (standby, reply) -> standby.detach(true, reply));
+    assertThat(sites.put(east, "default", "k")).isPositive();
   }
 
   @Test
@@ -279,6 +298,7 @@ class PairCommandsTest {
 
   @Test
   void a_primary_detaches_from_a_standby_that_has_left() {
+    useStrictDetach();
     follow(3, false);
     west.mute = true;
     run(west, Standby::detach);

@@ -13,6 +13,7 @@ import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.BackgroundLimits;
+import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
@@ -32,8 +33,13 @@ final class TwoSites {
   final NodeConfig config;
 
   TwoSites(long journalBytes) {
+    this(journalBytes, MemberRules.DEFAULT);
+  }
+
+  TwoSites(long journalBytes, MemberRules rules) {
     config =
         NodeConfig.builder()
+            .members(rules)
             .wal(StandbyRun.SMALL_LOG)
             .background(
                 BackgroundLimits.builder()
