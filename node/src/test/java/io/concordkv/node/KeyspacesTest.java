@@ -20,8 +20,12 @@ import io.concordkv.node.cluster.KeyspaceDescriptor.Partitioning;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.Command;
+import io.concordkv.node.members.FeatureLevels;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.requests.NodeFrames;
 import io.concordkv.raft.Role;
+import io.concordkv.testkit.Simulation;
+import io.concordkv.transport.SilentTransport;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -423,6 +427,28 @@ final class KeyspacesTest {
     refused(ErrorCode.MEMBERS_TOO_OLD, submit);
     nodes.start("n2");
     assertThat(change(submit).keyspace("a")).isNotNull();
+  }
+
+  @Test
+  void only_an_older_member_that_answers_holds_back_a_command_of_a_promotion() {
+    var node = nodes.one("n0").node();
+    for (var level : List.of(ClusterFeature.GROWING_SHARDS, ClusterFeature.EARLY_BUMPS)) {
+      var time = new Simulation(1);
+      var levels =
+          new FeatureLevels(
+              time.env("n0").clock(),
+              node.id(),
+              node.defaultShard()::stateMachine,
+              new SilentTransport());
+      var answers = new ArrayList<Boolean>();
+
+      levels.checkAnswering(ClusterFeature.EARLY_BUMPS, answers::add);
+      levels.receive(nodes.one("n1").node().id(), new NodeFrames.FeatureLevel(level.level(), true));
+      time.runFor(Duration.ofMillis(1100));
+      levels.sweep();
+
+      assertThat(answers).containsExactly(level == ClusterFeature.EARLY_BUMPS);
+    }
   }
 
   @Test

@@ -41,6 +41,10 @@ public sealed interface JournalCommand extends Command.TableChange {
   record Settle(long stamp, TransactionId transaction, boolean committed)
       implements JournalCommand {}
 
+  /// Bumps the revision of a standby before [Settle]. Its source may have given the next revisions
+  /// to other changes.
+  record Bump(long stamp, long floor) implements JournalCommand {}
+
   @Override
   default CommandKind kind() {
     return CommandKind.JOURNAL;
@@ -65,6 +69,7 @@ public sealed interface JournalCommand extends Command.TableChange {
         TransactionCodec.writeId(out.u8(6).varint(stamp), transaction);
         out.flag(committed);
       }
+      case Bump(var stamp, var floor) -> out.u8(7).varint(stamp).varint(floor);
     }
   }
 
@@ -79,6 +84,7 @@ public sealed interface JournalCommand extends Command.TableChange {
       case 4 -> new Stage(in.varint(), in.flag(), in.varint(), in.list(JournalItem::read));
       case 5 -> new Replay(in.varint(), in.list(JournalItem::read));
       case 6 -> new Settle(in.varint(), TransactionCodec.readId(in), in.flag());
+      case 7 -> new Bump(in.varint(), in.varint());
       default -> throw EnvelopeCodec.unknown("a log entry has a journal command of kind " + kind);
     };
   }
@@ -93,6 +99,7 @@ public sealed interface JournalCommand extends Command.TableChange {
       case Stage stage -> fields.number("stage", stage.first).number("items", stage.items.size());
       case Replay(var first, var items) ->
           fields.number("replay", first).number("items", items.size());
+      case Bump(_, var floor) -> fields.number("bump", floor);
       case Settle(_, var id, var committed) ->
           fields.text(committed ? "commit" : "abort", id.toString());
     }

@@ -356,4 +356,9 @@ public final class KeyspaceChanges {
       return ShardMap.EMPTY;
     }
   }
+
+  /// The gate for upgrades.
+  public FeatureLevels levels() {
+    return levels;
+  }
 }

@@ -14,6 +14,7 @@ import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.SinkShard;
 import io.concordkv.node.journal.SinkState;
 import io.concordkv.node.journal.SinkState.Phase;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.txn.TransactionId;
 import java.util.ArrayList;
 import java.util.List;
@@ -276,6 +277,25 @@ public final class SinkDriver {
                     .orElse("")));
         return;
       }
+      if (sink.floor() == 0 || !bumpsRevisions()) {
+        endIntents(open);
+        return;
+      }
+      var bump = new JournalCommand.Bump(stamp, sink.floor());
+      context
+          .keyspaces()
+          .levels()
+          .checkAnswering(
+              ClusterFeature.EARLY_BUMPS,
+              known -> shards.submit(known ? open : List.of(), bump, after(_ -> endIntents(open))));
+    }
+
+    private boolean bumpsRevisions() {
+      var plan = sink.plan();
+      return plan == null || plan.bump();
+    }
+
+    private void endIntents(List<Long> open) {
       ParallelCalls.<Long, List<TransactionId>>all(
           ids,
           shards::decided,
@@ -312,9 +332,7 @@ public final class SinkDriver {
     }
 
     private void open(long floor) {
-      var plan = sink.plan();
-      var command =
-          new JournalCommand.SetRole(ShardRole.PRIMARY, stamp, floor, plan == null || plan.bump());
+      var command = new JournalCommand.SetRole(ShardRole.PRIMARY, stamp, floor, bumpsRevisions());
       shards.submit(
           ids,
           command,

@@ -65,6 +65,14 @@ public final class FeatureLevels {
     await(feature, SHORT_PATIENCE, () -> then.accept(true), _ -> then.accept(false));
   }
 
+  /// As [#check], but silent members do not count. For a command that must work without them. An
+  /// older one stops at it after its return, until it is upgraded.
+  public void checkAnswering(ClusterFeature feature, Consumer<Boolean> then) {
+    check(
+        feature,
+        all -> then.accept(all || unconfirmed(feature).stream().noneMatch(confirmed::containsKey)));
+  }
+
   private void await(
       ClusterFeature feature, Duration patience, Runnable task, Consumer<ConcordException> failed) {
     if (unconfirmed(feature).isEmpty()) {

@@ -39,7 +39,11 @@ public enum ClusterFeature {
   DECLARATIONS(10),
   /// Permissions, leases and splits in sharded keyspaces. An older release would end the copies of
   /// a lease early, and serve a shard that was split.
-  GROWING_SHARDS(11);
+  GROWING_SHARDS(11),
+
+  /// A promotion bumps the revision before it ends intents. Only the log has this command, so no
+  /// shard stores this level.
+  EARLY_BUMPS(12);
 
   /// The newest feature that this release knows.
   public static final ClusterFeature NEWEST = values()[values().length - 1];

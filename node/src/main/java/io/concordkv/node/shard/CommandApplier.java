@@ -68,7 +68,7 @@ final class CommandApplier {
     /// Reads the memory from a complete base. Then one of the arguments runs.
     void reload(Runnable done, Consumer<CorruptionError> damaged);
 
-    /// The shard has got the role of a primary.
+    /// The shard has got the role of a primary, or its revision has jumped.
     void opened();
   }
 

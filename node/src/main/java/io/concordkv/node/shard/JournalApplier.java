@@ -39,7 +39,7 @@ final class JournalApplier {
     NONE,
     /// A base is complete, and the memory must be read from it.
     RELOAD,
-    /// The shard serves clients again.
+    /// The shard serves clients again, or its revision has jumped.
     OPEN
   }
 
@@ -139,6 +139,8 @@ final class JournalApplier {
               && first == journal.replayed()
               && first + items.size() <= journal.staged()
               && continues(items.getFirst());
+      case JournalCommand.Bump bump ->
+          standby && !journal.isLoading() && bump.stamp() >= journal.stamp();
       case JournalCommand.Settle settle ->
           standby && !journal.isLoading() && settle.stamp() >= journal.stamp();
     };
@@ -265,6 +267,10 @@ final class JournalApplier {
             refused
                 || (items.getLast() instanceof JournalItem.Change last
                     && last.revision() != store.revision());
+      }
+      case JournalCommand.Bump(_, var floor) -> {
+        KeyspaceImport.bump(store, ShardJournal.bumped(store.revision(), floor), batch);
+        run.sequel = Sequel.OPEN;
       }
       case JournalCommand.Settle _ -> {}
     }

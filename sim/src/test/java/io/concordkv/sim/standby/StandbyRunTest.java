@@ -14,6 +14,13 @@ class StandbyRunTest {
   }
 
   @Test
+  void a_transaction_that_a_failover_completes_gets_an_unused_revision() {
+    var report = StandbyRun.run(810230, _ -> {});
+    assertThat(report.violation()).isNull();
+    assertThat(report.marks()).contains("backup/settling");
+  }
+
+  @Test
   @Tag("long")
   void more_seeds_pass_and_repeat() {
     for (long seed = 2; seed <= 20; seed++) {
