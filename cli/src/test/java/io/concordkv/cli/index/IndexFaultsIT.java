@@ -33,7 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("long")
 final class IndexFaultsIT {
-  private static final Duration PATIENCE = IndexedServer.PATIENCE;
+  private static final int KEYS = Integer.getInteger("index.keys", 60_000);
+  private static final Duration PATIENCE = IndexedServer.PATIENCE.multipliedBy(1 + KEYS / 500_000);
 
   private static ConcordClient client(ProcessCluster cluster, int member, String keyspace) {
     return ConcordClient.open(
@@ -157,7 +158,6 @@ final class IndexFaultsIT {
 
   @Test
   void the_heaviest_queries_and_damage_fail_no_put_on_a_small_heap() throws Exception {
-    int keys = Integer.getInteger("index.keys", 60_000);
     try (var cluster =
             ProcessCluster.startWithHeap("index-heap", 1, Integer.getInteger("index.heap", 128));
         var client = cluster.client(PATIENCE);
@@ -169,11 +169,11 @@ final class IndexFaultsIT {
           IndexFields.keyword("k"),
           IndexFields.number("n"),
           IndexFields.geo("g"));
-      fill(client, keys);
+      fill(client, KEYS);
       Eventually.holds(
           "the index has all keys",
           PATIENCE,
-          () -> index.describe().getStatus().getIndexedKeys() == keys + 10);
+          () -> index.describe().getStatus().getIndexedKeys() == KEYS + 10);
       var answered = new AtomicInteger();
       var running = new ArrayList<Future<?>>();
       for (int i = 0; i < 6; i++) {
@@ -212,7 +212,7 @@ final class IndexFaultsIT {
             return cluster.server(0).output().contains("an index failed");
           });
       index.awaitReady(_ -> client.kv().put("beat", "{}"));
-      assertThat(index.search(IndexSearch.text("common").withCount()).getCount()).isEqualTo(keys);
+      assertThat(index.search(IndexSearch.text("common").withCount()).getCount()).isEqualTo(KEYS);
       client.kv().deletePrefix("k");
       Eventually.holds(
           "the keys leave the index",
