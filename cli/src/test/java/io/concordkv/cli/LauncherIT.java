@@ -124,6 +124,19 @@ final class LauncherIT {
     assertThat(said).contains("-XX:MaxHeapSize=" + (heapMebibytes << 20) + " ");
   }
 
+  @ParameterizedTest
+  @CsvSource({"-Xmx8g, 1", "-Xmx8g -XX:G1HeapRegionSize=2m, 2", "-Xmx8g -Xms128m, 4"})
+  void a_server_on_few_cores_has_small_regions_unless_the_user_decides(
+      String options, long regionMebibytes) {
+    // `nproc` prints the value of OMP_NUM_THREADS.
+    var variables =
+        Map.of("JDK_JAVA_OPTIONS", options + " -XX:+PrintFlagsFinal", "OMP_NUM_THREADS", "2");
+
+    var said = run(variables, "concord", "server", "--version").succeeded();
+
+    assertThat(said).containsPattern("G1HeapRegionSize += " + (regionMebibytes << 20) + " ");
+  }
+
   @Test
   void an_option_may_contain_blanks_and_an_open_quote_is_an_error() {
     var options = "-XX:+PrintCommandLineFlags -XX:OnError='echo  two \"words\"'";
