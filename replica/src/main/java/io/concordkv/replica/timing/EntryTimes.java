@@ -1,6 +1,7 @@
 package io.concordkv.replica.timing;
 
 import io.concordkv.raft.Entry;
+import java.util.Arrays;
 import java.util.List;
 
 /// The times at which recent log entries reached each step on this member. It shows which step made
@@ -8,13 +9,14 @@ import java.util.List;
 ///
 /// One row stands for all entries of a turn, so the cost does not depend on their number.
 public final class EntryTimes {
-  /// The number of rows, with 32 bytes each. Older entries are unknown.
+  /// The maximum number of rows, a power of two, with 32 bytes each. Older entries are unknown.
   private static final int ROWS = 1 << 8;
 
-  private final long[] lastIndex = new long[ROWS];
-  private final long[] appended = new long[ROWS];
-  private final long[] durable = new long[ROWS];
-  private final long[] committed = new long[ROWS];
+  // The columns grow with the first rows, since a node may have thousands of idle groups.
+  private long[] lastIndex = new long[1];
+  private long[] appended = new long[1];
+  private long[] durable = new long[1];
+  private long[] committed = new long[1];
 
   // The next rows for each step. Rows are numbered from 0 and reused modulo `ROWS`.
   private long next;
@@ -27,6 +29,12 @@ public final class EntryTimes {
       return;
     }
     int row = (int) (next++ % ROWS);
+    if (row == lastIndex.length) {
+      lastIndex = Arrays.copyOf(lastIndex, 2 * row);
+      appended = Arrays.copyOf(appended, 2 * row);
+      durable = Arrays.copyOf(durable, 2 * row);
+      committed = Arrays.copyOf(committed, 2 * row);
+    }
     lastIndex[row] = entries.getLast().index();
     appended[row] = now;
     durable[row] = now;

@@ -2,8 +2,10 @@ package io.concordkv.replica.timing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import io.concordkv.base.Bytes;
 import io.concordkv.raft.Entry;
+import java.lang.management.ManagementFactory;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -28,6 +30,18 @@ final class EntryTimesTest {
     assertThat(times.steps(9, 400))
         .as("committed by others before this disk has the entry")
         .isEqualTo(new WriteSteps(200, 30, 0, 170));
+  }
+
+  @Test
+  void a_group_with_few_entries_needs_few_bytes() {
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    var first = entries(1);
+    times.appended(first, 1); // loads the classes
+    long before = threads.getCurrentThreadAllocatedBytes();
+
+    new EntryTimes().appended(first, 1);
+
+    assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(1_000);
   }
 
   @Test
