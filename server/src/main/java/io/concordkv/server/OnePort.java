@@ -270,6 +270,7 @@ final class OnePort {
         pipeline.addAfter("silence", "http", new HttpConnection(doors.http));
       } else {
         pipeline.addBefore(HttpConnection.DECODER, "pings", new PingAnswers());
+        pipeline.addBefore(HttpConnection.DECODER, "turns", new WriteTurns());
         announced.forEach(context::fireUserEventTriggered);
       }
       pipeline.remove(this);
