@@ -136,7 +136,7 @@ test-long: ## run the long tests: more seeds, crashes at every disk operation, d
 	@$(maven) $(if $(MODULE),$(only-module)) $(every-tag) -Dgroups=long,scaled verify
 
 lint: ## check the code with Error Prone and NullAway, its format, and for unused dependencies
-	@$(maven) -Plint process-test-classes
+	@$(maven) -T 3 -Plint process-test-classes
 
 test-all: lint test test-long test-console test-java test-clients sim ## run all checks and tests, then many simulated clusters
 
