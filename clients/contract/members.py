@@ -1,0 +1,72 @@
+"""Servers of gRPC for answers that a real cluster gives only by chance. They work on encoded messages."""
+
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+
+import grpc
+
+Answers = Callable[[str, Iterator[bytes], grpc.ServicerContext], Iterator[bytes]]
+
+
+def field(number: int, value: int | str | bytes) -> bytes:
+    """Encodes a field of a message. A later field replaces an earlier number, and is merged into an earlier message."""
+    if isinstance(value, int):
+        return _varint(number << 3) + _varint(value)
+    data = value.encode() if isinstance(value, str) else value
+    return _varint(number << 3 | 2) + _varint(len(data)) + data
+
+
+def _varint(number: int) -> bytes:
+    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + _varint(number >> 7)
+
+
+class ScriptedMember(grpc.GenericRpcHandler):
+    def __init__(self, answers: Answers) -> None:
+        self._answers = answers
+        self._server = grpc.server(ThreadPoolExecutor(32), [self])
+        self.endpoint = f"127.0.0.1:{self._server.add_insecure_port('127.0.0.1:0')}"
+        self._server.start()
+
+    def service(self, details: grpc.HandlerCallDetails) -> grpc.RpcMethodHandler:
+        return grpc.stream_stream_rpc_method_handler(
+            lambda requests, context: self._answers(details.method, requests, context)
+        )
+
+    def close(self) -> None:
+        self._server.stop(0).wait()
+
+
+def plain_answer(method: str) -> bytes:
+    """A member that is healthy and has no keys."""
+    return field(1, 1) if method.endswith("Health/Check") else field(1, field(3, 1))
+
+
+class LaggingMember(ScriptedMember):
+    """Passes calls on to a real member. Its first watch begins as on a member that has applied nothing yet."""
+
+    def __init__(self, target: str, old_history: bool) -> None:
+        self.lagged = False
+        self._old_history = old_history
+        self._channel = grpc.insecure_channel(target, [("grpc.enable_http_proxy", 0)])
+        super().__init__(self._pass_on)
+
+    def _pass_on(self, method: str, requests: Iterator[bytes], context: grpc.ServicerContext) -> Iterator[bytes]:
+        sent = [each for each in context.invocation_metadata() if each.key != "user-agent"]
+        call = self._channel.stream_stream(method)(requests, metadata=sent)
+        context.add_callback(call.cancel)
+        lags = method.endswith("/Watch") and not self.lagged
+        try:
+            headers = dict(call.initial_metadata() or ())
+            if lags and self._old_history:
+                headers["concord-history"] = "00000000000000ff"
+            context.send_initial_metadata(list(headers.items()))
+            for answer in call:
+                self.lagged |= lags
+                yield answer + field(1, field(3, 1)) if lags else answer
+                lags = False
+        except grpc.RpcError:
+            context.abort(call.code(), call.details())
+
+    def close(self) -> None:
+        super().close()
+        self._channel.close()

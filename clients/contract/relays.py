@@ -1,0 +1,84 @@
+"""Programs between a client and its server."""
+
+import socket
+import threading
+from contextlib import suppress
+
+
+class Relay:
+    """Passes the bytes of each connection on to `target`. Without a target, it closes new connections."""
+
+    def __init__(self, target: str | None) -> None:
+        self.target = target
+        self.silent = False
+        """Whether the answers of the server are dropped."""
+        self.silence_at: bytes | None = None
+        """A request with these bytes passes, and then the relay is silent."""
+        self.connections = 0
+        self._sockets: list[socket.socket] = []
+        self._lock = threading.Lock()
+        self._listener = socket.create_server(("127.0.0.1", 0))
+        self.endpoint = f"127.0.0.1:{self._listener.getsockname()[1]}"
+        threading.Thread(target=self._accept, daemon=True).start()
+
+    def lead_to(self, target: str | None) -> None:
+        """Ends the present connections. New ones go to `target`."""
+        with self._lock:
+            self.target = target
+            while self._sockets:
+                _shut(self._sockets.pop())
+            self.silent, self.silence_at = False, None
+
+    def close(self) -> None:
+        self.lead_to(None)
+        _shut(self._listener)
+        self._listener.close()
+
+    def _accept(self) -> None:
+        with suppress(OSError):
+            while True:
+                threading.Thread(target=self._serve, args=(self._listener.accept()[0],), daemon=True).start()
+
+    def _greet(self, client: socket.socket) -> None:
+        """Reads the bytes that are meant for the relay."""
+
+    def _serve(self, client: socket.socket) -> None:
+        with client, socket.socket() as server, suppress(OSError):
+            self._greet(client)
+            with self._lock:
+                if not self.target:
+                    return
+                server.connect(("127.0.0.1", int(self.target.rpartition(":")[2])))
+                self._sockets += [client, server]
+                self.connections += 1
+            for each in (client, server):
+                each.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            threading.Thread(target=self._copy, args=(server, client, True), daemon=True).start()
+            self._copy(client, server, False)
+
+    def _copy(self, source: socket.socket, sink: socket.socket, answers: bool) -> None:
+        with suppress(OSError):
+            while data := source.recv(65536):
+                if not answers and self.silence_at and self.silence_at in data:
+                    self.silent = True
+                if not (answers and self.silent):
+                    sink.sendall(data)
+        _shut(sink)
+
+
+class HttpProxy(Relay):
+    """Accepts `CONNECT` for its target only."""
+
+    def _greet(self, client: socket.socket) -> None:
+        head = b""
+        while not head.endswith(b"\r\n\r\n") and (byte := client.recv(1)):
+            head += byte
+        if not head.startswith(f"CONNECT {self.target} HTTP/1.".encode()):
+            client.sendall(b"HTTP/1.1 403 Forbidden\r\n\r\n")
+            raise ConnectionError(head)
+        client.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
+
+
+def _shut(connection: socket.socket) -> None:
+    with suppress(OSError):
+        connection.shutdown(socket.SHUT_RDWR)

@@ -1,0 +1,160 @@
+"""Real servers on loopback. The scenarios inspect and change them through the JSON gateway, without a client."""
+
+import base64
+import json
+import os
+import shutil
+import socket
+import subprocess
+import urllib.request
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from driver import PATIENCE, eventually
+
+ROOT = Path(__file__).resolve().parents[2]
+ETCD = os.environ.get("CONCORD_TEST_SERVER")
+VARIABLES = {"CONCORD_JAVA_OPTS": "-Xmx256m -XX:TieredStopAtLevel=1", **os.environ}
+
+only_concordkv = pytest.mark.skipif(bool(ETCD), reason="etcd lacks this feature")
+
+
+def encoded(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
+
+
+def span(prefix: str) -> dict[str, str]:
+    return {"key": encoded(prefix), "range_end": encoded(prefix[:-1] + chr(ord(prefix[-1]) + 1))}
+
+
+class Gateway:
+    def __init__(self, endpoint: str, keyspace: str = "") -> None:
+        self.endpoint, self.keyspace = endpoint, keyspace
+
+    def call(self, path: str, **request: object) -> Any:
+        headers = {"concord-keyspace": self.keyspace} if self.keyspace else {}
+        post = urllib.request.Request(f"http://{self.endpoint}/v3/{path}", json.dumps(request).encode(), headers)
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(post, timeout=PATIENCE) as answer:
+            return json.load(answer)
+
+    def serves(self) -> bool:
+        try:
+            return self.revision() >= 0
+        except OSError:
+            return False
+
+    def revision(self) -> int:
+        return int(self.call("kv/range", key=encoded("any"))["header"].get("revision", 0))
+
+    def put(self, key: str, value: object) -> None:
+        self.call("kv/put", key=encoded(key), value=encoded(str(value)))
+
+    def put_all(self, pairs: dict[str, object]) -> None:
+        puts = [{"request_put": {"key": encoded(key), "value": encoded(str(value))}} for key, value in pairs.items()]
+        self.call("kv/txn", success=puts)
+
+    def delete(self, key: str) -> None:
+        self.call("kv/deleterange", key=encoded(key))
+
+    def pairs(self, prefix: str) -> list[dict[str, str]]:
+        """The oldest key comes first."""
+        found = self.call("kv/range", **span(prefix)).get("kvs", [])
+        found.sort(key=lambda pair: int(pair["create_revision"]))
+        return [pair | {"key": base64.b64decode(pair["key"]).decode()} for pair in found]
+
+    def compact(self) -> None:
+        self.call("kv/compaction", revision=self.revision())
+
+    def create_keyspace(self, name: str, shards: int = 0) -> "Gateway":
+        self.call("concordkv/keyspaces/create", name=name, shards=shards)
+        created = Gateway(self.endpoint, name)
+        eventually(created.serves)
+        return created
+
+    def drop_keyspace(self, name: str) -> None:
+        self.call("concordkv/keyspaces/drop", name=name)
+
+    def split_a_shard(self, keyspace: str) -> None:
+        def shards() -> list[str]:
+            (found,) = self.call("concordkv/keyspaces/list", name=keyspace)["keyspaces"]
+            return [shard["id"] for shard in found["shards"]]
+
+        parent = shards()[0]
+        self.call("concordkv/placement/splitshard", shard=parent)
+        eventually(lambda: parent not in shards())
+
+
+class Node(Gateway):
+    def __init__(self, name: str, endpoint: str, peer: str, members: str, directory: Path) -> None:
+        super().__init__(endpoint)
+        self._directory = directory / name
+        self._identity = [f"--name={name}", f"--data-dir={self._directory}", f"--initial-cluster={members}"]
+        self._identity.append(f"--initial-advertise-peer-urls=http://{peer}")
+        self._ports = [f"--listen-peer-urls=http://{peer}"]
+        self._ports += [f"--listen-client-urls=http://{endpoint}", f"--advertise-client-urls=http://{endpoint}"]
+        self.start()
+
+    def start(self) -> None:
+        with self._directory.with_suffix(".log").open("a") as log:
+            command = [ETCD or str(ROOT / "bin/etcd"), *self._identity, *self._ports]
+            self._process = subprocess.Popen(command, stdout=log, stderr=log, env=VARIABLES)
+
+    def kill(self) -> None:
+        self._process.kill()
+        self._process.wait()
+
+    def leads(self) -> bool:
+        status = self.call("maintenance/status")
+        return bool(status.get("leader") == status["header"]["member_id"])
+
+    def save_snapshot(self) -> Path:
+        if ETCD:
+            file = self._directory.with_suffix(".db")
+            _run(_tool("etcdctl"), f"--endpoints={self.endpoint}", "snapshot", "save", file)
+            return file
+        _run(ROOT / "bin/concord", f"--endpoints={self.endpoint}", "--dial-timeout=1m", "snapshot", "save", "old")
+        return Path(shutil.copytree(self._directory / "snapshots/old", self._directory.with_suffix(".snapshot")))
+
+    def restore(self, snapshot: Path) -> None:
+        """Starts with the same name and addresses, so the cluster keeps its id."""
+        self.kill()
+        shutil.rmtree(self._directory)
+        program = _tool("etcdutl", "etcdctl") if ETCD else ROOT / "bin/concord"
+        _run(program, "snapshot", "restore", snapshot, *self._identity)
+        self.start()
+        eventually(self.serves)
+
+
+def _tool(*names: str) -> str:
+    """Finds the first of these programs beside etcd, or else in the path."""
+    places = [str(Path(ETCD or "").parent), None]
+    return next(found for place in places for name in names if (found := shutil.which(name, path=place)))
+
+
+def _run(*command: object) -> None:
+    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, env=VARIABLES)
+    assert done.returncode == 0, done.stderr
+
+
+def free_addresses(count: int) -> list[str]:
+    with ExitStack() as stack:
+        sockets = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(count)]
+        return [f"127.0.0.1:{each.getsockname()[1]}" for each in sockets]
+
+
+@contextmanager
+def running(size: int, directory: Path) -> Iterator[list[Node]]:
+    addresses = free_addresses(2 * size)
+    members = ",".join(f"n{i}=http://{addresses[size + i]}" for i in range(size))
+    with ExitStack() as stack:
+        nodes = []
+        for i in range(size):
+            nodes.append(Node(f"n{i}", addresses[i], addresses[size + i], members, directory))
+            stack.callback(nodes[-1].kill)
+        for node in nodes:
+            eventually(node.serves)
+        yield nodes

@@ -1,0 +1,132 @@
+"""Locks and elections."""
+
+import time
+
+import pytest
+
+from driver import LONG, eventually
+
+TTL = 120
+"""No lease with this time ends while a scenario waits."""
+
+
+def test_a_lock_has_one_holder_at_a_time(do, client, name):
+    assert do("contend", client, name, 4, 5, LONG) == ["20"]
+
+
+def test_candidates_win_in_their_order_with_growing_tokens(do, client, server, name):
+    holder = do.new("lock", client, name, TTL, 0)
+    waiting = []
+    for place in (2, 3):
+        waiting.append(do.new("queue", client, name, TTL))
+        eventually(lambda: len(server.pairs(f"{name}/")), place)
+    for successor in waiting:
+        assert do.failure("granted", successor, 200).kind == "timeout"
+        assert do.holds("held", holder)
+        token = int(*do("token", holder))
+        do.close(holder)
+        do("granted", successor, LONG)
+        assert int(*do("token", successor)) > token
+        holder = successor
+    do.close(holder)
+    assert server.pairs(f"{name}/") == []
+
+
+def test_a_lock_outlasts_its_time_to_live(do, client, server, name):
+    lock = do.new("lock", client, name, 6, 0)
+    assert not do.holds("lost", lock, 7000)
+    assert do.holds("held", lock)
+    assert len(server.pairs(f"{name}/")) == 1
+
+
+@pytest.mark.parametrize("pause", [0, 1])
+@pytest.mark.parametrize("command", ["lock", "campaign"])
+def test_a_holder_learns_that_its_key_is_deleted(do, client, server, name, command, pause):
+    holder = do.new(command, client, name, *(["ann"] if command == "campaign" else []), TTL, LONG)
+    time.sleep(pause)
+    (pair,) = server.pairs(f"{name}/")
+    server.delete(pair["key"])
+    successor = do.new("lock", client, name, TTL, 0)
+    assert do.holds("lost", holder, LONG)
+    assert not do.holds("held", holder)
+    assert do.holds("held", successor)
+    eventually(lambda: server.call("lease/timetolive", ID=pair["lease"])["TTL"], "-1")
+
+
+def test_a_holder_learns_that_its_lease_is_revoked(do, client, server, name):
+    lock = do.new("lock", client, name, 600, 0)
+    server.call("lease/revoke", ID=server.pairs(f"{name}/")[0]["lease"])
+    assert do.holds("lost", lock, LONG)
+    assert not do.holds("held", lock)
+
+
+def test_a_compaction_neither_ends_a_lock_nor_hides_its_deletion(do, server, relay, name):
+    client = do.open(relay.endpoint)
+    kept = do.new("lock", client, f"{name}-kept", TTL, 0)
+    deleted = do.new("lock", client, name, TTL, 0)
+    relay.lead_to(None)
+    server.delete(server.pairs(f"{name}/")[0]["key"])
+    for number in range(2):
+        server.put(f"{name}-other", number)
+    server.compact()
+    relay.lead_to(server.endpoint)
+    assert do.holds("lost", deleted, LONG)
+    assert not do.holds("lost", kept, 1000)
+    assert do.holds("held", kept)
+    server.delete(server.pairs(f"{name}-kept/")[0]["key"])
+    assert do.holds("lost", kept, LONG)
+
+
+@pytest.mark.parametrize("command", ["lock", "campaign"])
+def test_the_guard_admits_only_the_holder(do, client, server, name, command):
+    holder = do.new(command, client, name, *(["ann"] if command == "campaign" else []), TTL, LONG)
+    assert do.holds("guarded", client, holder, f"{name}-data", 1)
+    server.delete(server.pairs(f"{name}/")[0]["key"])
+    assert not do.holds("guarded", client, holder, f"{name}-data", 2)
+    assert do("get", client, f"{name}-data") == ["1"]
+
+
+def test_a_lock_is_lost_before_another_client_gets_it(do, client, relay, name):
+    first = do.new("lock", do.open(relay.endpoint), name, 4, 0)
+    relay.lead_to(None)
+    do.new("lock", client, name, TTL, LONG)
+    assert not do.holds("held", first)
+    assert do.holds("lost", first, LONG)
+
+
+def test_a_failed_try_writes_nothing(do, client, server, name):
+    do.new("lock", client, name, TTL, 0)
+    before = server.revision()
+    assert do.failure("lock", client, "second", name, TTL, 0).kind == "timeout"
+    assert server.revision() == before
+
+
+def test_only_winning_tries_enter_the_queue(do, client, server, name):
+    before = server.revision()
+    successes = int(*do("contend", client, name, 16, 10, 0))
+    assert successes > 0
+    assert server.revision() - before == 2 * successes, "each success writes one key and deletes it"
+
+
+@pytest.mark.parametrize("command", ["lock", "campaign"])
+def test_a_candidate_that_gives_up_leaves_the_queue(do, client, server, name, command):
+    do.new("campaign", client, name, "ann", TTL, LONG)
+    value = ["bob"] if command == "campaign" else []
+    assert do.failure(command, client, "second", name, *value, TTL, 500).kind == "timeout"
+    eventually(lambda: len(server.pairs(f"{name}/")), 1)
+    assert do("leader", client, name) == ["ann"]
+
+
+def test_a_deleted_candidate_never_wins(do, client, server, name):
+    holder = do.new("lock", client, name, TTL, 0)
+    waiting = do.new("queue", client, name, TTL)
+    eventually(lambda: len(server.pairs(f"{name}/")), 2)
+    server.delete(server.pairs(f"{name}/")[1]["key"])
+    do.close(holder)
+    assert do.failure("granted", waiting, LONG).kind == "lost"
+
+
+def test_no_interruption_leaves_a_lock_behind(do, client, server, name):
+    do("interrupt", client, name, 3, 150)
+    eventually(lambda: server.pairs(f"{name}/"), [])
+    do.new("lock", client, name, TTL, LONG)
