@@ -35,9 +35,22 @@ def generate() -> None:
     }
     (SOURCES / PACKAGE / "__init__.py").touch()
     for file in files:
+        admit_older_protobuf(SOURCES / f"{file.name.removesuffix('.proto')}_pb2.py")
         (SOURCES / file.name).with_name("__init__.py").touch()
         if file.service:
             (SOURCES / file.name).with_suffix(".py").write_text(services(file, classes), encoding="utf-8")
+
+
+def admit_older_protobuf(module: Path) -> None:
+    """Removes the demand for the protobuf of the generator. check.sh tests the modules with the oldest supported one.
+
+    An older generator is no alternative: it has no wheels for new versions of Python.
+    """
+    demand = r"(?ms)^from google\.protobuf import runtime_version [^\n]*\n|^_runtime_version\.Validate.*?^\)\n"
+    text, count = re.subn(demand, "", module.read_text(encoding="utf-8"))
+    if count != 2:
+        raise RuntimeError(f"{module} checks the version of protobuf in an unknown way: use the pinned grpcio-tools")
+    module.write_text(text, encoding="utf-8")
 
 
 def copy_into_scope(file: Path, work: Path) -> str:

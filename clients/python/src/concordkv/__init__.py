@@ -2,9 +2,10 @@
 
 from . import query
 from ._batch import BatchResult, Condition, Delete, Get, Operation, Put, compare, exists, missing, unchanged, value_is
-from ._blocking import Client, Index, Lease, Lock, Series, Transaction, Watch
+from ._blocking import Client, Index, Lease, LocalCopy, Lock, Series, Transaction, Watch
 from ._client import AsyncClient, ByKeyspace
 from ._coordination import AsyncLock
+from ._copy import AsyncLocalCopy
 from ._errors import (
     ClosedError,
     CompactedError,
@@ -29,6 +30,7 @@ __all__ = [
     "AsyncClient",
     "AsyncIndex",
     "AsyncLease",
+    "AsyncLocalCopy",
     "AsyncLock",
     "AsyncSeries",
     "AsyncTransaction",
@@ -52,6 +54,7 @@ __all__ = [
     "Keys",
     "Lease",
     "LeaseLostError",
+    "LocalCopy",
     "Lock",
     "Operation",
     "Options",

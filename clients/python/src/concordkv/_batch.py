@@ -96,11 +96,16 @@ def to_request(operation: Operation) -> RequestOp:
 
 
 async def execute(
-    calls: Calls, operations: Iterable[Operation], when: Iterable[Condition], otherwise: Iterable[Operation] = ()
+    calls: Calls,
+    operations: Iterable[Operation],
+    when: Iterable[Condition],
+    otherwise: Iterable[Operation] = (),
+    *,
+    repeatable: bool = False,
 ) -> BatchResult:
     request = TxnRequest(compare=when, success=map(to_request, operations), failure=map(to_request, otherwise))
     only_reads = all(each.HasField("request_range") for each in (*request.success, *request.failure))
-    answer = await (calls.read(KV.Txn, request) if only_reads else calls.write(KV.Txn, request))
+    answer = await (calls.read(KV.Txn, request) if only_reads or repeatable else calls.write(KV.Txn, request))
     reads = [to_page(each.response_range).pairs for each in answer.responses if each.HasField("response_range")]
     deleted = sum(each.response_delete_range.deleted for each in answer.responses)
     return BatchResult(answer.succeeded, answer.header.revision, reads, deleted)

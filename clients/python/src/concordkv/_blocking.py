@@ -2,23 +2,26 @@
 
 import asyncio
 import copy
+import inspect
 import itertools
 from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
 from typing import Self, Unpack
 
 from ._batch import BatchResult, Condition, Operation
 from ._client import AsyncClient, ByKeyspace
 from ._coordination import AsyncLock
+from ._copy import MAX_COPY_BYTES, AsyncLocalCopy
 from ._errors import ConcordError, LeaseLostError
 from ._index import AsyncIndex
-from ._keys import Data, Keys
+from ._keys import Data, KeyRange, Keys, KeyValue
 from ._lease import AsyncLease
-from ._member import T
 from ._method import A, Method, Q
 from ._options import Options
+from ._process import T, in_thread
 from ._series import MAX_POINTS, AsyncSeries, Point
 from ._store import Priority, StoreRuns
-from ._thread import Blocking, BlockingResource, blocking, iterate, iterating, wait
+from ._thread import Blocking, BlockingResource, blocking, iterate, iterating, wait, wait_opened
 from ._transaction import AsyncTransaction, Runs
 from ._watch import AsyncWatch, Event
 
@@ -48,11 +51,11 @@ class Lease(BlockingResource[AsyncLease]):
         return self._inner.alive
 
     def wait_ended(self, timeout: float | None = None) -> LeaseLostError:
-        return wait(asyncio.wait_for(self._inner.wait_ended(), timeout))
+        return wait(_await_end(self._inner, timeout))
 
 
 class Lock(BlockingResource[AsyncLock]):
-    """A lock or a leadership, until it is closed or its lease is lost."""
+    """A lock or a leadership, until it is closed, its lease is lost or its key is deleted."""
 
     proclaim = blocking(AsyncLock.proclaim)
 
@@ -65,15 +68,21 @@ class Lock(BlockingResource[AsyncLock]):
         return self._inner.held
 
     def wait_ended(self, timeout: float | None = None) -> LeaseLostError:
-        return wait(asyncio.wait_for(self._inner.wait_ended(), timeout))
+        return wait(_await_end(self._inner, timeout))
 
 
 class Watch(BlockingResource[AsyncWatch]):
     """Yields lists of events, for one reader. Any thread may close it."""
 
+    def __init__(self, inner: AsyncWatch) -> None:
+        super().__init__(inner)
+        self._unread: list[Event] = []
+        """The events of a read that was interrupted."""
+        self._before = inner.cursor
+
     @property
     def cursor(self) -> str:
-        return self._inner.cursor
+        return self._before if self._unread else self._inner.cursor
 
     @property
     def interruption(self) -> ConcordError | None:
@@ -82,14 +91,16 @@ class Watch(BlockingResource[AsyncWatch]):
     def poll(self, timeout: float | None) -> list[Event]:
         """Returns the next events; none after `timeout` seconds, or if the watch is closed."""
 
-        async def read() -> list[Event]:
-            try:
-                async with asyncio.timeout(timeout):
-                    return await anext(self._inner)
-            except (TimeoutError, StopAsyncIteration):
-                return []
+        async def read() -> None:
+            if not self._unread:
+                self._before = self._inner.cursor
+                with suppress(TimeoutError, StopAsyncIteration):
+                    async with asyncio.timeout(timeout):
+                        self._unread = await anext(self._inner)
 
-        return wait(read())
+        wait(read())
+        events, self._unread = self._unread, []
+        return events
 
     def __iter__(self) -> Self:
         return self
@@ -98,6 +109,30 @@ class Watch(BlockingResource[AsyncWatch]):
         if events := self.poll(None):
             return events
         raise StopIteration
+
+
+class LocalCopy(BlockingResource[AsyncLocalCopy]):
+    """The pairs of a range in memory, which follow their changes. Any thread may read them."""
+
+    def get(self, key: Data) -> KeyValue | None:
+        return self._inner.get(key)
+
+    def pairs(self) -> list[KeyValue]:
+        return self._inner.pairs()
+
+    @property
+    def stale(self) -> bool:
+        return self._inner.stale
+
+    @property
+    def stale_reason(self) -> ConcordError | None:
+        return self._inner.stale_reason
+
+    def add_listener(self, listener: Callable[[list[Event]], object]) -> None:
+        """The listeners of a copy run one at a time, on another thread. They may block, and use the client."""
+        if inspect.iscoroutinefunction(listener):
+            raise TypeError("the listener is a coroutine function: use AsyncClient, or a plain function")
+        self._inner.add_listener(lambda events: in_thread(lambda: listener(events)))
 
 
 class Index(Blocking[AsyncIndex]):
@@ -172,19 +207,23 @@ class Client(BlockingResource[AsyncClient]):
 
     def watch(self, keys: Keys, *, after: int | str | None = None, previous: bool = False) -> Watch:
         """Watches the changes after a revision, after a cursor, or after this call."""
-        return Watch(wait(self._inner.watch(keys, after=after, previous=previous)))
+        return wait_opened(self._inner.watch(keys, after=after, previous=previous), Watch)
+
+    def local_copy(self, keys: KeyRange, *, max_bytes: int = MAX_COPY_BYTES) -> LocalCopy:
+        """Loads a range into memory, and follows its changes. `max_bytes` limits its keys and values together."""
+        return wait_opened(self._inner.local_copy(keys, max_bytes=max_bytes), LocalCopy)
 
     def lease(self, ttl: float = 10) -> Lease:
         """Grants a lease for `ttl` seconds, and renews it."""
-        return Lease(wait(self._inner.lease(ttl)))
+        return wait_opened(self._inner.lease(ttl), Lease)
 
     def lock(self, name: str, *, ttl: float = 10, timeout: float | None = None) -> Lock:
         """Waits for a lock, which is not reentrant. Raises `TimeoutError` if it is not free after `timeout` seconds."""
-        return Lock(wait(self._inner.lock(name, ttl=ttl, timeout=timeout)))
+        return wait_opened(self._inner.lock(name, ttl=ttl, timeout=timeout), Lock)
 
     def campaign(self, name: str, value: Data, *, ttl: float = 10, timeout: float | None = None) -> Lock:
         """Waits until this candidate leads the election. Observers see `value`."""
-        return Lock(wait(self._inner.campaign(name, value, ttl=ttl, timeout=timeout)))
+        return wait_opened(self._inner.campaign(name, value, ttl=ttl, timeout=timeout), Lock)
 
     def index(self, name: str) -> Index:
         return Index(self._inner.index(name))
@@ -200,6 +239,11 @@ class Client(BlockingResource[AsyncClient]):
     def stream(self, method: Method[Q, A], request: Q) -> Iterator[A]:
         """Calls a method that only reads and has several answers. The timeout applies to each of them."""
         return iterate(self._inner.stream(method, request))
+
+
+async def _await_end(holder: AsyncLease | AsyncLock, timeout: float | None) -> LeaseLostError:
+    async with asyncio.timeout(timeout):
+        return await holder.wait_ended()
 
 
 def _run(runs: Runs, block: Callable[[], T]) -> T:

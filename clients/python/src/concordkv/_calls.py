@@ -4,23 +4,25 @@ import asyncio
 import copy
 import math
 import time
+from collections import defaultdict
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
+from contextlib import suppress
 from dataclasses import dataclass, field
 
-from ._errors import OverdueError, RejectedError
-from ._member import NEEDS_LEADER, Generations, Headers, Member, Stream, T
+from ._dial import Dialer
+from ._errors import OverdueError, RejectedError, refuses_token
+from ._http2 import Headers
+from ._member import NEEDS_LEADER, Generations, Stream
+from ._membership import follow_members
 from ._method import A, Method, Q
-from ._options import Options, Password, Tls, check_options, load_credentials, parse_endpoints
+from ._options import Options, Password, check_options, parse_endpoints
+from ._process import T, in_thread
 from ._router import Route, Router
-from .proto.etcd.rpc import Auth
-from .proto.etcd.rpc_pb2 import AuthenticateRequest
+from .proto.etcd.rpc import Auth, Cluster
+from .proto.etcd.rpc_pb2 import AuthenticateRequest, MemberListRequest
 
 _MAX_LOGINS = 3
-_REFUSED_TOKEN = (
-    "etcdserver: invalid auth token",
-    "etcdserver: revision of auth store is old",
-    "etcdserver: user name is empty",
-)
+_MAX_OPEN_PASSWORD_CALLS = 16
 
 
 @dataclass(eq=False, repr=False)
@@ -31,7 +33,18 @@ class _Login:
     password: Password
     token: str | None = None
     """Empty while the keyspace has no authentication."""
-    turn: asyncio.Lock = field(default_factory=asyncio.Lock)
+    turns: defaultdict[Router, asyncio.Lock] = field(default_factory=lambda: defaultdict(asyncio.Lock))
+    """One for each process: a fork can happen during a login."""
+    open_calls: set[object] = field(default_factory=set)
+    """The calls of the function for the password that have not returned."""
+
+
+class _Routers(list[Router]):
+    """The router of this process is last. Those of the ancestors stay, so that no finalizer runs their tasks."""
+
+    def __del__(self) -> None:
+        """Ends the connections when no client, lease or watch is left."""
+        self[-1].finalize(self[-1].end_work)
 
 
 class Calls:
@@ -39,17 +52,25 @@ class Calls:
         check_options(options)
         self.keyspace = options.get("keyspace", "")
         self.timeout = positive("timeout", options.get("timeout", 5))
-        tls = options.get("tls")
-        credentials = load_credentials(tls or Tls())
+        period = options.get("follow_members")
+        self._follow_seconds = None if period is None else positive("follow_members", period)
         selection = _selection(self.keyspace)
-        addresses, generations = parse_endpoints(endpoints, bool(tls)), Generations()
-        self.router = Router([Member(each, credentials, selection, generations) for each in addresses])
+        given = parse_endpoints(endpoints, bool(options.get("tls")))
+        self._routers: list[Router] = _Routers([Router(given, Dialer(options), selection, Generations())])
+        self._background_timeout = self.timeout
         self._headers = [*selection, ("token", options["token"].strip())] if options.get("token") else selection
         self._own = (
             [_Login(self.keyspace, "token", options["user"], options["password"])] if options.get("user") else []
         )
         users = options.get("keyspace_users", {})
         self._others = [_Login(name, f"concord-token-{name}", *user) for name, user in users.items()]
+
+    @property
+    def router(self) -> Router:
+        """That of this process."""
+        if self._routers[-1].inherited:
+            self._routers.append(self._routers[-1].for_child())
+        return self._routers[-1]
 
     def with_timeout(self, seconds: float) -> "Calls":
         other = copy.copy(self)
@@ -58,10 +79,15 @@ class Calls:
 
     async def read(self, method: Method[Q, A], request: Q, *, local: bool = False) -> A:
         """Sends a request that several members may execute. A `local` one needs no leader."""
+        return (await self.read_with_headers(method, request, local))[0]
+
+    async def read_with_headers(
+        self, method: Method[Q, A], request: Q, local: bool = False
+    ) -> tuple[A, dict[str, str]]:
         return await self._with_tokens(method, lambda h, end: self._unary(method, request, h, end, True, local))
 
     async def write(self, method: Method[Q, A], request: Q) -> A:
-        return await self._with_tokens(method, lambda h, end: self._unary(method, request, h, end, False, False))
+        return (await self._with_tokens(method, lambda h, end: self._unary(method, request, h, end, False, False)))[0]
 
     async def open(self, method: Method[Q, A], request: Q, check: Callable[[A], None] = lambda _: None) -> Stream[A]:
         """Opens a stream. `check` may turn its first answer into a refusal."""
@@ -82,25 +108,40 @@ class Calls:
 
     async def stream(self, method: Method[Q, A], request: Q) -> AsyncGenerator[A, None]:
         """The timeout applies to each answer. After the first one, the call stays at its member."""
-        stream = await self.open(method, request)
+        router, stream = self.router, await self.open(method, request)
         try:
             while (answer := stream.take()) is not None:
                 yield answer
+                router.require_own_loop()
                 if not await stream.ready(self.timeout):
                     raise OverdueError(f"{method.name} at {stream.member.endpoint.text} was not continued in time")
         finally:
             stream.close()
 
     async def sharded(self) -> bool:
-        member = self.router.members[0]
+        member = self._begin().members[0]
         if member.sharded is None:
             member = await self.router.find(self.router.members[:], time.monotonic() + self.timeout)
             self.router.prefer(member)
         return bool(member.sharded)
 
+    def _begin(self) -> Router:
+        """The first call in a process binds the client to its event loop."""
+        router = self.router
+        router.require_open()
+        if router.loop is None:
+            router.loop = asyncio.get_running_loop()
+            if self._follow_seconds:
+                calls, request = self.with_timeout(self._background_timeout), MemberListRequest(linearizable=True)
+                calls._routers = [router]  # this work keeps no forgotten client open
+                router.spawn(
+                    follow_members(router, lambda: calls.read(Cluster.MemberList, request), self._follow_seconds)
+                )
+        return router
+
     async def _unary(
         self, method: Method[Q, A], request: Q, headers: Headers, deadline: float, repeatable: bool, local: bool
-    ) -> A:
+    ) -> tuple[A, dict[str, str]]:
         sent = headers if local else [*headers, NEEDS_LEADER]
         route = Route(
             method.name, lambda to, left: to.unary(method, request, sent, left), deadline, repeatable, not local
@@ -109,6 +150,7 @@ class Calls:
 
     async def _with_tokens(self, method: Method[Q, A], call: Callable[[Headers, float], Awaitable[T]]) -> T:
         """A member that refuses a token has not executed the call. So even a write is repeated after a login."""
+        self._begin()
         deadline = time.monotonic() + self.timeout
         logins = [*self._others, *self._own] if method.path.startswith("/concordkv.v1.Store/") else self._own
         attempts = _MAX_LOGINS * len(logins)
@@ -120,37 +162,54 @@ class Calls:
                 attempts -= 1
                 if attempts <= 0 or not refuses_token(error):
                     raise
-                named = [login for login in logins if error.reason.startswith(f"keyspace {login.keyspace}: ")]
+                named = [login for login in logins if error._keyspace == login.keyspace]
                 for login in named or self._own:
                     if login.token == tokens[login]:
                         login.token = None
 
     async def _token(self, login: _Login, deadline: float) -> str:
-        async with login.turn:
-            if login.token is None:
-                secret = await _password(login, deadline)
-                request = AuthenticateRequest(name=login.user, password=secret)
-                try:
-                    headers = _selection(login.keyspace)
-                    login.token = (await self._unary(Auth.Authenticate, request, headers, deadline, True, False)).token
-                except RejectedError as error:
-                    if error.reason != "etcdserver: authentication is not enabled":
-                        raise
-                    login.token = ""
+        if login.token is not None:
             return login.token
+        turn = login.turns[self.router]
+        try:
+            async with asyncio.timeout(deadline - time.monotonic()):
+                await turn.acquire()
+        except TimeoutError:
+            raise OverdueError(f"the login of {login.user} has not ended in time") from None
+        try:
+            if login.token is None:
+                login.token = await self._log_in(login, deadline)
+            return login.token
+        finally:
+            turn.release()
+
+    async def _log_in(self, login: _Login, deadline: float) -> str:
+        request = AuthenticateRequest(name=login.user, password=await _password(login, deadline))
+        try:
+            answer, _ = await self._unary(Auth.Authenticate, request, _selection(login.keyspace), deadline, True, False)
+        except RejectedError as error:
+            if error.name != "AUTH_NOT_ENABLED":
+                raise
+            return ""
+        return answer.token
 
 
 async def _password(login: _Login, deadline: float) -> str:
-    if isinstance(login.password, str):
-        return login.password
-    try:
-        return await asyncio.wait_for(asyncio.to_thread(login.password), deadline - time.monotonic())
-    except TimeoutError:
-        raise OverdueError(f"the function for the password of {login.user} has not returned in time") from None
+    if isinstance(supply := login.password, str):
+        return supply
 
+    def call() -> str:
+        login.open_calls.add(call)
+        try:
+            return supply()
+        finally:
+            login.open_calls.discard(call)
 
-def refuses_token(error: RejectedError) -> bool:
-    return error.reason.endswith(_REFUSED_TOKEN)
+    if len(login.open_calls) < _MAX_OPEN_PASSWORD_CALLS:
+        with suppress(TimeoutError):
+            async with asyncio.timeout(deadline - time.monotonic()):
+                return await in_thread(call)
+    raise OverdueError(f"the function for the password of {login.user} has not returned in time")
 
 
 def positive(name: str, seconds: float) -> float:

@@ -8,13 +8,15 @@ from typing import Generic, Self, Unpack
 from ._batch import BatchResult, Condition, Delete, Operation, Put, execute, to_request
 from ._calls import Calls
 from ._coordination import AsyncLock, acquire, observe, read_queue
+from ._copy import MAX_COPY_BYTES, AsyncLocalCopy, open_copy
 from ._index import AsyncIndex
-from ._keys import Data, KeyRange, Keys, KeyValue, Page, to_bytes, to_page, to_range
-from ._lease import AsyncLease, grant
-from ._member import T
+from ._keys import Data, KeyRange, Keys, KeyValue, Page, scanned_range, to_bytes, to_page, to_range
+from ._lease import AsyncLease, grant, put_expiring
 from ._method import A, Method, Q
 from ._options import Options
+from ._process import T
 from ._resource import Opening, Resource
+from ._scan import PAGE_SIZE, pages, pairs_of
 from ._series import AsyncSeries, to_millis
 from ._store import Priority, StoreRuns
 from ._transaction import AsyncTransaction, RevisionRuns, Runs
@@ -52,7 +54,7 @@ class AsyncClient(Resource):
         return other
 
     async def close(self) -> None:
-        """Ends all calls and watches. Open leases are no longer renewed."""
+        """Releases the locks, and ends all calls, watches and copies. Other leases are no longer renewed."""
         await self._calls.router.close()
 
     async def get(self, key: Data, *, revision: int = 0, serializable: bool = False) -> KeyValue | None:
@@ -60,9 +62,12 @@ class AsyncClient(Resource):
         page = await self.range(to_bytes(key), revision=revision, serializable=serializable)
         return page.pairs[0] if page.pairs else None
 
-    async def put(self, key: Data, value: Data, *, lease: int = 0) -> int:
-        """Sets a key, and returns the revision of the change."""
-        return (await self._calls.write(KV.Put, to_request(Put(key, value, lease)).request_put)).header.revision
+    async def put(self, key: Data, value: Data, *, lease: int = 0, ttl: float | None = None) -> int:
+        """Sets a key, and returns the revision of the change. With `ttl`, the key expires after these seconds."""
+        request = to_request(Put(key, value, lease)).request_put
+        if ttl is not None:
+            return (await put_expiring(self._calls, request, ttl)).header.revision
+        return (await self._calls.write(KV.Put, request)).header.revision
 
     async def delete(self, keys: Keys) -> int:
         """Deletes a key or a range, and returns the number of keys."""
@@ -91,19 +96,11 @@ class AsyncClient(Resource):
         request.serializable = serializable
         return to_page(await self._calls.read(KV.Range, request, local=serializable))
 
-    async def scan(
-        self, keys: KeyRange, *, revision: int = 0, keys_only: bool = False, page_size: int = 1000
+    def scan(
+        self, keys: KeyRange, *, revision: int = 0, keys_only: bool = False, page_size: int = PAGE_SIZE
     ) -> AsyncGenerator[KeyValue, None]:
         """Yields a range page by page, as of one revision. In a sharded keyspace, each page shows the latest state."""
-        while True:
-            page = await self.range(keys, limit=page_size, revision=revision, keys_only=keys_only)
-            for pair in page.pairs:
-                yield pair
-            if not page.more or not page.pairs:
-                return
-            keys = KeyRange(page.pairs[-1].key + b"\0", keys.end)
-            if not revision and not await self._calls.sharded():
-                revision = page.revision
+        return pairs_of(pages(self._calls, scanned_range(keys), revision, keys_only, page_size))
 
     async def batch(
         self, operations: Iterable[Operation], *, when: Iterable[Condition] = (), otherwise: Iterable[Operation] = ()
@@ -127,6 +124,10 @@ class AsyncClient(Resource):
         """Watches the changes after a revision, after a cursor, or after the opening."""
         return Opening(open_watch(self._calls, to_range(keys), after, previous))
 
+    def local_copy(self, keys: KeyRange, *, max_bytes: int = MAX_COPY_BYTES) -> Opening[AsyncLocalCopy]:
+        """Loads a range into memory, and follows its changes. `max_bytes` limits its keys and values together."""
+        return Opening(open_copy(self._calls, keys, max_bytes))
+
     def lease(self, ttl: float = 10) -> Opening[AsyncLease]:
         """Grants a lease for `ttl` seconds, and renews it."""
         return Opening(grant(self._calls, ttl))
@@ -143,9 +144,12 @@ class AsyncClient(Resource):
         page = await read_queue(self._calls, name)
         return page.pairs[0] if page.pairs else None
 
-    def observe(self, name: str) -> AsyncGenerator[KeyValue, None]:
-        """Yields the leader, and then each new leader or value. It omits those that were replaced meanwhile."""
-        return observe(self._calls, name)
+    def observe(self, name: str, *, timeout: float | None = None) -> AsyncGenerator[KeyValue, None]:
+        """Yields the leader, and then each new leader or value. It omits those that were replaced meanwhile.
+
+        Raises `TimeoutError` if one of these waits lasts for `timeout` seconds.
+        """
+        return observe(self._calls, name, timeout)
 
     def index(self, name: str) -> AsyncIndex:
         return AsyncIndex(self._calls, name)

@@ -1,10 +1,12 @@
 """Locks and elections, with the keys of etcd's package `concurrency`.
 
 Each candidate writes `NAME/LEASE`. The oldest key is the owner. Each other candidate waits for the deletion of the key
-before its own, so a release wakes one of them.
+before its own, so a release wakes one of them. The owner watches its own key.
 """
 
 import asyncio
+import functools
+import math
 import time
 from collections.abc import AsyncGenerator, Awaitable, Callable
 from contextlib import suppress
@@ -13,10 +15,10 @@ from grpc import StatusCode
 
 from ._batch import Condition, Get, Put, compare, execute, missing
 from ._calls import Calls
-from ._errors import CompactedError, ConcordError, LeaseLostError, RejectedError
-from ._keys import Data, KeyRange, KeyValue, Page, prefix, to_page
+from ._errors import ClosedError, CompactedError, ConcordError, LeaseLostError, RejectedError
+from ._keys import Data, KeyRange, KeyValue, Page, prefix, to_bytes, to_page
 from ._lease import AsyncLease, grant
-from ._member import T
+from ._process import T
 from ._resource import Resource
 from ._router import abandon
 from ._watch import open_watch
@@ -24,12 +26,15 @@ from .proto.etcd.rpc import KV
 from .proto.etcd.rpc_pb2 import RangeRequest
 
 _RETRY_SECONDS = 0.2
+_MAX_RETRY_SECONDS = 2
+# A shorter hold costs no watch.
+_UNWATCHED_SECONDS = 0.1
 
 
 class AsyncLock(Resource):
-    """A lock or a leadership, until it is closed or its lease is lost."""
+    """A lock or a leadership, until it is closed, its lease is lost or its key is deleted."""
 
-    def __init__(self, calls: Calls, lease: AsyncLease, pair: KeyValue) -> None:
+    def __init__(self, calls: Calls, lease: AsyncLease, pair: KeyValue, won: int) -> None:
         self.key = pair.key
         self.fencing_token = pair.create_revision
         """It is greater than that of each earlier holder."""
@@ -37,10 +42,12 @@ class AsyncLock(Resource):
         """A condition for a batch that only the holder may execute."""
         self._calls = calls
         self._lease = lease
+        sentinel = calls.router.spawn(self._end_with_key(won))
+        lease._keeper.add_done_callback(lambda _: sentinel.cancel())
 
     @property
     def held(self) -> bool:
-        """Whether the lease is certain to last. It becomes false before the lease can expire."""
+        """It becomes false before the lease can expire, and a moment after the deletion of the key."""
         return self._lease.alive
 
     async def wait_ended(self) -> LeaseLostError:
@@ -49,6 +56,7 @@ class AsyncLock(Resource):
 
     async def proclaim(self, value: Data) -> None:
         """Replaces the value that `leader` and `observe` return."""
+        self._lease._router.require_own_process()
         if not await execute(self._calls, [Put(self.key, value, self._lease.id)], [self.guard]):
             raise LeaseLostError(f"this client no longer holds {self.key!r}")
 
@@ -56,39 +64,81 @@ class AsyncLock(Resource):
         """Releases the lock. If no member answers, it is released when its lease expires."""
         await self._lease.close()
 
+    async def _end_with_key(self, revision: int) -> None:
+        await asyncio.sleep(_UNWATCHED_SECONDS)
+        try:
+            await self._await_deletion(revision)
+            self._lease._revoke(f"the key {self.key!r} was deleted")
+        except Exception as error:  # a function for the password can raise anything
+            self._lease._revoke(f"the key {self.key!r} cannot be read: {error}")
+
+    async def _await_deletion(self, revision: int) -> None:
+        """The key has existed at `revision`."""
+        pause = _RETRY_SECONDS
+        while True:
+            with suppress(ConcordError):
+                async with await open_watch(self._calls, KeyRange(self.key), revision - 1, reported=revision) as watch:
+                    async for events in watch:
+                        if any(event.type == "delete" for event in events):
+                            return
+            answer = await _until_answered(lambda: self._calls.read(KV.Range, RangeRequest(key=self.key)), None)
+            if not answer.kvs or answer.kvs[0].create_revision != self.fencing_token:
+                return
+            await asyncio.sleep(pause)
+            revision, pause = answer.header.revision, min(2 * pause, _MAX_RETRY_SECONDS)
+
 
 async def acquire(calls: Calls, name: str, value: Data, ttl: float, timeout: float | None) -> AsyncLock:
-    deadline = None if timeout is None else time.monotonic() + timeout
+    if timeout is not None and math.isnan(timeout):
+        raise ValueError("timeout is nan: give a number of seconds, or None")
+    deadline, value = None if timeout is None else time.monotonic() + timeout, to_bytes(value)
     if await calls.sharded():  # the revisions of several shards give the queue no order
         raise RejectedError("a sharded keyspace has no locks and elections: use another one", StatusCode.UNIMPLEMENTED)
-    lease = await grant(calls, ttl)
-    queued = asyncio.create_task(_until_answered(lambda: _win(calls, lease, name, value, deadline), deadline))
-    lost = asyncio.create_task(lease.wait_ended())
+    router, lease = calls.router, await grant(calls, ttl)
+    release = functools.partial(lease._revoke, "the client is closed")
+    router.before_close.add(release)
+    lease._keeper.add_done_callback(lambda _: router.before_close.discard(release))
+    entry = Put(f"{name}/{lease.id:x}", value, lease.id)
+    if timeout is not None and timeout <= 0:
+        queued = asyncio.create_task(_try(calls, name, entry))
+    else:
+        queued = asyncio.create_task(_until_answered(lambda: _win(calls, name, entry, deadline), deadline))
     try:
-        await asyncio.wait([queued, lost], return_when=asyncio.FIRST_COMPLETED)
+        await asyncio.wait([queued, lease._keeper], return_when=asyncio.FIRST_COMPLETED)
+        if router.closing:
+            raise ClosedError("the client is closed")
         if not lease.alive:
-            calls.router.require_open()
-            raise await lost
-        return AsyncLock(calls, lease, queued.result())
+            raise await lease.wait_ended()
+        return AsyncLock(calls, lease, *queued.result())
+    except GeneratorExit:  # its event loop has ended, or belongs to the parent process
+        raise
     except BaseException:
         abandon(queued)
         await lease.close()
         raise
-    finally:
-        abandon(lost)
 
 
-async def _win(calls: Calls, lease: AsyncLease, name: str, value: Data, deadline: float | None) -> KeyValue:
-    """Enters the queue unless the key is there, so a second run keeps the place. Returns the key as the owner."""
-    key = f"{name}/{lease.id:x}"
-    entry = await execute(calls, [Put(key, value, lease.id), Get(key)], [missing(key)], [Get(key)])
-    own = entry.reads[0][0]
+async def _try(calls: Calls, name: str, entry: Put) -> tuple[KeyValue, int]:
+    """Enters the queue only if it is empty. A repeated request finds the key of the first one."""
+    own = Get(entry.key)
+    result = await execute(calls, [entry, own], [missing(prefix(f"{name}/"))], [own], repeatable=True)
+    if not result.reads[0]:
+        raise TimeoutError(f"another client still holds {name}")
+    return result.reads[0][0], result.revision
+
+
+async def _win(calls: Calls, name: str, entry: Put, deadline: float | None) -> tuple[KeyValue, int]:
+    """Enters the queue unless the key is there, so a second run keeps the place.
+
+    Returns the key, and a revision at which it was the owner.
+    """
+    own = (await execute(calls, [entry, Get(entry.key)], [missing(entry.key)], [Get(entry.key)])).reads[0][0]
     while True:
         page = await read_queue(calls, name, until=own.create_revision)
         if not page.pairs or page.pairs[0].key != own.key:
-            raise LeaseLostError(f"the key {key} was deleted while it waited")
+            raise LeaseLostError(f"the key {own.key.decode()} was deleted while it waited")
         if len(page.pairs) == 1:
-            return own
+            return own, page.revision
         try:
             async with asyncio.timeout(None if deadline is None else deadline - time.monotonic()):
                 await _await_change(calls, KeyRange(page.pairs[1].key), page.revision)
@@ -106,7 +156,7 @@ async def read_queue(calls: Calls, name: str, until: int = 0) -> Page:
     return to_page(await calls.read(KV.Range, request))
 
 
-async def observe(calls: Calls, name: str) -> AsyncGenerator[KeyValue, None]:
+async def observe(calls: Calls, name: str, timeout: float | None) -> AsyncGenerator[KeyValue, None]:
     last: KeyValue | None = None
 
     async def next_leader() -> KeyValue:
@@ -117,7 +167,11 @@ async def observe(calls: Calls, name: str) -> AsyncGenerator[KeyValue, None]:
             await _await_change(calls, KeyRange(page.pairs[0].key) if page.pairs else prefix(f"{name}/"), page.revision)
 
     while True:
-        last = await _until_answered(next_leader, None)
+        try:
+            async with asyncio.timeout(timeout):
+                last = await _until_answered(next_leader, None)
+        except TimeoutError:
+            raise TimeoutError(f"{name} has got no new leader or value in {timeout} s") from None
         yield last
 
 

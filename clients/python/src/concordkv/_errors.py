@@ -1,8 +1,42 @@
 """The failures of calls. Only after `OutcomeUnknownError` can a failed write have been executed."""
 
+import re
+from typing import Self
+
 from grpc import StatusCode
 
-TOO_MANY_REQUESTS = "etcdserver: too many requests"
+# The beginnings of the messages, for etcd and for members that send no trailer. No other module compares texts.
+_TEXTS = {
+    "ANSWER_TOO_LARGE": "concordkv: the answer is larger than",
+    "AUTH_NOT_ENABLED": "etcdserver: authentication is not enabled",
+    "AUTH_REVISION_OLD": "etcdserver: revision of auth store is old",
+    "COMPACTED": "etcdserver: mvcc: required revision has been compacted",
+    "INVALID_AUTH_TOKEN": "etcdserver: invalid auth token",
+    "KEYSPACE_CLOSING": "concordkv: the keyspace is being dropped",
+    "KEYSPACE_NOT_FOUND": "concordkv: there is no keyspace of this name",
+    "LEASE_EXISTS": "etcdserver: lease already exists",
+    "LEASE_NOT_FOUND": "etcdserver: requested lease not found",
+    "LOCK_TIMEOUT": "concordkv: other transactions held the keys",
+    "MEMBERS_CHANGING": "concordkv: another change of the members is not complete yet",
+    "NO_LEADER": "etcdserver: no leader",
+    "NO_REPLICA_HERE": "concordkv: this member has no replica",
+    "NO_SPACE": "etcdserver: mvcc: database space exceeded",
+    "NOT_ENOUGH_STARTED": "etcdserver: re-configuration failed due to not enough started members",
+    "NOT_PRIMARY": "concordkv: not the primary",
+    "NOT_SUPPORTED_FOR_LEARNER": "etcdserver: rpc not supported for learner",
+    "NOT_SUPPORTED_FOR_WITNESS": "concordkv: this member is a witness",
+    "PERMISSION_DENIED": "etcdserver: permission denied",
+    "TOO_MANY_REQUESTS": "etcdserver: too many requests",
+    "UNHEALTHY": "etcdserver: unhealthy cluster",
+    "USER_EMPTY": "etcdserver: user name is empty",
+    "VALIDATOR_FAILED": r"concordkv: validator \S+ failed",
+    "VALUE_REFUSED": r"concordkv: validator \S+ refuses",
+}
+# The reason for a cancelled watch has the first prefix.
+_MESSAGE = re.compile(
+    r"(?:rpc error: code = \w+ desc = )?(?:keyspace (?P<keyspace>\S+): )?(?P<member>(?=etcdserver: |concordkv: ))?"
+    + f"(?:{'|'.join(f'(?P<{name}>{text})' for name, text in _TEXTS.items())})?"
+)
 
 
 class ConcordError(Exception):
@@ -10,12 +44,20 @@ class ConcordError(Exception):
 
     temporary: bool = False
     """Whether the cause can end by itself, as an election or an overload does."""
+    name: str = ""
+    """The name of the member's error, such as `NO_SPACE`; empty if there is none."""
+
+    def _named(self, name: str) -> Self:
+        self.name = name
+        return self
 
 
 class RejectedError(ConcordError):
     """A member refused the call, which has changed nothing."""
 
-    def __init__(self, reason: str, code: StatusCode = StatusCode.UNKNOWN, endpoint: str = "", limit: str = "") -> None:
+    def __init__(
+        self, reason: str, code: StatusCode = StatusCode.UNKNOWN, endpoint: str = "", limit: str = "", name: str = ""
+    ) -> None:
         super().__init__(f"{reason} ({limit})" if limit else reason)
         self.reason = reason
         """The text of the server."""
@@ -23,7 +65,19 @@ class RejectedError(ConcordError):
         self.endpoint = endpoint
         self.limit = limit
         """The limit of the member behind `too many requests`."""
-        self.temporary = code in (StatusCode.UNAVAILABLE, StatusCode.ABORTED) or reason == TOO_MANY_REQUESTS
+        parts = found.groupdict() if (found := _MESSAGE.match(reason)) else {}
+        self.name = name or next((each for each in _TEXTS if parts.get(each)), "")
+        self.temporary = code in (StatusCode.UNAVAILABLE, StatusCode.ABORTED) or self.name == "TOO_MANY_REQUESTS"
+        self._has_trailer = bool(name)
+        self._from_member = bool(name) or parts.get("member") is not None
+        self._keyspace = parts.get("keyspace")
+
+
+class NotSentError(RejectedError):
+    """The request has reached no service of the member."""
+
+    def __init__(self, reason: str, endpoint: str = "") -> None:
+        super().__init__(reason, StatusCode.UNAVAILABLE, endpoint)
 
 
 class UnreachableError(ConcordError):
@@ -61,4 +115,17 @@ class LeaseLostError(ConcordError):
 
 
 class ClosedError(ConcordError):
-    """The client is closed."""
+    """The client is closed, or the object belongs to the parent of this process."""
+
+
+def is_unclear(error: RejectedError) -> bool:
+    """Whether the status leaves open what the member has done."""
+    return error.code in (StatusCode.UNAVAILABLE, StatusCode.CANCELLED, StatusCode.UNKNOWN, StatusCode.INTERNAL)
+
+
+def is_network_failure(error: RejectedError) -> bool:
+    return is_unclear(error) and not error._from_member
+
+
+def refuses_token(error: RejectedError) -> bool:
+    return error.name in ("INVALID_AUTH_TOKEN", "AUTH_REVISION_OLD", "USER_EMPTY")

@@ -1,6 +1,8 @@
 """Keys, ranges and stored pairs."""
 
+import inspect
 import json
+import warnings
 from dataclasses import dataclass
 from typing import Any, TypeAlias
 
@@ -58,6 +60,16 @@ def between(start: Data, end: Data | None) -> KeyRange:
 
 def to_range(keys: Keys) -> KeyRange:
     return keys if isinstance(keys, KeyRange) else KeyRange(to_bytes(keys))
+
+
+def scanned_range(keys: Keys) -> KeyRange:
+    """As `to_range`, with a warning for a single key: its author has probably meant a prefix."""
+    if not isinstance(keys, KeyRange):
+        level, frame = 1, inspect.currentframe()
+        while frame and frame.f_globals.get("__package__") == __package__:
+            level, frame = level + 1, frame.f_back
+        warnings.warn("this scan reads only one key: use scan(prefix(...)) for the keys below it", stacklevel=level)
+    return to_range(keys)
 
 
 @dataclass(frozen=True, slots=True)

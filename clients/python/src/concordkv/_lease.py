@@ -9,10 +9,10 @@ from contextlib import suppress
 from grpc import StatusCode
 
 from ._calls import Calls, positive
-from ._errors import ConcordError, LeaseLostError, RejectedError
+from ._errors import ConcordError, LeaseLostError, RejectedError, UnreachableError
 from ._resource import Resource
-from .proto.etcd.rpc import Lease
-from .proto.etcd.rpc_pb2 import LeaseGrantRequest, LeaseKeepAliveRequest, LeaseRevokeRequest
+from .proto.etcd.rpc import KV, Lease
+from .proto.etcd.rpc_pb2 import LeaseGrantRequest, LeaseKeepAliveRequest, LeaseRevokeRequest, PutRequest, PutResponse
 
 _RENEWALS_PER_TTL = 3
 _MAX_OPEN_RENEWALS = 5
@@ -28,31 +28,41 @@ class AsyncLease(Resource):
     def __init__(self, calls: Calls, lease_id: int, ttl: int, sent: float) -> None:
         self.id = lease_id
         self._calls = calls
+        self._router = calls.router
         self._ttl = ttl
         self._renewed = sent
         self._reason = "no renewal was answered in time"
         self._ended = asyncio.Event()
-        self._closed = False
+        self._revocation: asyncio.Task[None] | None = None
         self._keeper = calls.router.spawn(self._keep())
         self._keeper.add_done_callback(lambda _: self._end("the client is closed"))
 
     @property
     def alive(self) -> bool:
         """Whether the cluster is certain to keep the lease. Once false, it stays false."""
-        return not self._ended.is_set() and time.monotonic() < self._renewed + self._ttl
+        return not self._ended.is_set() and not self._router.inherited and time.monotonic() < self._renewed + self._ttl
 
     async def wait_ended(self) -> LeaseLostError:
         """Waits until the lease is lost or closed, and returns the reason."""
-        await self._ended.wait()
+        if self._router.inherited:
+            return LeaseLostError(f"the lease {self.id:x} belongs to the parent process")
+        if not self._ended.is_set():
+            self._router.require_own_loop()
+            await self._ended.wait()
         return LeaseLostError(f"the lease {self.id:x} has ended: {self._reason}")
 
     async def close(self) -> None:
         """Revokes the lease, which deletes its keys. If no member does so, the lease expires."""
-        self._end("it was closed")
-        if not self._closed:
-            self._closed = True
-            with suppress(ConcordError):
-                await self._calls.read(Lease.LeaseRevoke, LeaseRevokeRequest(ID=self.id))
+        self._revoke("it was closed")
+        if self._revocation and not self._revocation.done() and not self._router.inherited:
+            await asyncio.wait([self._revocation])
+
+    def _revoke(self, reason: str) -> None:
+        """Ends the lease at once. The call runs in the background, where no cancellation reaches it."""
+        if not self._revocation and not self._router.inherited:
+            self._router.require_own_loop()
+            self._end(reason)
+            self._revocation = revoke(self._calls, self.id)
 
     def _end(self, reason: str) -> None:
         if not self._ended.is_set():
@@ -68,7 +78,7 @@ class AsyncLease(Resource):
             if now >= due:
                 renewals = [each for each in renewals if not each.done()]
                 if len(renewals) < _MAX_OPEN_RENEWALS:
-                    renewals.append(self._calls.router.spawn(self._renew()))
+                    renewals.append(self._router.spawn(self._renew()))
                 due = now + min(1, self._ttl / (2 * _RENEWALS_PER_TTL))
             await asyncio.sleep(min(due, self._renewed + self._ttl) - now)
         self._end(self._reason)
@@ -98,18 +108,44 @@ async def _renew_once(calls: Calls, lease_id: int) -> int:
 
 
 async def grant(calls: Calls, ttl: float) -> AsyncLease:
-    # The client chooses the id, so a repeated request grants no second lease.
-    request = LeaseGrantRequest(TTL=math.ceil(positive("ttl", ttl)), ID=secrets.randbits(63) or 1)
-    if await calls.sharded():
-        request.ID = 0  # such a keyspace chooses it; an unused lease just expires
-    lease_id, granted, sent = request.ID, 0, time.monotonic()
-    try:
-        answer = await calls.read(Lease.LeaseGrant, request)
-        lease_id, granted = answer.ID, answer.TTL
-    except RejectedError as error:
-        if error.reason != "etcdserver: lease already exists":
-            raise
+    lease_id, granted, sent = await _grant_once(calls, ttl)
     if time.monotonic() - sent >= granted / _RENEWALS_PER_TTL:
         sent = time.monotonic()
         granted = await _renew_once(calls, lease_id)
     return AsyncLease(calls, lease_id, granted, sent)
+
+
+async def put_expiring(calls: Calls, request: PutRequest, ttl: float) -> PutResponse:
+    """Puts a key with a lease of its own, which nobody renews."""
+    if request.lease:
+        raise ValueError("give either a lease or a ttl")
+    request.lease, _, _ = await _grant_once(calls, ttl)
+    try:
+        return await calls.write(KV.Put, request)
+    except (RejectedError, UnreachableError):
+        revoke(calls, request.lease)
+        raise
+
+
+def revoke(calls: Calls, lease_id: int) -> "asyncio.Task[None]":
+    async def call() -> None:
+        with suppress(Exception):  # the lease expires
+            await calls.read(Lease.LeaseRevoke, LeaseRevokeRequest(ID=lease_id))
+
+    return calls.router.spawn(call(), cleanup=True)
+
+
+async def _grant_once(calls: Calls, ttl: float) -> tuple[int, int, float]:
+    """Returns the id, the time to live (0 if it is unknown), and the time of the request."""
+    # The client chooses the id, so a repeated request grants no second lease.
+    request = LeaseGrantRequest(TTL=math.ceil(positive("ttl", ttl)), ID=secrets.randbits(63) or 1)
+    if await calls.sharded():
+        request.ID = 0  # such a keyspace chooses it; an unused lease just expires
+    sent = time.monotonic()
+    try:
+        answer = await calls.read(Lease.LeaseGrant, request)
+    except RejectedError as error:
+        if error.name != "LEASE_EXISTS":
+            raise
+        return request.ID, 0, sent
+    return answer.ID, answer.TTL, sent

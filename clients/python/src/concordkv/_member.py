@@ -2,39 +2,29 @@
 
 import asyncio
 import time
-from collections.abc import Awaitable, Sequence
-from contextlib import suppress
-from functools import cached_property
-from typing import Generic, TypeAlias, TypeVar, cast
+from collections.abc import Callable, Coroutine
+from typing import Any, Generic, TypeAlias
 
-import grpc
-from google.protobuf.message import Message
-from grpc import ChannelConnectivity, StatusCode
+from google.protobuf.message import DecodeError
+from grpc import StatusCode
 
-from ._errors import ClosedError, RejectedError
+from ._dial import Dialer
+from ._errors import NotSentError, RejectedError, is_network_failure
+from ._http2 import Call, Connection, Headers
 from ._method import A, Method, Q
 from ._options import Endpoint
 from .proto.grpc.health import Health
+from .proto.grpc.health_pb2 import HealthCheckRequest
 
-T = TypeVar("T")
-Headers: TypeAlias = Sequence[tuple[str, str]]
+Spawn: TypeAlias = Callable[[Coroutine[Any, Any, Any]], "asyncio.Task[Any]"]
 
-NO_LEADER = "etcdserver: no leader"
 NEEDS_LEADER = ("hasleader", "true")
 
 # The time after an answer in which a member gets requests without a check.
 _FRESH_SECONDS = 0.25
 _CHECK_SECONDS = 5
-_RECONNECT_SECONDS = 0.5
-_CHANNEL_OPTIONS = (
-    ("grpc.enable_retries", 0),
-    ("grpc.max_receive_message_length", -1),
-    ("grpc.use_local_subchannel_pool", 1),
-    ("grpc.initial_reconnect_backoff_ms", 100),
-    ("grpc.max_reconnect_backoff_ms", int(_RECONNECT_SECONDS * 1000)),
-    ("grpc.dns_min_time_between_resolutions_ms", 1000),
-    ("grpc.keepalive_time_ms", 30_000),
-)
+_MIN_RECONNECT_SECONDS = 0.1
+_MAX_RECONNECT_SECONDS = 0.5
 
 
 class Generations:
@@ -56,142 +46,136 @@ class Member:
     """Calls fail with the plain status as a `RejectedError`. The router decides what this means for a write."""
 
     def __init__(
-        self, endpoint: Endpoint, credentials: grpc.ChannelCredentials, selection: Headers, generations: Generations
+        self, endpoint: Endpoint, dialer: Dialer, selection: Headers, generations: Generations, spawn: Spawn
     ) -> None:
         self.endpoint = endpoint
         self.sharded: bool | None = None
         """Whether the keyspace of the client is sharded, as of the last successful check."""
-        self._credentials = credentials
+        self._dialer = dialer
         self._selection = selection
         self._generations = generations
+        self._spawn = spawn
+        self._connection: Connection | None = None
         self._fresh_until = 0.0
+        self._pause = 0.0
+        self._connect_at = 0.0
         self._check: asyncio.Task[RejectedError | None] | None = None
-        self._closed = False
-
-    @cached_property
-    def _channel(self) -> grpc.aio.Channel:
-        if self._closed:
-            raise ClosedError("the client is closed")
-        if self.endpoint.secure:
-            return grpc.aio.secure_channel(self.endpoint.target, self._credentials, _CHANNEL_OPTIONS)
-        return grpc.aio.insecure_channel(self.endpoint.target, _CHANNEL_OPTIONS)
+        self._retired = False
 
     @property
     def fresh(self) -> bool:
-        return time.monotonic() < self._fresh_until and self._channel.get_state() == ChannelConnectivity.READY
+        return time.monotonic() < self._fresh_until and self._connection is not None and not self._connection.failure
 
-    async def unary(self, method: Method[Q, A], request: Q, headers: Headers, seconds: float) -> A:
-        send = self._channel.unary_unary(method.path, method.request.SerializeToString, method.response.FromString)
-        answer: A = await self.answer(send(request, metadata=tuple(headers), timeout=seconds))
-        self._fresh_until = time.monotonic() + _FRESH_SECONDS
-        return answer
+    async def unary(
+        self, method: Method[Q, A], request: Q, headers: Headers, seconds: float
+    ) -> tuple[A, dict[str, str]]:
+        """Returns the answer with its headers."""
+        stream = await self.stream(method, request, headers, seconds, single=True)
+        if stream.call.failure:
+            raise self.failed(stream.call.failure)
+        if (answer := stream.take()) is None:
+            raise RejectedError("the call has ended without an answer", StatusCode.INTERNAL, self.endpoint.text)
+        if method is not Health.Check:
+            self._fresh_until = time.monotonic() + _FRESH_SECONDS
+        return answer, stream.call.headers
 
-    async def stream(self, method: Method[Q, A], request: Q, headers: Headers, seconds: float) -> "Stream[A]":
-        """Sends one request, and returns when the first answer has arrived."""
-        send = self._channel.unary_stream(method.path, method.request.SerializeToString, method.response.FromString)
-        stream: Stream[A] = Stream(self, send(request, metadata=tuple(headers)))
+    async def stream(
+        self, method: Method[Q, A], request: Q, headers: Headers, seconds: float, single: bool = False
+    ) -> "Stream[A]":
+        """Sends one request. Returns when the first answer has arrived; for a `single` one, when the call has ended."""
+        if not isinstance(request, method.request):
+            raise TypeError(f"{method.name} takes a {method.request.__name__}, not {type(request).__name__}")
+        if self._connection is None:
+            raise NotSentError("there is no connection", self.endpoint.text)
+        deadline = time.monotonic() + seconds
+        call = await self._connection.start(method.path, request.SerializeToString(), headers, seconds, limited=single)
+        stream = Stream(self, call, method.response)
         try:
-            if not await stream.ready(seconds):
-                raise RejectedError("no answer in time", StatusCode.DEADLINE_EXCEEDED, self.endpoint.text)
+            if not await call.wait(deadline - time.monotonic(), for_end=single):
+                raise self.failed(RejectedError("no answer in time", StatusCode.DEADLINE_EXCEEDED, self.endpoint.text))
             stream.peek()
         except BaseException:
             stream.close()
             raise
         return stream
 
-    async def answer(self, call: Awaitable[T]) -> T:
-        try:
-            return await call
-        except grpc.aio.AioRpcError as error:
-            self._fresh_until = 0
-            limit = str(error.trailing_metadata().get("concord-limit") or "")
-            raise RejectedError(error.details() or error.code().name, error.code(), self.endpoint.text, limit) from None
-        except asyncio.CancelledError:
-            task = asyncio.current_task()
-            if not self._closed or (task and task.cancelling()):
-                raise
-            raise RejectedError("the client is closed", StatusCode.CANCELLED, self.endpoint.text) from None
+    def failed(self, error: RejectedError) -> RejectedError:
+        """Has the member checked before its next request."""
+        self._fresh_until = 0
+        return error
 
     async def check(self) -> RejectedError | None:
-        """Returns why the member cannot serve. Concurrent callers share one check."""
+        """Connects, and returns why the member cannot serve. Concurrent callers share one check."""
         if self._check is None or self._check.done():
-            self._check = asyncio.create_task(self._ask())
-        return await asyncio.shield(self._check)
+            self._check = self._spawn(self._ask())
+        await asyncio.wait([check := self._check])
+        return NotSentError("the client is closed", self.endpoint.text) if check.cancelled() else check.result()
 
     async def _ask(self) -> RejectedError | None:
         try:
-            # Until its next attempt to connect, gRPC repeats the last failure.
-            until = time.monotonic() + 1.3 * _RECONNECT_SECONDS
-            while self._channel.get_state() == ChannelConnectivity.TRANSIENT_FAILURE and time.monotonic() < until:
-                await asyncio.sleep(0.05)
+            if self._connection is None or self._connection.failure:
+                await self._connect()
             headers = (*self._selection, NEEDS_LEADER)
-            send: grpc.aio.UnaryUnaryMultiCallable[bytes, bytes] = self._channel.unary_unary(Health.Check.path)
-            call = send(b"", metadata=headers, timeout=_CHECK_SECONDS)
-            await self.answer(call)
-            received = await call.initial_metadata()
-            if self._generations.is_outdated(str(received.get("concord-generation"))):
-                self._fresh_until = 0
-                return RejectedError("another cluster has become the primary", StatusCode.UNAVAILABLE)
-            self.sharded = received.get("concord-member") is not None
+            _, received = await self.unary(Health.Check, HealthCheckRequest(), headers, _CHECK_SECONDS)
         except RejectedError as error:
+            if error.code == StatusCode.DEADLINE_EXCEEDED and self._connection and self._connection.unanswered:
+                self._connection.drain("the connection is silent")  # a firewall may have forgotten it
             # Any other refusal is an answer, such as that of a proxy without the health service.
-            if error.reason == NO_LEADER or error.code == StatusCode.DEADLINE_EXCEEDED or is_network_failure(error):
+            if error.name == "NO_LEADER" or error.code == StatusCode.DEADLINE_EXCEEDED or is_network_failure(error):
                 return error
-        except ClosedError as error:
-            return RejectedError(str(error))
+            return None
+        if self._generations.is_outdated(received.get("concord-generation", "")):
+            return self.failed(RejectedError("another cluster has become the primary", StatusCode.UNAVAILABLE))
+        self.sharded = "concord-member" in received
         return None
 
-    async def close(self) -> None:
-        self._closed = True
-        if channel := vars(self).pop("_channel", None):
-            await channel.close()
-        if self._check and not self._check.done():
-            await asyncio.wait([self._check])
+    async def _connect(self) -> None:
+        await asyncio.sleep(self._connect_at - time.monotonic())
+        self._fresh_until = 0
+        self._pause = min(max(_MIN_RECONNECT_SECONDS, 2 * self._pause), _MAX_RECONNECT_SECONDS)
+        self._connect_at = time.monotonic() + self._pause
+        self._connection = connection = await self._dialer.connect(self.endpoint)
+        self._pause = 0
+        keeper = self._spawn(connection.keep())
+        keeper.add_done_callback(lambda _: connection.abort("the client is closed", StatusCode.CANCELLED))
+        if self._retired:
+            self.retire()
+
+    def retire(self) -> None:
+        """Ends the connection after its open calls."""
+        self._retired = True
+        if self._connection:
+            self._connection.drain("the member has left the cluster")
 
 
 class Stream(Generic[A]):
     """The answers of a call. A reader that is cancelled loses none of them."""
 
-    def __init__(self, member: Member, call: "grpc.aio.UnaryStreamCall[Q, A]") -> None:
+    def __init__(self, member: Member, call: Call, response: type[A]) -> None:
         self.member = member
-        self._call = call
-        self._next = asyncio.create_task(self._read())
-
-    async def _read(self) -> A | RejectedError | None:
-        with suppress(asyncio.CancelledError):
-            try:
-                answer = await self.member.answer(self._call.read())
-                return cast(A, answer) if isinstance(answer, Message) else None
-            except RejectedError as error:
-                return error
-        return RejectedError("the call is cancelled", StatusCode.CANCELLED)
+        self.call = call
+        self._response = response
+        self._next: A | None = None
 
     async def ready(self, seconds: float) -> bool:
         """Waits for the next answer or the end."""
-        if seconds > 0 and not self._next.done():
-            await asyncio.wait([self._next], timeout=seconds)
-        return self._next.done()
+        return self._next is not None or await self.call.wait(seconds)
 
     def peek(self) -> A | None:
         """Returns the answer that `ready` has awaited; `None` at the end."""
-        answer = self._next.result()
-        if isinstance(answer, RejectedError):
-            raise answer
-        return answer
+        if self._next is None and self.call.answers:
+            try:
+                self._next = self._response.FromString(self.call.take())
+            except DecodeError as error:
+                reason = f"the answer is unreadable: {error}"
+                raise RejectedError(reason, StatusCode.INTERNAL, self.member.endpoint.text) from None
+        if self._next is None and self.call.failure:
+            raise self.member.failed(self.call.failure)
+        return self._next
 
     def take(self) -> A | None:
-        if (answer := self.peek()) is not None:
-            self._next = asyncio.create_task(self._read())
+        answer, self._next = self.peek(), None
         return answer
 
     def close(self) -> None:
-        self._call.cancel()
-
-
-def is_unclear(error: RejectedError) -> bool:
-    """Whether the status leaves open what the member has done."""
-    return error.code in (StatusCode.UNAVAILABLE, StatusCode.CANCELLED, StatusCode.UNKNOWN, StatusCode.INTERNAL)
-
-
-def is_network_failure(error: RejectedError) -> bool:
-    return is_unclear(error) and "etcdserver: " not in error.reason and "concordkv: " not in error.reason
+        self.call.cancel()

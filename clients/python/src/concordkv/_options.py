@@ -1,10 +1,12 @@
 """The settings of a client, and the forms of endpoints."""
 
+import ipaddress
 import os
 import re
 import ssl
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass
+from contextlib import suppress
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TypeAlias, TypedDict
 from urllib.parse import urlsplit
@@ -39,13 +41,31 @@ class Options(TypedDict, total=False):
     tls: Tls
     timeout: float
     """The limit of a call with all its attempts, in seconds; 5 by default."""
+    follow_members: float | None
+    """The period in which the endpoints follow the members, in seconds. Without it, they stay as they are given."""
+    proxy: str | None
+    """An HTTP proxy as `http://host:port`, or `none`. The default is the variable `CONCORD_PROXY`."""
 
 
 @dataclass(frozen=True)
 class Endpoint:
-    text: str
-    target: str
+    text: str = field(compare=False)
     secure: bool
+    host: str = ""
+    port: int = 0
+    path: str = ""
+    """That of a Unix socket."""
+
+    @property
+    def loopback(self) -> bool:
+        with suppress(ValueError):
+            address = ipaddress.ip_address(self.host)
+            return (getattr(address, "ipv4_mapped", None) or address).is_loopback or address.is_unspecified
+        return f".{self.host.rstrip('.')}".endswith(".localhost")
+
+
+def host_and_port(host: str, port: int) -> str:
+    return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
 
 
 def check_options(options: Options) -> None:
@@ -70,14 +90,14 @@ def parse_endpoints(endpoints: str | Iterable[str] | None, tls: bool) -> list[En
     if not texts:
         raise ValueError("there are no endpoints: list the members of the cluster, such as 127.0.0.1:2379")
     tls = tls or any(text.lower().startswith("https://") for text in texts)
-    return [_parse_endpoint(text, tls) for text in dict.fromkeys(texts)]
+    return [*dict.fromkeys(parse_endpoint(text, tls) for text in texts)]
 
 
-def _parse_endpoint(text: str, tls: bool) -> Endpoint:
+def parse_endpoint(text: str, tls: bool) -> Endpoint:
     scheme, _, place = text.rpartition("://")
     scheme = scheme.lower()
     if scheme in ("unix", "unixs") and place:
-        return Endpoint(text, f"unix:{place}", scheme == "unixs")
+        return Endpoint(text, scheme == "unixs", path=place)
     try:
         url = urlsplit(f"//{place}")
         host, port = url.hostname or "", url.port
@@ -85,21 +105,28 @@ def _parse_endpoint(text: str, tls: bool) -> Endpoint:
         host, port = "", None
     if scheme not in ("", "http", "https") or not re.fullmatch(r"[\w.:%-]+", host) or port == 0:
         raise ValueError(f"endpoint {text!r} is not of the form host:port, https://host:port or unix://path")
-    host = f"[{host}]" if ":" in host else host
-    return Endpoint(text, f"dns:///{host}:{port or DEFAULT_PORT}", scheme == "https" or (tls and not scheme))
+    return Endpoint(text, scheme == "https" or (tls and not scheme), host, port or DEFAULT_PORT)
 
 
-def load_credentials(tls: Tls) -> grpc.ChannelCredentials:
+def load_tls(tls: Tls | None) -> ssl.SSLContext:
+    tls = tls or Tls()
     if (tls.cert is None) != (tls.key is None):
         raise ValueError("give Tls both cert and key, or neither of them")
-    ca, key, cert = (None if file is None else Path(file).read_bytes() for file in (tls.ca, tls.key, tls.cert))
-    # gRPC would report an unusable file only as a failed connection.
+    ca = tls.ca if tls.ca is not None else os.environ.get("GRPC_DEFAULT_SSL_ROOTS_FILE_PATH") or None
+    for file in (ca, tls.cert, tls.key):
+        if file is not None:
+            Path(file).open("rb").close()  # the errors of `ssl` name no file
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.set_alpn_protocols(["h2"])
     try:
-        if tls.ca is not None:
-            context.load_verify_locations(tls.ca)
+        if ca is not None:
+            context.load_verify_locations(ca)
+        else:
+            context.load_default_certs()
+            with suppress(FileNotFoundError):  # some systems give Python no authorities
+                context.load_verify_locations(Path(grpc.__file__).parent / "_cython/_credentials/roots.pem")
         if tls.cert is not None:
             context.load_cert_chain(tls.cert, tls.key, password="")
     except ssl.SSLError as error:
         raise ValueError(f"{tls} needs PEM certificates and a matching key without a password: {error}") from None
-    return grpc.ssl_channel_credentials(ca, key, cert)
+    return context

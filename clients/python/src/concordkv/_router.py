@@ -8,7 +8,7 @@ Invariant: a write that a member may have executed is never sent again.
 """
 
 import asyncio
-import re
+import copy
 import time
 from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import suppress
@@ -17,38 +17,32 @@ from typing import Any, Generic
 
 from grpc import StatusCode
 
+from ._dial import Dialer
 from ._errors import (
-    TOO_MANY_REQUESTS,
     ClosedError,
     CompactedError,
     ConcordError,
+    NotSentError,
     OutcomeUnknownError,
     OverdueError,
     RejectedError,
     UnreachableError,
+    is_network_failure,
+    is_unclear,
 )
-from ._member import NO_LEADER, Member, T, is_network_failure, is_unclear
+from ._http2 import Headers
+from ._member import Generations, Member
+from ._options import Endpoint, host_and_port
+from ._process import T, this_process
 
 _PATIENCE_SECONDS = 0.1
 _HEDGE_SECONDS = 0.5
 _PAUSE_SECONDS = 0.05
+_MAX_CLOSING_SECONDS = 5
 
-COMPACTED = "etcdserver: mvcc: required revision has been compacted"
-_WRONG_ROLE = ("etcdserver: rpc not supported for learner", "concordkv: this member is a witness")
-# The last text is that of gRPC for a request that has not left this process.
-_ASK_ANOTHER = (
-    NO_LEADER,
-    "concordkv: this member has no replica",
-    "concordkv: not the primary",
-    "failed to connect to all addresses",
-)
-_NOT_EXECUTED = (
-    TOO_MANY_REQUESTS,
-    "etcdserver: unhealthy cluster",
-    "etcdserver: re-configuration failed due to not enough started members",
-    "concordkv: another change of the members is not complete yet",
-)
-_VALIDATOR = re.compile(r"(keyspace \S+: )?concordkv: validator ")
+_WRONG_ROLE = ("NOT_SUPPORTED_FOR_LEARNER", "NOT_SUPPORTED_FOR_WITNESS")
+_ASK_ANOTHER = ("NO_LEADER", "NO_REPLICA_HERE", "NOT_PRIMARY")
+_NOT_EXECUTED = ("TOO_MANY_REQUESTS", "UNHEALTHY", "NOT_ENOUGH_STARTED", "MEMBERS_CHANGING", "VALIDATOR_FAILED")
 
 
 @dataclass
@@ -65,11 +59,44 @@ class Route(Generic[T]):
 
 
 class Router:
-    def __init__(self, members: list[Member]) -> None:
-        self.members = members
+    """The connections and the background work of a client in one process, on one event loop."""
+
+    def __init__(self, given: list[Endpoint], dialer: Dialer, selection: Headers, generations: Generations) -> None:
+        self.given = given
+        self._dialer, self._selection, self._generations = dialer, selection, generations
+        self.members = [*map(self._new_member, given)]
         """The preferred one first."""
+        self.closing = False
+        self.before_close: set[Callable[[], object]] = set()
+        """The releases of the open locks."""
+        self.loop: asyncio.AbstractEventLoop | None = None
+        self._process = this_process()
         self._closed = False
         self._tasks: set[asyncio.Task[Any]] = set()
+        self._cleanups: set[asyncio.Task[Any]] = set()
+
+    @property
+    def inherited(self) -> bool:
+        """Whether this is the copy in a forked child. Its leases, locks and watches are those of the parent."""
+        return self._process != this_process()
+
+    def for_child(self) -> "Router":
+        router = Router(self.given, self._dialer, self._selection, self._generations)
+        router.replace_listed([member.endpoint for member in self.members])
+        router.closing = router._closed = self.closing
+        return router
+
+    def replace_listed(self, listed: list[Endpoint]) -> None:
+        """Sets the endpoints beside the given ones. Open calls stay at their members."""
+        wanted = dict.fromkeys([*self.given, *listed])
+        kept = {member.endpoint: member for member in self.members if member.endpoint in wanted}
+        for member in self.members:
+            if member.endpoint not in wanted:
+                member.retire()
+        self.members = [*kept.values(), *(self._new_member(each) for each in wanted if each not in kept)]
+
+    def _new_member(self, endpoint: Endpoint) -> Member:
+        return Member(endpoint, self._dialer, self._selection, self._generations, self.spawn)
 
     async def hedge(self, route: Route[T]) -> T:
         """As `send`, and gives a repeatable request to a second member if the first one is silent."""
@@ -107,7 +134,11 @@ class Router:
             seconds = route.deadline - time.monotonic()
             # An attempt that the deadline interrupts would turn a clear refusal into an unknown outcome.
             if refusal and member in failed and seconds < _HEDGE_SECONDS:
-                raise refusal
+                raise (
+                    UnreachableError(f"cannot reach {refusal.endpoint}: {refusal}")
+                    if is_network_failure(refusal)
+                    else refusal
+                )
             route.excluded.add(member)
             self.prefer(member)
             try:
@@ -118,29 +149,27 @@ class Router:
                 route.excluded.discard(member)
                 if final := _final_error(route, refusal):
                     raise final
-            self.members.remove(member)
-            self.members.append(member)
+            self.members.sort(key=lambda each: each is member)
             if member in failed:
                 await asyncio.sleep(_PAUSE_SECONDS)
             failed.add(member)
 
     def prefer(self, member: Member) -> None:
-        self.members.remove(member)
-        self.members.insert(0, member)
+        self.members.sort(key=lambda each: each is not member)
 
     async def find(
         self, candidates: list[Member], deadline: float, needs_leader: bool = True, patience: float = _PATIENCE_SECONDS
     ) -> Member:
         """Returns the first member that passes a check. The next check begins after a failure, or after `patience`."""
-        failures: dict[Member, str] = dict.fromkeys(candidates, "no answer in time")
+        failures: dict[Member, RejectedError] = {}
         turns = [asyncio.Event() for _ in range(len(candidates) + 1)]
         turns[0].set()
 
         async def probe(place: int, member: Member) -> Member | None:
             await turns[place].wait()
             asyncio.get_running_loop().call_later(patience, turns[place + 1].set)
-            while (failure := await member.check()) and (needs_leader or failure.reason != NO_LEADER):
-                failures[member] = failure.reason
+            while (failure := await member.check()) and (needs_leader or failure.name != "NO_LEADER"):
+                failures[member] = failure
                 turns[place + 1].set()
                 if is_network_failure(failure):
                     return None
@@ -157,30 +186,67 @@ class Router:
         finally:
             abandon(*probes)
         self.require_open()
-        for member, reason in failures.items():
-            if reason == NO_LEADER:
-                raise RejectedError(reason, StatusCode.UNAVAILABLE, member.endpoint.text)
-        reasons = "; ".join(f"{member.endpoint.text}: {reason}" for member, reason in failures.items())
+        for failure in failures.values():
+            if failure.name == "NO_LEADER":
+                raise copy.copy(failure)  # other calls share the check
+        reasons = "; ".join(f"{each.endpoint.text}: {failures.get(each) or self._silence(each)}" for each in candidates)
         raise UnreachableError(f"cannot reach {reasons}. Check the endpoints, and whether they need https://")
 
-    def spawn(self, work: Coroutine[Any, Any, T]) -> "asyncio.Task[T]":
-        """Runs background work, at most until the client is closed."""
+    def _silence(self, member: Member) -> str:
+        proxy = self._dialer.proxy_for(member.endpoint)
+        return "no answer in time" + (f" through the proxy {host_and_port(proxy.host, proxy.port)}" if proxy else "")
+
+    def spawn(self, work: Coroutine[Any, Any, T], *, cleanup: bool = False) -> "asyncio.Task[T]":
+        """Runs background work, at most until the client is closed. The closing waits a moment for a `cleanup`."""
         task = asyncio.create_task(work)
-        self._tasks.add(task)
-        task.add_done_callback(self._tasks.discard)
+        for tasks in (self._tasks, self._cleanups) if cleanup else (self._tasks,):
+            tasks.add(task)
+            task.add_done_callback(tasks.discard)
         if self._closed:
             task.cancel()
         return task
 
+    def finalize(self, step: Callable[[], object]) -> None:
+        """Runs `step` on the loop, for a finalizer on any thread."""
+        if self.loop and not self.inherited:
+            with suppress(RuntimeError):  # the loop is closed
+                self.loop.call_soon_threadsafe(step)
+
+    def end_work(self) -> None:
+        self.closing = self._closed = True
+        abandon(*self._tasks)
+
+    def require_own_process(self) -> None:
+        if self.inherited:
+            raise ClosedError("this object belongs to the parent process: open another one after the fork")
+
+    def require_own_loop(self) -> None:
+        self.require_own_process()
+        if self.loop not in (None, asyncio.get_running_loop()):
+            raise RuntimeError(
+                "this AsyncClient belongs to the event loop of its first call: open one in each loop, or use Client"
+            )
+
     def require_open(self) -> None:
         if self._closed:
             raise ClosedError("the client is closed")
+        self.require_own_loop()
 
     async def close(self) -> None:
-        self._closed = True
-        abandon(*self._tasks)
-        await asyncio.gather(*self._tasks, return_exceptions=True)
-        await asyncio.gather(*(member.close() for member in self.members))
+        if self.loop and self.loop.is_closed():
+            self.closing = self._closed = True
+            return
+        self.require_own_loop()
+        self.closing = True
+        try:
+            while self.before_close:
+                self.before_close.pop()()
+            if self._cleanups:
+                await asyncio.wait(self._cleanups, timeout=_MAX_CLOSING_SECONDS)
+        finally:
+            self.end_work()
+        if others := self._tasks - {asyncio.current_task()}:
+            await asyncio.wait(others, timeout=_MAX_CLOSING_SECONDS)
 
 
 def abandon(*tasks: "asyncio.Task[Any]") -> None:
@@ -191,7 +257,7 @@ def abandon(*tasks: "asyncio.Task[Any]") -> None:
 
 
 def _has_wrong_role(error: RejectedError) -> bool:
-    return error.code == StatusCode.UNIMPLEMENTED or error.reason.startswith(_WRONG_ROLE)
+    return error.code == StatusCode.UNIMPLEMENTED or error.name in _WRONG_ROLE
 
 
 def _says_nothing(error: BaseException | None) -> bool:
@@ -205,14 +271,17 @@ def _final_error(route: Route[T], error: RejectedError) -> ConcordError | None:
     """Returns the error that ends the call; `None` if another member may get it."""
     call = f"{route.name} at {error.endpoint}"
     late = error.code == StatusCode.DEADLINE_EXCEEDED
-    if error.reason.startswith(_ASK_ANOTHER):
+    if error.name in _ASK_ANOTHER or isinstance(error, NotSentError):
         return None
-    if error.reason.endswith(COMPACTED):
-        return CompactedError(error.reason)
-    if error.reason.startswith(_NOT_EXECUTED) or _VALIDATOR.match(error.reason) or not (late or is_unclear(error)):
+    if error.name == "COMPACTED":
+        return CompactedError(error.reason)._named(error.name)
+    # A full etcd can apply a write and still refuse it.
+    full_etcd = error.name == "NO_SPACE" and not error._has_trailer
+    if error.name in _NOT_EXECUTED or not (late or full_etcd or is_unclear(error)):
         return error
     if not route.repeatable:
-        return OutcomeUnknownError(f"{call} may or may not have been applied: {error}; check before you repeat it")
+        advice = "check before you repeat it"
+        return OutcomeUnknownError(f"{call} may or may not have been applied: {error}; {advice}")._named(error.name)
     if late:
-        return OverdueError(f"{call} was not answered in time: {error}")
+        return OverdueError(f"{call} was not answered in time: {error}")._named(error.name)
     return None if error.code == StatusCode.UNAVAILABLE or is_network_failure(error) else error

@@ -25,7 +25,7 @@ Priority: TypeAlias = Literal["low", "normal", "high"]
 # Members remember the key of a commit for 15 minutes.
 _RESEND_SECONDS = 120
 _MAX_REPEATED_RANGES = 1000
-_DROPPED = ("there is no keyspace of this name", "the keyspace is being dropped")
+_DROPPED = ("KEYSPACE_NOT_FOUND", "KEYSPACE_CLOSING")
 
 
 class StoreRuns(Runs):
@@ -116,7 +116,7 @@ class StoreRuns(Runs):
                 try:
                     return await self.calls.write(Store.Commit, request)
                 except ConcordError as error:  # the first request may still take effect
-                    if isinstance(error, ClosedError) or any(text in str(error) for text in _DROPPED):
+                    if isinstance(error, ClosedError) or error.name in _DROPPED:
                         break
                 await asyncio.sleep(pause := min(1, 2 * pause))
             raise
@@ -133,4 +133,4 @@ def _to_range(keyspace: str, keys: KeyRange) -> pb.KeyRange:
 
 
 def _is_conflict(error: RejectedError) -> bool:
-    return error.code == StatusCode.ABORTED or error.reason.startswith("concordkv: other transactions held the keys")
+    return error.code == StatusCode.ABORTED or error.name == "LOCK_TIMEOUT"

@@ -2,46 +2,103 @@
 
 import asyncio
 import functools
-import os
+import sys
 import threading
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator
 from typing import Concatenate, Generic, ParamSpec, Self, TypeVar
 
-from ._member import T
-from ._resource import R
+from ._errors import ClosedError
+from ._process import T, this_process
+from ._resource import R, Resource
 
 P = ParamSpec("P")
 Inner = TypeVar("Inner")
 
 _MAX_ITEMS_PER_SWITCH = 1000
 _THREAD = "concordkv-client"
-_starting = threading.Lock()
+# The loops of the ancestors stay, so that no finalizer runs their tasks. A lock could stay locked after a fork.
+_loops: dict[tuple[int, int], asyncio.AbstractEventLoop] = {}
+_closing: set["asyncio.Task[None]"] = set()
 
 
-@functools.cache
-def _start_loop() -> tuple[asyncio.AbstractEventLoop, int]:
-    loop = asyncio.new_event_loop()
-    threading.Thread(target=loop.run_forever, name=_THREAD, daemon=True).start()
-    return loop, os.getpid()
+def _loop() -> asyncio.AbstractEventLoop:
+    if (monkey := sys.modules.get("gevent.monkey")) and monkey.is_module_patched("threading"):
+        raise RuntimeError("Client needs a real thread, which gevent has replaced: use workers without gevent")
+    if threading.current_thread().name == _THREAD:
+        raise RuntimeError("a generator among the arguments of a call uses the client: pass a list")
+    if (process := this_process()) not in _loops:
+        loop = asyncio.new_event_loop()
+        threading.Thread(target=_serve, args=(loop,), name=_THREAD, daemon=True).start()
+        if _loops.setdefault(process, loop) is not loop:
+            loop.call_soon_threadsafe(loop.stop)
+    return _loops[process]
+
+
+def _serve(loop: asyncio.AbstractEventLoop) -> None:
+    loop.run_forever()
+    loop.close()
+
+
+class _Job(Generic[T]):
+    """Work on the loop for a caller that a signal handler can interrupt at any point.
+
+    A `concurrent.futures.Future` would not do: an interruption can leave it locked, and `cancel` drops its result.
+    """
+
+    def __init__(self, work: Awaitable[T]) -> None:
+        self._loop = _loop()
+        self._work = work
+        self._task: asyncio.Task[T] | None = None
+        self._running = threading.Lock()
+        self._running.acquire()
+
+    def run(self) -> T:
+        self._loop.call_soon_threadsafe(self._start)
+        self._running.acquire()
+        assert self._task
+        return self._task.result()
+
+    def abandon(self, undo: Callable[[T], object] = lambda _: None) -> None:
+        """Cancels the work. `undo` gets its result on the loop, if there is one all the same."""
+
+        def cancel() -> None:
+            if task := self._task:
+                self._loop.call_soon(task.cancel)  # after its first step, so that it awaits the work
+                task.add_done_callback(lambda _: task.cancelled() or task.exception() or undo(task.result()))
+
+        self._loop.call_soon_threadsafe(cancel)
+
+    def _start(self) -> None:
+        async def run(work: Awaitable[T]) -> T:
+            return await work
+
+        self._task = self._loop.create_task(run(self._work))
+        self._task.add_done_callback(lambda _: self._running.release())
 
 
 def wait(work: Awaitable[T]) -> T:
-    """Blocks until `work` is done. An interrupt cancels it."""
-    with _starting:
-        loop, owner = _start_loop()
-    if owner != os.getpid():
-        raise RuntimeError("gRPC does not survive a fork: make the first call after it, or spawn the process")
-    if threading.current_thread().name == _THREAD:
-        raise RuntimeError("a generator among the arguments of a call uses the client: pass a list")
-
-    async def run() -> T:
-        return await work
-
-    future = asyncio.run_coroutine_threadsafe(run(), loop)
+    """Blocks until `work` is done. An interruption cancels it."""
+    job = _Job(work)
     try:
-        return future.result()
-    finally:
-        future.cancel()
+        return job.run()
+    except BaseException:
+        job.abandon()
+        raise
+
+
+def wait_opened(opening: Awaitable[R], handle: Callable[[R], T]) -> T:
+    """As `wait`. After an interruption it closes the resource, which nobody has received."""
+    job = _Job(opening)
+    try:
+        return handle(job.run())
+    except BaseException:
+        job.abandon(_close_later)
+        raise
+
+
+def _close_later(resource: Resource) -> None:
+    _closing.add(task := asyncio.create_task(resource.close()))
+    task.add_done_callback(_closing.discard)
 
 
 def iterate(items: AsyncGenerator[T, None], at_once: int = 1) -> Iterator[T]:
@@ -55,8 +112,11 @@ def iterate(items: AsyncGenerator[T, None], at_once: int = 1) -> Iterator[T]:
                 break
         return taken
 
+    process = this_process()
     while taken := wait(take()):
         yield from taken
+        if process != this_process():
+            raise ClosedError("this iterator belongs to the parent process: open another one after the fork")
 
 
 class Blocking(Generic[Inner]):

@@ -8,8 +8,8 @@ from collections.abc import Awaitable, Callable
 from ._batch import Condition, Delete, Put, compare, execute, missing, unchanged
 from ._calls import Calls
 from ._errors import CompactedError, ConflictError
-from ._keys import Data, KeyRange, KeyValue, to_bytes, to_page, to_range
-from ._member import T
+from ._keys import Data, KeyRange, KeyValue, scanned_range, to_bytes, to_page
+from ._process import T
 from ._resource import Resource
 from .proto.etcd.rpc import KV
 from .proto.etcd.rpc_pb2 import RangeRequest
@@ -36,7 +36,7 @@ class AsyncTransaction:
 
     async def scan(self, keys: KeyRange) -> dict[bytes, bytes]:
         """Returns the values of a small range, in the order of their keys."""
-        keys = to_range(keys)
+        keys = scanned_range(keys)
         values = {pair.key: pair.value for pair in await self._read(keys) if pair.key not in self._writes}
         values |= {k: to_bytes(w.value) for k, w in self._writes.items() if isinstance(w, Put) and k in keys}
         return dict(sorted(values.items()))

@@ -3,7 +3,7 @@
 import asyncio
 import base64
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Literal, Self
@@ -11,18 +11,18 @@ from typing import Literal, Self
 from google.protobuf.message import DecodeError
 from grpc import StatusCode
 
-from ._calls import Calls, refuses_token
-from ._errors import CompactedError, ConcordError, RejectedError
+from ._calls import Calls
+from ._errors import CompactedError, ConcordError, RejectedError, UnreachableError, is_unclear, refuses_token
+from ._history import History
 from ._keys import KeyRange, KeyValue, to_pair
-from ._member import Stream, is_unclear
+from ._member import Stream
 from ._resource import Resource
-from ._router import COMPACTED
 from .proto.concord import store_pb2
 from .proto.concord.store import Store
 from .proto.concord.store_pb2 import WatchPosition, WatchRangeRequest, WatchRangeResponse
 from .proto.etcd import kv_pb2
-from .proto.etcd.rpc import Watch
-from .proto.etcd.rpc_pb2 import WatchCreateRequest, WatchRequest, WatchResponse
+from .proto.etcd.rpc import KV, Watch
+from .proto.etcd.rpc_pb2 import RangeRequest, WatchCreateRequest, WatchRequest, WatchResponse
 
 # The time without a message after which the member is checked.
 _QUIET_SECONDS = 3
@@ -39,12 +39,18 @@ class Event:
 
 
 class AsyncWatch(Resource):
-    """Yields lists of events, for one reader. A list has complete revisions; no event is missed or repeated."""
+    """Yields lists of events, for one reader. A list has complete revisions; no event is missed or repeated.
+
+    It also ends when the program has no reference to it any more.
+    """
 
     def __init__(self, calls: Calls, keys: KeyRange, after: int | str | None, previous: bool) -> None:
         self.interruption: ConcordError | None = None
         """The reason why no member serves the watch at the moment."""
         self._calls = calls
+        self._router = calls.router
+        self._observer: Callable[[ConcordError | None], None] = lambda _: None
+        self._history = History()
         self._keys = keys
         self._previous = previous
         self._next_revision = 0
@@ -66,12 +72,16 @@ class AsyncWatch(Resource):
             _SHARDS + base64.b64encode(WatchRangeRequest(cursor=self._positions.values()).SerializeToString()).decode()
         )
 
+    def __del__(self) -> None:
+        if self._stream:
+            self._router.finalize(self._stream.close)
+
     def __aiter__(self) -> Self:
         return self
 
     async def __anext__(self) -> list[Event]:
         while not self._closed:
-            self._calls.router.require_open()
+            self._router.require_open()
             if repair := self._repair:
                 # It is a task, so that a reader with a short timeout does not begin it again each time.
                 if not repair.done():
@@ -83,15 +93,23 @@ class AsyncWatch(Resource):
                 if events := self._receive():
                     return [_to_event(each) for each in events]
             elif not self._closed:
-                self._repair = self._calls.router.spawn(self._find_member())
+                self._repair = self._router.spawn(self._find_member())
         raise StopAsyncIteration
 
     async def close(self) -> None:
         """Ends the iteration, also for a waiting reader."""
+        self._stop()
+
+    def _stop(self) -> None:
         self._closed = True
-        self._disconnect()
-        if self._repair:
-            self._repair.cancel()
+        if not self._router.inherited:
+            self._disconnect()
+            if self._repair:
+                self._repair.cancel()
+
+    def _interrupt(self, reason: ConcordError | None) -> None:
+        self.interruption = reason
+        self._observer(reason)
 
     def _restore(self, cursor: str) -> None:
         with suppress(ValueError, DecodeError):
@@ -106,18 +124,42 @@ class AsyncWatch(Resource):
         self._positions.update((getattr(each, "from"), each) for each in positions)
 
     async def _connect(self) -> Self:
+        try:
+            stream = await self._open()
+        except RejectedError as error:
+            if not error.temporary and self._history.name:  # a new keyspace refuses the cursor of the old one
+                with suppress(RejectedError):
+                    await self._require_history()
+            raise
+        first = stream.peek()
+        header = first.header if isinstance(first, WatchResponse) and not stream.member.sharded else None
+        if first is None or self._history.differs(stream.call.headers, header):
+            stream.close()
+            await self._require_history()
+            raise UnreachableError(f"{stream.member.endpoint.text} has not reached the state of the watch yet")
+        self._history.adopt(stream.call.headers, header)
+        self._stream = stream
+        self._receive()  # the first answer has the position, and no events
+        return self
+
+    async def _open(self) -> Stream[WatchResponse] | Stream[WatchRangeResponse]:
         start, end = self._keys.start, self._keys.end
         if self._positions or (not self._next_revision and await self._calls.sharded()):
             span = store_pb2.KeyRange(key=start, range_end=end)
             request = WatchRangeRequest(range=span, cursor=self._positions.values(), prev_kv=self._previous)
-            self._stream = await self._calls.open(Store.Watch, request)
-        else:
-            create = WatchCreateRequest(key=start, range_end=end, start_revision=self._next_revision)
-            create.prev_kv, create.progress_notify, create.fragment = self._previous, True, True
-            self._stream = await self._calls.open(Watch.Watch, WatchRequest(create_request=create), _require_active)
-        self.interruption = None
-        self._receive()  # the first answer has the position, and no events
-        return self
+            return await self._calls.open(Store.Watch, request)
+        create = WatchCreateRequest(key=start, range_end=end, start_revision=self._next_revision)
+        create.prev_kv, create.progress_notify, create.fragment = self._previous, True, True
+        return await self._calls.open(Watch.Watch, WatchRequest(create_request=create), _require_active)
+
+    async def _require_history(self) -> None:
+        """A member that lags looks like another history. A linearizable read tells them apart."""
+        request = RangeRequest(key=self._keys.start, count_only=True)
+        answer, headers = await self._calls.read_with_headers(KV.Range, request)
+        if self._history.differs(headers, None if self._positions or await self._calls.sharded() else answer.header):
+            raise CompactedError(
+                "the keyspace has another history, as after a restore: read the range again, and begin a new watch"
+            )
 
     def _disconnect(self) -> None:
         if self._stream:
@@ -126,23 +168,25 @@ class AsyncWatch(Resource):
 
     async def _find_member(self) -> ConcordError | None:
         """Leaves a silent member, and connects if there is no stream. Returns a failure that ends the watch."""
-        router = self._calls.router
+        router = self._router
         try:
             if self._stream:
-                present = self._stream.member
+                present, connection = self._stream.member, self._stream.call.connection
                 candidates = sorted(router.members, key=lambda member: member is not present)
                 found = await router.find(candidates, time.monotonic() + _QUIET_SECONDS, patience=1)
-                if found is not present:
+                if found is not present or connection.failure:
                     router.prefer(found)
+                    self._interrupt(UnreachableError(f"{present.endpoint.text} does not serve the watch"))
                     self._disconnect()
             if not self._stream:
                 await asyncio.sleep(_PAUSE_SECONDS)
                 await self._connect()
-            self.interruption = None
+            else:
+                self._interrupt(None)
         except ConcordError as error:
             if not error.temporary:
                 return error
-            self.interruption = error
+            self._interrupt(error)
         self._heard = time.monotonic()
         return None
 
@@ -150,23 +194,27 @@ class AsyncWatch(Resource):
         self._heard = time.monotonic()
         try:
             message = self._stream.take() if self._stream else None
+            if message is None:
+                raise RejectedError("the member has ended the watch", StatusCode.UNAVAILABLE)
         except RejectedError as error:
             self._disconnect()
             if error.code == StatusCode.OUT_OF_RANGE:
-                raise CompactedError(error.reason) from None
+                raise CompactedError(error.reason)._named(error.name) from None
             if not is_unclear(error) and not refuses_token(error):
                 raise
-            self.interruption = error
+            self._interrupt(error)
             return []
+        self._interrupt(None)
         if isinstance(message, WatchRangeResponse):
             self._advance(message.cursor)
             return message.events
-        if message is None or message.canceled or message.compact_revision:
+        if message.canceled or message.compact_revision:
             self._disconnect()
-        return [] if message is None else self._accept(message)
+        return self._accept(message)
 
     def _accept(self, message: WatchResponse) -> Sequence[kv_pb2.Event]:
         _require_active(message)
+        self._history.reach(max(message.header.revision, message.events[-1].kv.mod_revision if message.events else 0))
         if message.created:
             self._next_revision = self._next_revision or message.header.revision + 1
             return []
@@ -179,13 +227,19 @@ class AsyncWatch(Resource):
         return events
 
 
-async def open_watch(calls: Calls, keys: KeyRange, after: int | str | None, previous: bool = False) -> AsyncWatch:
-    return await AsyncWatch(calls, keys, after, previous)._connect()
+async def open_watch(
+    calls: Calls, keys: KeyRange, after: int | str | None, previous: bool = False, reported: int = 0
+) -> AsyncWatch:
+    """`reported` is a revision that a member has reported already."""
+    watch = AsyncWatch(calls, keys, after, previous)
+    watch._history.reach(reported)
+    return await watch._connect()
 
 
 def _require_active(message: WatchResponse) -> None:
     if message.compact_revision:
-        raise CompactedError(f"{COMPACTED}; the oldest one is {message.compact_revision}")
+        reason = "etcdserver: mvcc: required revision has been compacted"
+        raise CompactedError(f"{reason}; the oldest one is {message.compact_revision}")._named("COMPACTED")
     if message.canceled:
         raise RejectedError(message.cancel_reason, StatusCode.CANCELLED)
 
