@@ -3,7 +3,7 @@ from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
 
 import pytest
-from servers import PATIENCE, ROOT, Node, running
+from servers import PATIENCE, ROOT, running
 
 from concordkv import AsyncClient, Client, Tls
 from concordkv.proto.etcd import rpc_pb2
@@ -11,16 +11,11 @@ from concordkv.proto.etcd.rpc import Auth
 
 
 @pytest.fixture(scope="session")
-def nodes(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Node]]:
+def endpoints(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[str]]:
     with running(3, tmp_path_factory.mktemp("cluster")) as nodes:
         for node in nodes:
             node.await_service()
-        yield nodes
-
-
-@pytest.fixture(scope="session")
-def endpoints(nodes: list[Node]) -> list[str]:
-    return [node.endpoint for node in nodes]
+        yield [node.endpoint for node in nodes]
 
 
 @pytest.fixture

@@ -23,14 +23,11 @@ only_concordkv = pytest.mark.skipif(bool(OTHER_SERVER), reason="etcd lacks this 
 
 class Node:
     def __init__(self, endpoint: str, flags: list[str], log: Path) -> None:
-        self.endpoint, self._flags, self._log = endpoint, flags, log
-        self.start()
-
-    def start(self) -> None:
+        self.endpoint, self._log = endpoint, log
         variables = {"CONCORD_JAVA_OPTS": "-Xmx256m -XX:TieredStopAtLevel=1", **os.environ}
-        with self._log.open("a") as log:
-            command = [OTHER_SERVER or str(ROOT / "bin/etcd"), *self._flags]
-            self.process = subprocess.Popen(command, stdout=log, stderr=log, env=variables)
+        with log.open("a") as output:
+            command = [OTHER_SERVER or str(ROOT / "bin/etcd"), *flags]
+            self.process = subprocess.Popen(command, stdout=output, stderr=output, env=variables)
 
     def await_service(self, **options: Unpack[Options]) -> None:
         with Client(self.endpoint, **options) as client:
@@ -78,6 +75,7 @@ class Relay:
     def __init__(self, target: str) -> None:
         self._port = int(target.rpartition(":")[2])
         self._writers: list[asyncio.StreamWriter] = []
+        self._forgotten: set[asyncio.StreamWriter] = set()
 
     def cut(self) -> None:
         """Ends the present connections. New ones work."""
@@ -85,11 +83,15 @@ class Relay:
             self._writers.pop().close()
         self.silent, self.silence_at = False, None
 
+    def forget(self) -> None:
+        """Drops all bytes of the present connections. New ones work."""
+        self._forgotten.update(self._writers)
+
     async def serve(self, requests: asyncio.StreamReader, client: asyncio.StreamWriter) -> None:
         async def copy(source: asyncio.StreamReader, sink: asyncio.StreamWriter) -> None:
             while data := await source.read(65536):
                 self.silent |= self.silence_at is not None and self.silence_at in data
-                if not sink.is_closing() and (source is requests or not self.silent):
+                if not sink.is_closing() and sink not in self._forgotten and (source is requests or not self.silent):
                     sink.write(data)
 
         self._writers.append(client)

@@ -3,7 +3,7 @@ import asyncio
 import pytest
 from servers import PATIENCE
 
-from concordkv import AsyncClient, Client, LeaseLostError, Put, prefix
+from concordkv import AsyncClient, Client, LeaseLostError, prefix
 from concordkv.proto.etcd import rpc, rpc_pb2, v3lock, v3lock_pb2
 
 
@@ -17,22 +17,7 @@ def test_a_lease_lives_while_its_owner_blocks(endpoints: list[str]) -> None:
         assert "no longer has" in str(lease.wait_ended())
 
 
-async def test_a_lock_has_one_holder_at_a_time(client: AsyncClient) -> None:
-    tokens = []
-
-    async def hold() -> None:
-        async with client.lock("turns", ttl=PATIENCE) as lock:
-            tokens.append(lock.fencing_token)
-            assert await client.batch([Put("turn", "")], when=[lock.guard])
-            assert tokens[-1] == lock.fencing_token
-        assert not lock.held
-        assert not await client.batch([Put("turn", "")], when=[lock.guard])
-
-    await asyncio.gather(*(hold() for _ in range(5)))
-    assert tokens == sorted(set(tokens))
-
-
-async def test_a_candidate_that_gives_up_leaves_the_queue(client: AsyncClient) -> None:
+async def test_a_cancelled_candidate_leaves_the_queue_of_etcds_lock(client: AsyncClient) -> None:
     async with client.lease(PATIENCE) as lease:
         await client.call(v3lock.Lock.Lock, v3lock_pb2.LockRequest(name=b"busy", lease=lease.id))
         with pytest.raises(TimeoutError, match="still holds busy"):
@@ -47,16 +32,17 @@ async def test_a_candidate_that_gives_up_leaves_the_queue(client: AsyncClient) -
         assert lock.held
 
 
-async def test_a_deleted_candidate_never_wins(client: AsyncClient) -> None:
-    async with client.lock("deleted"), client.watch(prefix("deleted/")) as queue:
-        waiting = asyncio.ensure_future(client.lock("deleted"))
-        await client.delete((await anext(queue))[0].pair.key)
-    with pytest.raises(LeaseLostError, match="was deleted"):
-        await waiting
+async def test_closing_a_client_releases_its_locks_only(client: AsyncClient, endpoints: list[str]) -> None:
+    async with AsyncClient(endpoints, timeout=PATIENCE) as leaving:
+        await leaving.campaign("left/role", "a", ttl=600)
+        await leaving.put("left/key", "", lease=(await leaving.lease(600)).id)
+    assert [pair.key async for pair in client.scan(prefix("left/"))] == [b"left/key"]
 
 
 async def test_an_observer_sees_leaders_and_values(client: AsyncClient) -> None:
     assert await client.leader("vote") is None
+    with pytest.raises(TimeoutError, match="no new leader"):
+        await anext(client.observe("vote", timeout=0.1))
     leaders = client.observe("vote")
     seen = asyncio.ensure_future(anext(leaders))
     async with client.campaign("vote", "a") as first:

@@ -1,4 +1,7 @@
 import asyncio
+import re
+import time
+import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -32,6 +35,30 @@ async def test_a_scan_shows_one_revision(client: AsyncClient) -> None:
     assert seen == ["old"] * 5
     page = await client.range(kv.between("scan/1", "scan/4"), limit=1, descending=True)
     assert (page.pairs[0].key, page.count, page.more) == (b"scan/3", 3, True)
+
+
+def test_a_scan_of_one_key_warns_its_caller(endpoints: list[str]) -> None:
+    with Client(endpoints, timeout=PATIENCE) as client:
+        client.batch([Put("m/", "0"), Put("m/1", "1")])
+        with pytest.warns(UserWarning, match="prefix") as warned:
+            assert [pair.text for pair in client.scan("m/")] == ["0"]  # type: ignore[arg-type]
+    assert warned[0].filename == __file__
+
+
+async def test_a_refused_put_leaves_no_lease(client: AsyncClient, endpoints: list[str]) -> None:
+    async def leases() -> set[int]:
+        await client.get("current")
+        return {each.ID for each in (await client.call(rpc.Lease.LeaseLeases, rpc_pb2.LeaseLeasesRequest())).leases}
+
+    before = await leases()
+    async with AsyncClient(endpoints, timeout=PATIENCE) as writer:
+        with pytest.raises(kv.RejectedError, match="key is not provided"):
+            await writer.put("", "", ttl=600)
+        with pytest.raises(ValueError, match="either a lease or a ttl"):
+            await writer.put("key", "", lease=1, ttl=600)
+        with pytest.raises(ValueError, match="positive"):
+            await writer.put("key", "", ttl=0)
+    assert await leases() <= before
 
 
 async def test_a_batch_follows_its_conditions(client: AsyncClient) -> None:
@@ -86,6 +113,22 @@ async def test_a_watch_keeps_a_large_revision_together(client: AsyncClient) -> N
         reader = asyncio.ensure_future(anext(watch, None))
         await client.get("large")
     assert await reader is None
+
+
+def test_a_watch_without_a_reference_ends_at_the_member(endpoints: list[str]) -> None:
+    def watchers() -> int:
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with direct.open(f"{endpoints[0]}/metrics") as page:
+            return int(re.findall(r"(?m)^etcd_debugging_mvcc_watcher_total\S* (\d+)", page.read().decode())[0])
+
+    with Client(endpoints[0], timeout=PATIENCE) as client, client.watch("left"):
+        revision, before = client.put("left", ""), watchers()
+        assert before > 0
+        for _ in range(20):
+            for _events in client.watch("left", after=revision - 1):
+                break
+        while watchers() > before:
+            time.sleep(0.1)
 
 
 async def test_a_compacted_revision_has_its_own_error(client: AsyncClient) -> None:

@@ -17,11 +17,11 @@ def test_a_cluster_without_a_generation_is_outdated_after_a_primary() -> None:
 
 def test_endpoints_have_many_forms() -> None:
     parsed = parse_endpoints(" my_host, HTTPS://[::1]:80/\r\nhttp://b:1,,unix:///run/kv", tls=False)
-    assert [(each.target, each.secure) for each in parsed] == [
-        ("dns:///my_host:2379", True),
-        ("dns:///[::1]:80", True),
-        ("dns:///b:1", False),
-        ("unix:/run/kv", False),
+    assert [(each.host, each.port, each.path, each.secure) for each in parsed] == [
+        ("my_host", 2379, "", True),
+        ("::1", 80, "", True),
+        ("b", 1, "", False),
+        ("", 0, "/run/kv", False),
     ]
 
 

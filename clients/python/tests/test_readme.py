@@ -19,7 +19,10 @@ def test_the_examples_print_their_comments(endpoints: list[str], secure: str, ce
     assert ":2379" not in re.sub(r":\d{5}", "", program)
     (file := certificates / "readme.py").write_text(program, encoding="utf-8")
 
-    variables = {**os.environ, "CONCORD_ENDPOINTS": ",".join(endpoints), "PYTHONPATH": str(PACKAGE / "src")}
+    path = os.pathsep.join([str(PACKAGE / "src"), *filter(None, [os.environ.get("PYTHONPATH")])])
+    variables = {**os.environ, "CONCORD_ENDPOINTS": ",".join(endpoints), "PYTHONPATH": path}
     run = subprocess.run([sys.executable, file], cwd=certificates, env=variables, capture_output=True, text=True)
     assert (run.stderr, run.stdout.splitlines()) == ("", re.findall(r"print\(.*\)  # (.*)", program))
-    subprocess.run([sys.executable, "-m", "mypy", "src", file], cwd=PACKAGE, check=True)
+    subprocess.run(
+        [sys.executable, "-m", "mypy", "src", file], cwd=PACKAGE, env=os.environ | {"PYTHONPATH": ""}, check=True
+    )
