@@ -132,7 +132,8 @@ def test_an_inherited_async_client_works_in_the_loop_of_the_child(endpoints: lis
     assert run(endpoints, program) == "child True\n"
 
 
-def test_gevent_is_refused_by_the_blocking_client_only(endpoints: list[str]) -> None:
+@pytest.mark.parametrize("thread", [True, False])
+def test_gevent_is_refused_by_the_blocking_client_only(endpoints: list[str], thread: bool) -> None:
     program = """
         async def read():
             async with connect(AsyncClient) as client:
@@ -140,7 +141,7 @@ def test_gevent_is_refused_by_the_blocking_client_only(endpoints: list[str]) -> 
 
         print("gevent" in refusal(lambda: connect().get("gevent")), asyncio.run(read()))
     """
-    assert run(endpoints, program, first="from gevent import monkey; monkey.patch_all()") == "True None\n"
+    assert run(endpoints, program, first=f"from gevent import monkey; monkey.patch_all({thread=})") == "True None\n"
 
 
 def test_a_second_event_loop_is_refused(endpoints: list[str]) -> None:

@@ -22,8 +22,8 @@ _closing: set["asyncio.Task[None]"] = set()
 
 
 def _loop() -> asyncio.AbstractEventLoop:
-    if (monkey := sys.modules.get("gevent.monkey")) and monkey.is_module_patched("threading"):
-        raise RuntimeError("Client needs a real thread, which gevent has replaced: use workers without gevent")
+    if (monkey := sys.modules.get("gevent.monkey")) and any(map(monkey.is_module_patched, ("threading", "socket"))):
+        raise RuntimeError("Client cannot work after the patches of gevent: use workers with threads or processes")
     if threading.current_thread().name == _THREAD:
         raise RuntimeError("a generator among the arguments of a call uses the client: pass a list")
     if (process := this_process()) not in _loops:
@@ -46,8 +46,12 @@ class _Job(Generic[T]):
     """
 
     def __init__(self, work: Awaitable[T]) -> None:
-        self._loop = _loop()
         self._work = work
+        try:
+            self._loop = _loop()
+        except RuntimeError:
+            self._drop_work()
+            raise
         self._task: asyncio.Task[T] | None = None
         self._running = threading.Lock()
         self._running.acquire()
@@ -65,8 +69,14 @@ class _Job(Generic[T]):
             if task := self._task:
                 self._loop.call_soon(task.cancel)  # after its first step, so that it awaits the work
                 task.add_done_callback(lambda _: task.cancelled() or task.exception() or undo(task.result()))
+            else:
+                self._drop_work()
 
         self._loop.call_soon_threadsafe(cancel)
+
+    def _drop_work(self) -> None:
+        """Avoids the warning about a coroutine that was never awaited."""
+        self._work.__await__().close()
 
     def _start(self) -> None:
         async def run(work: Awaitable[T]) -> T:
