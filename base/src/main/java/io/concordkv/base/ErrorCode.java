@@ -1,7 +1,8 @@
 package io.concordkv.base;
 
 /// All ways in which a request can fail, each with the message that etcd's clients expect. The
-/// server derives the gRPC status from [Kind].
+/// server derives the gRPC status from [Kind], and sends the name in a trailer: never change a
+/// name.
 public enum ErrorCode {
   KEY_EMPTY(Kind.INVALID_ARGUMENT, "etcdserver: key is not provided"),
   KEY_NOT_FOUND(Kind.INVALID_ARGUMENT, "etcdserver: key not found"),
@@ -268,7 +269,14 @@ public enum ErrorCode {
       Kind.RESOURCE_EXHAUSTED,
       "concordkv: the keyspace has 100,000 unfinished transactions, or 64 MiB of their writes,"
           + " which is the limit: try again later"),
-  MEMORY_LIMIT(Kind.RESOURCE_EXHAUSTED, "concordkv: the member has no memory for this call");
+  MEMORY_LIMIT(Kind.RESOURCE_EXHAUSTED, "concordkv: the member has no memory for this call"),
+  /// The name of the validator and the reason follow this text, also that of the next code.
+  VALIDATOR_FAILED(Kind.UNAVAILABLE, "concordkv: validator"),
+  VALUE_REFUSED(Kind.INVALID_ARGUMENT, "concordkv: validator"),
+  /// This text follows that of the failed shard, whose status stays.
+  PARTLY_DELETED(
+      Kind.UNAVAILABLE,
+      " (some shards of the keyspace may have deleted their keys: repeat the call)");
 
   /// The category that determines the gRPC status, with gRPC's names.
   public enum Kind {

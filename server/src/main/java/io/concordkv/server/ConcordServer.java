@@ -20,7 +20,6 @@ import io.concordkv.server.inspection.load.LoadRecorder;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
-import io.concordkv.server.keyspace.OlderScans;
 import io.concordkv.server.keyspace.RequestProxy;
 import io.concordkv.server.keyspace.SelectedKeyspace;
 import io.concordkv.server.local.LocalMethods;
@@ -197,8 +196,9 @@ public final class ConcordServer implements AutoCloseable {
                       .channelFactory(gate.listeners(loop.channel(first), first.secure(), false))
                       .intercept(site)
                       .intercept(primary)
-                      .intercept(new OlderScans(keyspaces::map))
                       .intercept(others.clients())
+                      // The last interceptor is the outermost one, so it gets all errors.
+                      .intercept(new LimitTrailer())
                       .addStreamTracerFactory(new SelectedKeyspace(calls)));
       long tickNanos = config.electionTimeout().toNanos();
       var ticks =
@@ -257,7 +257,6 @@ public final class ConcordServer implements AutoCloseable {
             .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)
             .addStreamTracerFactory(arriving)
             .intercept(arriving)
-            .intercept(new LimitTrailer())
             .fallbackHandlerRegistry(routes.methods(listen.keyspace()));
     if (rules.pings()) {
       builder

@@ -15,6 +15,7 @@ import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceLocation;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
+import io.concordkv.server.keyspace.OlderScans;
 import io.concordkv.server.keyspace.SelectedKeyspace;
 import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.LocalMethods;
@@ -126,9 +127,11 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
         if (refused != null && selector.namesOther(header, listen, authority)) {
           return refused;
         }
-        var name =
-            keyspaces.name(
-                selector.select(header, listen, authority), SelectedKeyspace.shardOfCurrentCall());
+        var keyspace = selector.select(header, listen, authority);
+        var shard = SelectedKeyspace.shardOfCurrentCall();
+        boolean older =
+            SelectedKeyspace.isOlderScan() && OlderScans.knows(keyspaces.map(), keyspace, shard);
+        var name = keyspaces.name(keyspace, older ? null : shard);
         var found = handlers(name).methods().find(method);
         if (found == null) {
           return unknownMethods.lookupMethod(method, authority);
@@ -137,6 +140,7 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
             name.equals(KeyspaceSelector.DEFAULT) || keyspaces.find(name) != null
                 ? found
                 : LateCalls.of(found, late -> search(name, method, late));
+        served = older ? OlderScans.lead(served) : served;
         served = history.addTo(served, name);
         return refused == null ? served : ExclusivePort.guard(served, refused, listen, messages);
       }

@@ -1,6 +1,7 @@
 package io.concordkv.server.gateway;
 
 import io.concordkv.server.memory.LimitTrailer;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Status;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -30,6 +31,10 @@ final class GatewayErrors {
     var limit = LimitTrailer.of(status);
     if (limit != null) {
       headers.put("Grpc-Trailer-" + LimitTrailer.NAME, limit);
+    }
+    var code = ErrorStatuses.codeOf(status);
+    if (code != null) {
+      headers.put("Grpc-Trailer-" + LimitTrailer.ERROR_NAME, code.name());
     }
     return headers;
   }

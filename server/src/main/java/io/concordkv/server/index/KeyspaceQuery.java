@@ -14,6 +14,7 @@ import io.concordkv.proto.v1.SearchRequest;
 import io.concordkv.proto.v1.SearchResponse;
 import io.concordkv.proto.v1.ShardQueryRequest;
 import io.concordkv.proto.v1.ShardQueryResponse;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.StatusException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -124,7 +125,7 @@ record KeyspaceQuery(
         return search(request, new MergedHits(schema, request, memory));
       } catch (StatusException e) {
         memory.close();
-        if (!ErrorCode.COMPACTED.message().equals(e.getStatus().getDescription())) {
+        if (ErrorStatuses.codeOf(e.getStatus()) != ErrorCode.COMPACTED) {
           throw e;
         }
       }

@@ -50,14 +50,13 @@ record RoutedShards(ShardedRules rules, ShardRequests requests) implements Keysp
   }
 
   private static StatusException naming(long shard, StatusException failure) {
-    var text = failure.getStatus().getDescription();
-    boolean noQuorum =
-        ErrorCode.TIMEOUT.message().equals(text) || ErrorCode.NO_LEADER.message().equals(text);
+    var code = ErrorStatuses.codeOf(failure.getStatus());
+    boolean noQuorum = code == ErrorCode.TIMEOUT || code == ErrorCode.NO_LEADER;
     return noQuorum
         ? Status.UNAVAILABLE
             .withDescription(
                 "concordkv: shard %d does not answer (%s). A serializable query needs no quorum"
-                    .formatted(shard, text))
+                    .formatted(shard, failure.getStatus().getDescription()))
             .asException()
         : failure;
   }

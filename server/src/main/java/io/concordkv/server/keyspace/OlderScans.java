@@ -1,111 +1,61 @@
 package io.concordkv.server.keyspace;
 
-import com.google.protobuf.DiscardUnknownFieldsParser;
-import com.google.protobuf.InvalidProtocolBufferException;
-import io.concordkv.node.cluster.HashBuckets;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
-import io.concordkv.proto.etcdserverpb.RangeRequest;
-import io.concordkv.server.call.ReceivedMessage;
-import io.concordkv.server.wire.KvRequests;
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
-import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
-import io.grpc.Status;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import io.grpc.ServerMethodDefinition;
+import org.jspecify.annotations.Nullable;
 
-/// Protects the scans of Java clients that do not know splits. Any thread may call it.
+/// Leads the reads of Java clients that do not know splits to the whole keyspace, which serves them
+/// from the selected shard or from its halves.
 ///
-/// If a refusal mentions the header of the shard, such a client repeats its call in the whole
-/// keyspace. Its scan would take that answer for one shard, and return the keys of the others
-/// twice. So the first page of a scan gets another error. Later pages name a revision, which the
-/// whole keyspace refuses.
-public record OlderScans(Supplier<ShardMap> map) implements ServerInterceptor {
-  private static final Metadata.Key<String> KEYSPACE = header(KeyspaceSelector.HEADER);
-  private static final Metadata.Key<String> SHARD = header(ShardName.HEADER);
+/// The shard itself would refuse them after its split. Such a client then repeats its call without
+/// the shard, and its scan would return the keys of the other shards twice.
+public final class OlderScans {
   private static final Metadata.Key<String> KNOWS_SPLITS = header("concord-splits");
   private static final Metadata.Key<String> AGENT = header("user-agent");
 
-  /// With this code, a client with several endpoints also reads the shards again.
-  private static final Status OUTDATED =
-      Status.UNIMPLEMENTED.withDescription(
-          "concordkv: a shard of this scan was split. Open the client again, or upgrade the Java client");
+  /// Replaces the header of the shard inside this process.
+  private static final Metadata.Key<String> SCANNED = header("concord-scanned-shard");
+
+  private OlderScans() {}
 
   private static Metadata.Key<String> header(String name) {
     return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
   }
 
-  @Override
-  public <Q, A> ServerCall.Listener<Q> interceptCall(
-      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    if (!headers.containsKey(SHARD)
-        || headers.containsKey(KNOWS_SPLITS)
-        || RequestProxy.isPassed(headers)
-        || !String.valueOf(headers.get(AGENT)).contains("grpc-java")
-        || !call.getMethodDescriptor()
-            .getFullMethodName()
-            .equals(KVGrpc.getRangeMethod().getFullMethodName())) {
-      return next.startCall(call, headers);
-    }
-    var keyspace = String.valueOf(headers.get(KEYSPACE));
-    var scans = new CompletableFuture<Boolean>();
-    var guarded =
-        new SimpleForwardingServerCall<>(call) {
-          @Override
-          public void close(Status status, Metadata trailers) {
-            if (String.valueOf(status.getDescription()).contains("header " + ShardName.HEADER)) {
-              // A missing shard is refused before its request is read.
-              call.request(1);
-              var _ = scans.thenAccept(scan -> call.close(scan ? OUTDATED : status, trailers));
-            } else {
-              call.close(status, trailers);
-            }
-          }
-        };
-    return new SimpleForwardingServerCallListener<>(next.startCall(guarded, headers)) {
-      @Override
-      public void onMessage(Q message) {
-        scans.complete(beginsScan(keyspace, request(message)));
-        super.onMessage(message);
-      }
-
-      @Override
-      public void onHalfClose() {
-        scans.complete(false);
-        super.onHalfClose();
-      }
-    };
+  /// Whether a call may be a page of such a scan.
+  static boolean includes(String method, Metadata headers) {
+    return headers.containsKey(ShardName.KEY)
+        && !headers.containsKey(KNOWS_SPLITS)
+        && !RequestProxy.isPassed(headers)
+        && String.valueOf(headers.get(AGENT)).contains("grpc-java")
+        && method.equals(KVGrpc.getRangeMethod().getFullMethodName());
   }
 
-  private boolean beginsScan(String name, RangeRequest request) {
-    var keyspace = map.get().keyspace(name);
-    return keyspace != null
-        && keyspace.isSharded()
-        && request.getLimit() > 0
-        && request.getRevision() == 0
-        && !request.getKey().isEmpty()
-        && !request.getRangeEnd().isEmpty()
-        && new HashBuckets(keyspace.partitioning())
-                .commonBucket(KvRequests.span(request.getKey(), request.getRangeEnd()))
-            == null;
+  /// Whether the keyspace can tell what has become of a shard. The map may lack a new one.
+  public static boolean knows(ShardMap map, String keyspace, @Nullable String shard) {
+    var known = map.keyspace(keyspace);
+    long id = id(shard);
+    return known != null && known.isSharded() && id > 0 && id < map.nextShard();
   }
 
-  /// A call that this member passes on has encoded messages. A malformed request counts as an empty
-  /// one.
-  private static RangeRequest request(Object message) {
-    try {
-      return switch (message) {
-        case ReceivedMessage.Message<?>(RangeRequest parsed, _, _) -> parsed;
-        case byte[] encoded ->
-            DiscardUnknownFieldsParser.wrap(RangeRequest.parser()).parseFrom(encoded);
-        default -> RangeRequest.getDefaultInstance();
-      };
-    } catch (InvalidProtocolBufferException malformed) {
-      return RangeRequest.getDefaultInstance();
-    }
+  /// Returns the method of the whole keyspace for such a call.
+  public static <Q, A> ServerMethodDefinition<Q, A> lead(ServerMethodDefinition<Q, A> method) {
+    return method.withServerCallHandler((call, headers) -> {
+      var shard = String.valueOf(headers.get(ShardName.KEY));
+      headers.discardAll(ShardName.KEY);
+      headers.put(SCANNED, shard);
+      return method.getServerCallHandler().startCall(call, headers);
+    });
+  }
+
+  /// The shard that a call to the whole keyspace has selected; 0: none.
+  public static long shard(Metadata headers) {
+    return id(headers.get(SCANNED));
+  }
+
+  private static long id(@Nullable String shard) {
+    return shard != null && shard.matches("[1-9][0-9]{0,17}") ? Long.parseLong(shard) : 0;
   }
 }

@@ -18,6 +18,8 @@ public final class SelectedKeyspace extends ServerStreamTracer.Factory {
 
   private static final Context.Key<String> NAME = Context.key(KeyspaceSelector.HEADER);
   private static final Context.Key<String> SHARD = Context.key(ShardName.HEADER);
+  private static final Context.Key<Boolean> OLDER_SCAN =
+      Context.keyWithDefault("older-scan", false);
 
   private final ServerStreamTracer.Factory inner;
 
@@ -35,11 +37,20 @@ public final class SelectedKeyspace extends ServerStreamTracer.Factory {
     return SHARD.get();
   }
 
+  /// Whether the current call may be a page of one of the [OlderScans].
+  public static boolean isOlderScan() {
+    return OLDER_SCAN.get();
+  }
+
   @Override
   public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
     var tracer = inner.newServerStreamTracer(method, headers);
     return headers.containsKey(HEADER) || headers.containsKey(ShardName.KEY)
-        ? new Named(tracer, value(headers, HEADER), value(headers, ShardName.KEY))
+        ? new Named(
+            tracer,
+            value(headers, HEADER),
+            value(headers, ShardName.KEY),
+            OlderScans.includes(method, headers))
         : tracer;
   }
 
@@ -53,16 +64,24 @@ public final class SelectedKeyspace extends ServerStreamTracer.Factory {
     private final ServerStreamTracer inner;
     private final @Nullable String name;
     private final @Nullable String shard;
+    private final boolean olderScan;
 
-    Named(ServerStreamTracer inner, @Nullable String name, @Nullable String shard) {
+    Named(
+        ServerStreamTracer inner,
+        @Nullable String name,
+        @Nullable String shard,
+        boolean olderScan) {
       this.inner = inner;
       this.name = name;
       this.shard = shard;
+      this.olderScan = olderScan;
     }
 
     @Override
     public Context filterContext(Context context) {
-      return inner.filterContext(context).withValues(NAME, name, SHARD, shard);
+      return inner
+          .filterContext(context)
+          .withValues(NAME, name, SHARD, shard, OLDER_SCAN, olderScan);
     }
 
     @Override

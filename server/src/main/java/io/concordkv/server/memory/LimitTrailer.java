@@ -2,6 +2,7 @@ package io.concordkv.server.memory;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -15,15 +16,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Names the limit behind `etcdserver: too many requests` in the trailer `concord-limit` and in the
-/// log. The text of the status has to stay, since the clients of etcd compare it.
+/// Names the [ErrorCode] of a failed call in the trailer `concord-error`. Names the limit behind
+/// `etcdserver: too many requests` in the trailer `concord-limit` and in the log. The text of the
+/// status has to stay, since the clients of etcd compare it.
 ///
 /// Inside the process, the cause of the status has the explanation.
 public final class LimitTrailer implements ServerInterceptor {
   public static final String NAME = "concord-limit";
+  public static final String ERROR_NAME = "concord-error";
 
   private static final Metadata.Key<String> KEY =
       Metadata.Key.of(NAME, Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final Metadata.Key<String> ERROR =
+      Metadata.Key.of(ERROR_NAME, Metadata.ASCII_STRING_MARSHALLER);
 
   private static final Logger LOG = LoggerFactory.getLogger(LimitTrailer.class);
   private static final long LOG_PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
@@ -48,6 +54,11 @@ public final class LimitTrailer implements ServerInterceptor {
     var limit = of(status);
     if (limit != null && !trailers.containsKey(KEY)) {
       trailers.put(KEY, limit);
+    }
+    var code = ErrorStatuses.codeOf(status);
+    if (code != null) {
+      trailers.discardAll(ERROR);
+      trailers.put(ERROR, code.name());
     }
     return trailers;
   }

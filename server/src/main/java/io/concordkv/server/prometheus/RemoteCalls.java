@@ -10,6 +10,7 @@ import io.concordkv.server.gateway.GatewayRequest;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.local.CallGroup;
 import io.concordkv.server.points.SeriesName;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -17,6 +18,7 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
 
@@ -28,12 +30,12 @@ final class RemoteCalls implements AutoCloseable {
   private static final String BASIC = "Basic ";
 
   /// The errors after which a new login can help.
-  private static final Set<String> OUTDATED =
-      Set.of(
-          ErrorCode.INVALID_AUTH_TOKEN.message(),
-          ErrorCode.AUTH_REVISION_OLD.message(),
-          ErrorCode.USER_EMPTY.message(),
-          ErrorCode.KEYSPACE_CLOSED.message());
+  private static final Set<ErrorCode> OUTDATED =
+      EnumSet.of(
+          ErrorCode.INVALID_AUTH_TOKEN,
+          ErrorCode.AUTH_REVISION_OLD,
+          ErrorCode.USER_EMPTY,
+          ErrorCode.KEYSPACE_CLOSED);
 
   private final JsonGateway gateway;
   private final GatewayRequest request;
@@ -81,7 +83,7 @@ final class RemoteCalls implements AutoCloseable {
       try {
         return call(method, message, token);
       } catch (StatusException e) {
-        if (!OUTDATED.contains(String.valueOf(e.getStatus().getDescription()))) {
+        if (!OUTDATED.contains(ErrorStatuses.codeOf(e.getStatus()))) {
           throw e;
         }
       }
@@ -110,7 +112,7 @@ final class RemoteCalls implements AutoCloseable {
       logins.remember(proof, token);
       return token;
     } catch (StatusException e) {
-      if (ErrorCode.AUTH_NOT_ENABLED.message().equals(e.getStatus().getDescription())) {
+      if (ErrorStatuses.codeOf(e.getStatus()) == ErrorCode.AUTH_NOT_ENABLED) {
         return "";
       }
       throw e;

@@ -143,13 +143,11 @@ public final class RemoteStorage implements MetricSource {
 
   private static void fail(GatewayResponse response, Status status) {
     var text = String.valueOf(status.getDescription());
-    boolean unknown =
-        text.equals(ErrorCode.USER_EMPTY.message())
-            || text.startsWith(ErrorCode.LOGIN_FAILED.message());
+    var error = ErrorStatuses.codeOf(status);
+    boolean unknown = error == ErrorCode.USER_EMPTY || error == ErrorCode.LOGIN_FAILED;
     int code =
         switch (status.getCode()) {
-          case INVALID_ARGUMENT ->
-              unknown ? 401 : text.equals(ErrorCode.AUTH_REVISION_OLD.message()) ? 503 : 400;
+          case INVALID_ARGUMENT -> unknown ? 401 : error == ErrorCode.AUTH_REVISION_OLD ? 503 : 400;
           case UNAUTHENTICATED -> 401;
           case PERMISSION_DENIED -> 403;
           case NOT_FOUND -> 404;

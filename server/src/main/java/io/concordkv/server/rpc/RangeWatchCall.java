@@ -38,8 +38,9 @@ import org.jspecify.annotations.Nullable;
 /// of one shard and its new position, so a client continues exactly behind the last response that
 /// it has received.
 final class RangeWatchCall extends PacedCall<WatchRangeRequest, WatchRangeResponse> {
+  /// It has the code of a compaction, after which clients read the range again.
   private static final Status OTHER_KEYSPACE =
-      Status.FAILED_PRECONDITION.withDescription(
+      Status.OUT_OF_RANGE.withDescription(
           "concordkv: the cursor does not belong to the shards of this range: read the range, and"
               + " begin a new watch without a cursor");
 

@@ -1,6 +1,7 @@
 package io.concordkv.server.sharded;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.DeleteRangeResponse;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
@@ -39,9 +40,7 @@ public final class MergedDelete {
     } catch (StatusException e) {
       var status = e.getStatus();
       throw status
-          .withDescription(
-              status.getDescription()
-                  + " (some shards of the keyspace may have deleted their keys: repeat the call)")
+          .withDescription(status.getDescription() + ErrorCode.PARTLY_DELETED.message())
           .asException();
     }
     var previous = new ArrayList<KeyValue>();

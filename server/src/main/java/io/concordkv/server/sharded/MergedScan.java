@@ -6,6 +6,7 @@ import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.server.memory.AssembledAnswer;
+import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.StatusException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -52,8 +53,8 @@ final class MergedScan implements AutoCloseable {
 
   /// Reads the first pages of all shards.
   ///
-  /// @param range without a revision and a sort order. The limit is a hint for the size of the
-  ///   pages
+  /// @param range without a sort order. Only halves of one shard share a revision. The limit is a
+  ///   hint for the size of the pages
   /// @param keepsPairs whether the memory of a page stays reserved behind its last pair
   MergedScan(
       ShardRequests requests,
@@ -140,10 +141,9 @@ final class MergedScan implements AutoCloseable {
         try {
           return read.receive();
         } catch (StatusException e) {
-          var text = String.valueOf(e.getStatus().getDescription());
           if (request.getLimit() == 1
               || memory.lacks()
-              || !text.startsWith(ErrorCode.ANSWER_TOO_LARGE.message())) {
+              || ErrorStatuses.codeOf(e.getStatus()) != ErrorCode.ANSWER_TOO_LARGE) {
             throw e;
           }
           request = request.toBuilder().setLimit(Math.max(1, request.getLimit() / GROWTH)).build();
@@ -155,7 +155,9 @@ final class MergedScan implements AutoCloseable {
 
     RangeResponse open() throws StatusException {
       var first = receive();
-      request = request.toBuilder().setRevision(first.getHeader().getRevision()).build();
+      if (request.getRevision() <= 0) {
+        request = request.toBuilder().setRevision(first.getHeader().getRevision()).build();
+      }
       turn(first);
       return first;
     }

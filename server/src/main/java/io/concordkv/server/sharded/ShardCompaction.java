@@ -36,8 +36,7 @@ public final class ShardCompaction {
       try (var answer = requests.start(shards.get(i), KVGrpc.getCompactMethod(), request)) {
         var _ = answer.next();
       } catch (StatusException e) {
-        var done = ErrorStatuses.of(ErrorCode.COMPACTED).getDescription();
-        if (done == null || !done.equals(e.getStatus().getDescription())) {
+        if (ErrorStatuses.codeOf(e.getStatus()) != ErrorCode.COMPACTED) {
           throw e;
         }
       }

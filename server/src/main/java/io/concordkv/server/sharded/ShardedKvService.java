@@ -22,6 +22,7 @@ import io.concordkv.server.call.PacedCall;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.keyspace.OlderScans;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.spec.EtcdMethods;
@@ -80,6 +81,19 @@ public final class ShardedKvService {
 
   private void range(RangeRequest request, UnaryCall<RangeResponse> call) {
     RequestChecks.check(request);
+    long selected = OlderScans.shard(call.headers());
+    if (selected != 0) {
+      new RoutedCall<>(calls, call, request)
+          .to(
+              () -> new ScannedShards(rules, calls.methods(), selected).of(request),
+              (requests, shards, memory) -> {
+                if (shards.isEmpty()) {
+                  throw ScannedShards.FORGOTTEN.asException();
+                }
+                return MergedRange.read(requests, shards, request, memory);
+              });
+      return;
+    }
     new RoutedCall<>(calls, call, request)
         .to(
             () -> rules.shards(request.getKey(), request.getRangeEnd()),

@@ -35,8 +35,8 @@ public final class SplitRetries {
 
   /// Whether the caller should find the shards of its request again.
   public static boolean isRefusal(Status status) {
-    var text = String.valueOf(status.getDescription());
-    return REFUSALS.stream().anyMatch(code -> text.endsWith(code.message()));
+    var code = ErrorStatuses.codeOf(status);
+    return code != null && REFUSALS.contains(code);
   }
 
   /// Waits before the next attempt, or throws if there is to be none. Blocks.

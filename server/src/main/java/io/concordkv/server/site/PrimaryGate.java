@@ -181,7 +181,7 @@ public final class PrimaryGate implements ServerInterceptor, MetricSource {
       boolean settled = isPassive(role) || role == PairRole.PRIMARY || !waiting.isEmpty();
       if (settled
           && connection != null
-          && String.valueOf(status.getDescription()).startsWith(ErrorCode.NOT_PRIMARY.message())
+          && ErrorStatuses.codeOf(status) == ErrorCode.NOT_PRIMARY
           && System.currentTimeMillis() - connection.startedMillis() > YOUNG_MILLIS) {
         connection.retire();
       }

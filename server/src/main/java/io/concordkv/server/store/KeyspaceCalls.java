@@ -168,7 +168,7 @@ public final class KeyspaceCalls {
       var text = String.valueOf(status.getDescription());
       // Clients know the refusal of a standby by its first words.
       failed.accept(
-          text.startsWith(ErrorCode.NOT_PRIMARY.message())
+          ErrorStatuses.codeOf(status) == ErrorCode.NOT_PRIMARY
               ? status
               : status.withDescription("keyspace " + keyspace + ": " + text));
     }

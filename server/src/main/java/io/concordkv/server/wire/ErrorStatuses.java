@@ -5,6 +5,8 @@ import io.concordkv.base.ErrorCode;
 import io.grpc.Status;
 import java.util.EnumMap;
 import java.util.Objects;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /// The gRPC status of each [ErrorCode]. Statuses are immutable, so each exists once.
 public final class ErrorStatuses {
@@ -12,6 +14,9 @@ public final class ErrorStatuses {
   public static final Status SESSION_ENDED =
       Status.UNAVAILABLE.withDescription(
           "concordkv: the login of this stream has ended: log in again, and continue");
+
+  /// A call over several keyspaces names the one that has failed.
+  private static final Pattern KEYSPACE = Pattern.compile("^(keyspace [a-z0-9/-]+: )+");
 
   private static final EnumMap<ErrorCode, Status> BY_CODE = new EnumMap<>(ErrorCode.class);
 
@@ -40,6 +45,27 @@ public final class ErrorStatuses {
     return message != null && message.startsWith(error.code().message() + ": ")
         ? status.withDescription(message)
         : status;
+  }
+
+  /// The code of a status, also of one from another member or with added details; null: it has
+  /// none.
+  public static @Nullable ErrorCode codeOf(Status status) {
+    var described = status.getDescription();
+    if (described == null) {
+      return null;
+    } else if (described.endsWith(ErrorCode.PARTLY_DELETED.message())) {
+      return ErrorCode.PARTLY_DELETED;
+    }
+    var text = KEYSPACE.matcher(described).replaceFirst("");
+    ErrorCode longest = null;
+    for (var code : BY_CODE.keySet()) {
+      if (of(code).getCode() == status.getCode()
+          && text.startsWith(code.message())
+          && (longest == null || code.message().length() > longest.message().length())) {
+        longest = code;
+      }
+    }
+    return longest;
   }
 
   private static Status family(ErrorCode.Kind kind) {

@@ -143,9 +143,24 @@ final class KvMessagesTest {
     for (var code : ErrorCode.values()) {
       assertThat(ErrorStatuses.of(code).getDescription()).isEqualTo(code.message());
       assertThat(ErrorStatuses.of(code).isOk()).isFalse();
+      assertThat(ErrorStatuses.codeOf(ErrorStatuses.of(code))).isEqualTo(code);
     }
     assertThat(ErrorStatuses.of(ErrorCode.COMPACTED).getCode()).isEqualTo(Status.Code.OUT_OF_RANGE);
     assertThat(ErrorStatuses.of(ErrorCode.CORRUPT).getCode()).isEqualTo(Status.Code.DATA_LOSS);
+  }
+
+  @Test
+  void a_status_with_details_keeps_its_code_unless_a_part_of_the_call_was_executed() {
+    var noLeader = ErrorStatuses.of(ErrorCode.NO_LEADER);
+    var text = noLeader.getDescription();
+    assertThat(ErrorStatuses.codeOf(noLeader.withDescription("keyspace a: " + text + ": shard 7")))
+        .isEqualTo(ErrorCode.NO_LEADER);
+    assertThat(
+            ErrorStatuses.codeOf(
+                noLeader.withDescription(text + ErrorCode.PARTLY_DELETED.message())))
+        .isEqualTo(ErrorCode.PARTLY_DELETED);
+    assertThat(ErrorStatuses.codeOf(noLeader.withDescription("the key " + text))).isNull();
+    assertThat(ErrorStatuses.codeOf(Status.INTERNAL.withDescription(text))).isNull();
   }
 
   @Test
