@@ -1,5 +1,7 @@
 package io.concordkv.client;
 
+import io.concordkv.client.connect.CallTrace;
+import io.concordkv.client.failure.CallFailure;
 import io.concordkv.client.failure.FailureText;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -19,7 +21,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Routes one call to a member that can serve it.
@@ -42,23 +43,8 @@ final class CallAttempt<Q, A> {
 
   private static final long PAUSE_MILLIS = 50;
 
-  /// The answer to a commit that waited for other transactions until its time ended.
-  static final String LOCKED =
-      "concordkv: other transactions held the keys for the whole time, and nothing was written: try"
-          + " again";
-
   /// A member that cannot pass a call on gets it again only with this time left.
   private static final long LAST_ATTEMPT_MILLIS = 500;
-
-  /// The answer of a member that has no replica, or cannot connect to a member with one.
-  private static final String NO_REPLICA =
-      "concordkv: this member has no replica of the keyspace: ask another one";
-
-  private static final Pattern VALIDATOR_FAILED =
-      Pattern.compile("(keyspace [a-z0-9-]+: )?concordkv: validator ");
-
-  /// The answer of a standby cluster, and of both clusters while they exchange their roles.
-  private static final String NOT_PRIMARY = "concordkv: not the primary";
 
   private final CallRouter calls;
   private final MethodDescriptor<Q, A> method;
@@ -266,19 +252,17 @@ final class CallAttempt<Q, A> {
     var answer =
         new ClientException.Rejected(
             status.getCode(), FailureText.of(status), member.endpoint(), cause, lost);
-    boolean wrongMember = saysWrongMember(status);
-    var text = String.valueOf(status.getDescription());
-    if (text.startsWith(NOT_PRIMARY)) {
+    var failure = CallFailure.of(cause);
+    boolean wrongMember = failure.wrongMember();
+    if (failure.notPrimary()) {
       metStandby = true;
     } else if (status.getCode() == Status.Code.UNAUTHENTICATED && members.size() > 1) {
       // The next login must reach the cluster of this member.
       calls.prefer(member);
     }
-    boolean elsewhere = text.startsWith(NO_REPLICA) || text.startsWith(NOT_PRIMARY);
+    boolean elsewhere = failure.servedElsewhere();
     boolean notExecuted =
-        !trace.sent()
-            || wrongMember
-            || (trace.answered() && (MemberConnection.saysNoLeader(status) || elsewhere));
+        !trace.sent() || wrongMember || (trace.answered() && (failure.noLeader() || elsewhere));
     // An attempt that the deadline interrupts would hide why the member cannot pass the call on.
     boolean last =
         elsewhere
@@ -288,7 +272,7 @@ final class CallAttempt<Q, A> {
       fail(notExecuted ? answer : late(member, status, cause));
     } else if (notExecuted || (kind.repeatable() && unavailable(status, trace))) {
       searchAfter(member, wrongMember, answer);
-    } else if (kind.repeatable() || saysNotExecuted(status)) {
+    } else if (kind.repeatable() || failure.notExecuted()) {
       member.served();
       fail(answer);
     } else {
@@ -370,38 +354,6 @@ final class CallAttempt<Q, A> {
       // A lost connection. gRPC reports it as unknown if it occurs during a write.
       case UNKNOWN, INTERNAL, CANCELLED -> !trace.answered();
       default -> false;
-    };
-  }
-
-  /// Whether the role of the member excludes this kind of call. It has not executed the call.
-  static boolean saysWrongMember(Status status) {
-    var text = status.getDescription();
-    return switch (status.getCode()) {
-      case UNIMPLEMENTED -> true;
-      case FAILED_PRECONDITION ->
-          text != null
-              && (text.equals("etcdserver: rpc not supported for learner")
-                  || text.startsWith("concordkv: this member is a witness"));
-      default -> false;
-    };
-  }
-
-  /// Whether a member that received a write has not executed it and never will.
-  private static boolean saysNotExecuted(Status status) {
-    if (VALIDATOR_FAILED.matcher(String.valueOf(status.getDescription())).lookingAt()) {
-      return true;
-    }
-    return switch (status.getCode()) {
-      case UNAVAILABLE, CANCELLED, UNKNOWN, INTERNAL, DEADLINE_EXCEEDED ->
-          switch (String.valueOf(status.getDescription())) {
-            case "etcdserver: too many requests",
-                "etcdserver: unhealthy cluster",
-                "etcdserver: re-configuration failed due to not enough started members",
-                "concordkv: another change of the members is not complete yet" ->
-                true;
-            default -> false;
-          };
-      default -> true;
     };
   }
 }

@@ -1,11 +1,16 @@
 package io.concordkv.client;
 
+import io.concordkv.client.connect.HostResolver;
+import io.concordkv.client.connect.ProxyRule;
 import io.concordkv.client.site.NearestSite;
 import io.concordkv.client.site.PrimaryGenerations;
 import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.AuthenticateResponse;
+import io.concordkv.proto.etcdserverpb.ClusterGrpc;
+import io.concordkv.proto.etcdserverpb.Member;
+import io.concordkv.proto.etcdserverpb.MemberListRequest;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;
 import io.grpc.Deadline;
@@ -19,7 +24,6 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
@@ -29,9 +33,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 
 /// The connections of a client, and the routing of its calls.
 ///
@@ -53,15 +55,10 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   private final ClientOptions options;
   private final EventLoopGroup network;
   private final Executor callbacks = ClientThreads::execute;
-  private final List<MemberConnection> members;
+  private final ClusterEndpoints members;
   private final LoginToken login;
   private final KeyspaceLogins logins;
   private final ShardDiscovery shards;
-
-  /// For each member, the list of all members that starts with it.
-  private final List<List<MemberConnection>> orders;
-
-  private final AtomicInteger preferred;
   private final NearestSite<MemberConnection> site;
   private final Set<CallAttempt<?, ?>> waitingReads;
   private final AtomicBoolean hurrying;
@@ -74,14 +71,20 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   CallRouter(ClientOptions options, Consumer<NettyChannelBuilder> channels) {
     this.options = options;
     this.shards = new ShardDiscovery(this);
+    var proxy = options.proxy().orVariable();
     this.network = networkThread();
     var generations = new PrimaryGenerations();
     this.members =
-        options.endpoints().stream()
-            .map(each ->
+        new ClusterEndpoints(
+            options.endpoints(),
+            each ->
                 new MemberConnection(
-                    each, channel(each, channels), secure(each), dialTimeout(), generations))
-            .toList();
+                    each,
+                    channel(each, proxy, channels),
+                    secure(each),
+                    proxy,
+                    dialTimeout(),
+                    generations));
     this.login =
         new LoginToken(
             options.credentials(), request -> authenticate(MemberConnection.NO_HEADERS, request));
@@ -89,8 +92,6 @@ final class CallRouter implements MemberOrder, AutoCloseable {
         new KeyspaceLogins(
             options.keyspaceCredentials(),
             (keyspace, request) -> authenticate(KeyspaceClient.header(keyspace), request));
-    this.orders = IntStream.range(0, members.size()).mapToObj(this::from).toList();
-    this.preferred = new AtomicInteger();
     this.site =
         new NearestSite<>(
             options.datacenter(),
@@ -109,8 +110,6 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     this.login = other.login;
     this.logins = other.logins;
     this.shards = other.shards;
-    this.orders = other.orders;
-    this.preferred = other.preferred;
     this.site = other.site;
     this.waitingReads = other.waitingReads;
     this.hurrying = other.hurrying;
@@ -127,10 +126,30 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     return new CallRouter(this, options.withCallTimeout(timeout));
   }
 
-  private List<MemberConnection> from(int first) {
-    var order = new ArrayList<>(members.subList(first, members.size()));
-    order.addAll(members.subList(0, first));
-    return List.copyOf(order);
+  /// Lets the endpoints follow the members until the client is closed, if the options ask for it.
+  void followMembers() {
+    if (options.memberRefresh().isZero() || closed()) {
+      return;
+    }
+    var request = MemberListRequest.newBuilder().setLinearizable(true).build();
+    var unused =
+        read(ClusterGrpc.getMemberListMethod(), request)
+            .thenAccept(answer -> follow(answer.getMembersList()))
+            .whenComplete((done, keepsTheEndpoints) ->
+                later(options.memberRefresh().toMillis(), this::followMembers));
+  }
+
+  private void follow(List<Member> listed) {
+    var before = Set.copyOf(members.order());
+    for (var dropped : members.follow(listed)) {
+      // Its open calls end first.
+      later(options.callTimeout().toMillis(), dropped::close);
+    }
+    if (closed()) {
+      members.order().forEach(MemberConnection::close);
+    } else if (!before.equals(Set.copyOf(members.order()))) {
+      shards.forgetRoutes();
+    }
   }
 
   /// Returns the dial timeout. Zero means no separate limit, as in etcd.
@@ -142,9 +161,14 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     return options.protect(endpoint).secure(options.tls() != null);
   }
 
-  private ManagedChannel channel(Endpoint endpoint, Consumer<NettyChannelBuilder> channels) {
+  private ManagedChannel channel(
+      Endpoint endpoint, ProxyRule proxy, Consumer<NettyChannelBuilder> channels) {
     var connectMillis = Math.min(MAX_CONNECT_MILLIS, dialTimeout().toMillis());
-    var builder = HostResolver.channel(endpoint);
+    var builder =
+        endpoint.unix()
+            ? HostResolver.channel(endpoint.host())
+            : HostResolver.channel(endpoint.host(), endpoint.port());
+    proxy.applyTo(builder);
     if (secure(endpoint)) {
       builder.sslContext(tls(endpoint));
     } else {
@@ -179,12 +203,9 @@ final class CallRouter implements MemberOrder, AutoCloseable {
     return options;
   }
 
-  Endpoint endpoint(int index) {
-    return options.endpoints().get(index);
-  }
-
-  int preferred() {
-    return preferred.get();
+  /// The endpoint at which the next call starts.
+  Endpoint preferred() {
+    return members.order().get(0).endpoint();
   }
 
   /// The ways to the shards of the keyspace.
@@ -194,7 +215,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
 
   @Override
   public List<MemberConnection> members() {
-    return site.order(orders.get(preferred.get()));
+    return site.order(members.order());
   }
 
   /// Whether `member` is known to be in the datacenter of this client.
@@ -204,16 +225,12 @@ final class CallRouter implements MemberOrder, AutoCloseable {
 
   @Override
   public void prefer(MemberConnection member) {
-    int index = members.indexOf(member);
-    if (preferred.get() != index) {
-      preferred.set(index);
-    }
+    members.prefer(member);
   }
 
   @Override
   public void moveOnFrom(MemberConnection member) {
-    int index = members.indexOf(member);
-    preferred.compareAndSet(index, (index + 1) % members.size());
+    members.moveOnFrom(member);
   }
 
   /// Runs `task` on a new thread after `millis`.
@@ -275,10 +292,37 @@ final class CallRouter implements MemberOrder, AutoCloseable {
       Metadata headers,
       Deadline deadline) {
     return login.needed()
-        ? login.with(token ->
-            new CallAttempt<>(this, method, request, kind, candidates, token, headers, deadline)
-                .start())
+        ? limitPassword(
+            deadline,
+            login.with(token ->
+                new CallAttempt<>(this, method, request, kind, candidates, token, headers, deadline)
+                    .start()))
         : new CallAttempt<>(this, method, request, kind, candidates, "", headers, deadline).start();
+  }
+
+  /// Fails a call that still waits for the password at its deadline. It was not sent.
+  private <A> CompletableFuture<A> limitPassword(Deadline deadline, CompletableFuture<A> call) {
+    var password = login.pendingPassword();
+    if (password != null) {
+      later(
+          deadline.timeRemaining(TimeUnit.MILLISECONDS) + 1,
+          () -> {
+            if (!password.isDone()) {
+              call.completeExceptionally(passwordOverdue(options.callTimeout()));
+            }
+          });
+    }
+    return call;
+  }
+
+  private ClientException passwordOverdue(Duration limit) {
+    var reason = "the supplier of the password has not returned";
+    return new ClientException.Overdue(
+        "Authenticate",
+        preferred(),
+        limit,
+        reason,
+        Status.DEADLINE_EXCEEDED.withDescription(reason).asRuntimeException());
   }
 
   private Deadline deadline() {
@@ -344,11 +388,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   }
 
   MemberConnection member(Endpoint endpoint) {
-    var index = options.endpoints().indexOf(endpoint);
-    if (index < 0) {
-      throw new IllegalArgumentException(endpoint + " is not an endpoint of this client");
-    }
-    return members.get(index);
+    return members.of(endpoint);
   }
 
   boolean closed() {
@@ -366,7 +406,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   ClientException aborted(String reason) {
     var status = Status.ABORTED.withDescription(reason);
     return new ClientException.Rejected(
-        status.getCode(), reason, endpoint(preferred()), status.asRuntimeException());
+        status.getCode(), reason, preferred(), status.asRuntimeException());
   }
 
   /// Waits for an answer, and throws the failure of the call. An interrupt ends the wait; then it
@@ -398,14 +438,14 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   @Override
   public void close() {
     closed.set(true);
-    members.forEach(MemberConnection::close);
+    members.order().forEach(MemberConnection::close);
     callbacks.execute(this::endNetwork);
   }
 
   /// Ends the network thread after all connections have ended.
   private void endNetwork() {
     try {
-      for (var member : members) {
+      for (var member : members.order()) {
         member.awaitEnd(END_SECONDS);
       }
     } catch (InterruptedException e) {

@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.failure.FailureText;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -67,6 +68,12 @@ public abstract sealed class ClientException extends RuntimeException {
       return code;
     }
 
+    /// The name of the error, such as `PERMISSION_DENIED`; empty: it has none. Unlike the message,
+    /// it is the same in all releases.
+    public String errorName() {
+      return ErrorNames.of(getCause());
+    }
+
     /// Whether the object of the call, such as a lease, does not exist.
     public boolean isNotFound() {
       return code == Status.Code.NOT_FOUND;
@@ -94,7 +101,7 @@ public abstract sealed class ClientException extends RuntimeException {
           || code == Status.Code.ABORTED
           || connectionLost
           || limit().isPresent()
-          || "etcdserver: too many requests".equals(getMessage());
+          || errorName().equals("TOO_MANY_REQUESTS");
     }
 
     public Endpoint endpoint() {
@@ -102,17 +109,27 @@ public abstract sealed class ClientException extends RuntimeException {
     }
   }
 
-  /// The requested revision is older than the oldest readable one.
+  /// The requested revision is older than the oldest readable one, or belongs to another history.
   public static final class Compacted extends ClientException {
+    private static final String TEXT = "etcdserver: mvcc: required revision has been compacted";
+
     private final long revision;
 
     Compacted(long revision) {
-      super("etcdserver: mvcc: required revision has been compacted", new CompactedAt(revision));
+      this(TEXT, revision);
+    }
+
+    private Compacted(String message, long revision) {
+      super(message, new CompactedAt(revision));
       this.revision = revision;
     }
 
-    /// The oldest revision at which a watch can start. 0 in a sharded keyspace: read the range
-    /// again.
+    static Compacted otherHistory() {
+      return new Compacted(TEXT + ": the keyspace has another history, as after a restore", 0);
+    }
+
+    /// The oldest revision at which a watch can start. 0 in a sharded keyspace, and in another
+    /// history: read the range again.
     public long revision() {
       return revision;
     }
@@ -135,8 +152,8 @@ public abstract sealed class ClientException extends RuntimeException {
     /// @param failures the failure of each tried member, at least one
     static Unreachable of(Map<MemberConnection, Status> failures) {
       var all = new ArrayList<Failure>();
-      failures.forEach(
-          (member, status) -> all.add(new Failure(member.endpoint(), reason(member, status))));
+      failures.forEach((member, status) ->
+          all.add(new Failure(member.endpoint(), member.explain(reason(member, status)))));
       return new Unreachable(all, failures.values().iterator().next().asRuntimeException());
     }
 
@@ -189,6 +206,11 @@ public abstract sealed class ClientException extends RuntimeException {
 
     public Endpoint endpoint() {
       return endpoint;
+    }
+
+    /// As [Rejected#errorName()].
+    public String errorName() {
+      return ErrorNames.of(getCause());
     }
   }
 

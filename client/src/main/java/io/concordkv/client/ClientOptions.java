@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.connect.ProxyRule;
 import io.concordkv.tls.TlsSettings;
 import java.time.Duration;
 import java.util.HashMap;
@@ -22,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 ///   over several keyspaces need them
 /// @param datacenter the datacenter whose members get the calls while they can serve; empty: that
 ///   with the shortest round trip
+/// @param proxy the HTTP proxy of all connections
+/// @param memberRefresh the period in which the endpoints follow the members; zero: they do not
 public record ClientOptions(
     List<Endpoint> endpoints,
     Duration dialTimeout,
@@ -30,7 +33,9 @@ public record ClientOptions(
     @Nullable TlsSettings tls,
     String keyspace,
     Map<String, Credentials> keyspaceCredentials,
-    String datacenter) {
+    String datacenter,
+    ProxyRule proxy,
+    Duration memberRefresh) {
   private static final Pattern KEYSPACE = Pattern.compile("[a-z0-9-]{1,63}");
 
   public ClientOptions {
@@ -38,6 +43,10 @@ public record ClientOptions(
     datacenter = datacenter.strip().toLowerCase(Locale.ROOT);
     if (endpoints.isEmpty()) {
       throw new IllegalArgumentException("a client needs at least one endpoint");
+    }
+    if (memberRefresh.isNegative()) {
+      throw new IllegalArgumentException(
+          "the period of the member refresh is negative: " + memberRefresh);
     }
     keyspaceCredentials = Map.copyOf(keyspaceCredentials);
     // gRPC leaves out a header with other letters, and the default keyspace would get the calls.
@@ -54,6 +63,29 @@ public record ClientOptions(
               + name
               + "\"");
     }
+  }
+
+  /// Options with the default proxy, whose endpoints do not follow the members.
+  public ClientOptions(
+      List<Endpoint> endpoints,
+      Duration dialTimeout,
+      Duration callTimeout,
+      Credentials credentials,
+      @Nullable TlsSettings tls,
+      String keyspace,
+      Map<String, Credentials> keyspaceCredentials,
+      String datacenter) {
+    this(
+        endpoints,
+        dialTimeout,
+        callTimeout,
+        credentials,
+        tls,
+        keyspace,
+        keyspaceCredentials,
+        datacenter,
+        ProxyRule.DEFAULT,
+        Duration.ZERO);
   }
 
   /// Options without a datacenter.
@@ -121,7 +153,9 @@ public record ClientOptions(
         tls,
         keyspace,
         keyspaceCredentials,
-        datacenter);
+        datacenter,
+        proxy,
+        memberRefresh);
   }
 
   public ClientOptions withEndpoints(List<Endpoint> others) {
@@ -133,7 +167,9 @@ public record ClientOptions(
         tls,
         keyspace,
         keyspaceCredentials,
-        datacenter);
+        datacenter,
+        proxy,
+        memberRefresh);
   }
 
   /// Returns `endpoint`, with `https://` if a login would otherwise lose its TLS there.
@@ -161,7 +197,16 @@ public record ClientOptions(
 
   public ClientOptions withCredentials(Credentials other) {
     return new ClientOptions(
-        endpoints, dialTimeout, callTimeout, other, tls, keyspace, keyspaceCredentials, datacenter);
+        endpoints,
+        dialTimeout,
+        callTimeout,
+        other,
+        tls,
+        keyspace,
+        keyspaceCredentials,
+        datacenter,
+        proxy,
+        memberRefresh);
   }
 
   public ClientOptions withTls(@Nullable TlsSettings other) {
@@ -173,13 +218,57 @@ public record ClientOptions(
         other,
         keyspace,
         keyspaceCredentials,
-        datacenter);
+        datacenter,
+        proxy,
+        memberRefresh);
   }
 
   /// Prefers the members with this label `datacenter`. The first calls may still go elsewhere.
   public ClientOptions withDatacenter(String name) {
     return new ClientOptions(
-        endpoints, dialTimeout, callTimeout, credentials, tls, keyspace, keyspaceCredentials, name);
+        endpoints,
+        dialTimeout,
+        callTimeout,
+        credentials,
+        tls,
+        keyspace,
+        keyspaceCredentials,
+        name,
+        proxy,
+        memberRefresh);
+  }
+
+  /// Sends all connections through an HTTP proxy, or through none.
+  ///
+  /// @param url `http://host:port` or `none`; empty: the variable `CONCORD_PROXY` decides
+  public ClientOptions withProxy(String url) {
+    return new ClientOptions(
+        endpoints,
+        dialTimeout,
+        callTimeout,
+        credentials,
+        tls,
+        keyspace,
+        keyspaceCredentials,
+        datacenter,
+        ProxyRule.parse(url),
+        memberRefresh);
+  }
+
+  /// Reads the members at the start and then in this period, and adds their client URLs to the
+  /// endpoints.
+  public ClientOptions withMemberRefresh(Duration period) {
+    return new ClientOptions(
+        endpoints,
+        dialTimeout,
+        callTimeout,
+        credentials,
+        tls,
+        keyspace,
+        keyspaceCredentials,
+        datacenter,
+        proxy,
+        period);
   }
 
   /// Selects the keyspace of all calls by name.
@@ -192,7 +281,9 @@ public record ClientOptions(
         tls,
         name,
         keyspaceCredentials,
-        datacenter);
+        datacenter,
+        proxy,
+        memberRefresh);
   }
 
   /// Adds a user of another keyspace, for transactions over several keyspaces.
@@ -205,6 +296,15 @@ public record ClientOptions(
     var all = new HashMap<>(keyspaceCredentials);
     all.put(keyspaceName, other);
     return new ClientOptions(
-        endpoints, dialTimeout, callTimeout, credentials, tls, keyspace, all, datacenter);
+        endpoints,
+        dialTimeout,
+        callTimeout,
+        credentials,
+        tls,
+        keyspace,
+        all,
+        datacenter,
+        proxy,
+        memberRefresh);
   }
 }

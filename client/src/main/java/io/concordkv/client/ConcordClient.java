@@ -54,9 +54,11 @@ public final class ConcordClient implements AutoCloseable {
     this.transactions = new StoreTransactions(store);
     this.placement = new PlacementClient(calls);
     this.inspection = new InspectionClient(calls::leaderless);
+    calls.followMembers();
   }
 
-  /// Creates a client. It connects on the first call.
+  /// Creates a client. It connects on the first call, or at once if its endpoints follow the
+  /// members.
   ///
   /// @throws io.concordkv.tls.TlsException if a certificate or key is unusable
   public static ConcordClient open(ClientOptions options) {

@@ -74,10 +74,10 @@ final class KeyspaceLogins {
   /// Whether the failure names a keyspace in which a new login may help.
   private boolean renews(Map<String, CompletableFuture<String>> tokens, Throwable why) {
     for (var token : tokens.entrySet()) {
-      if (why instanceof ClientException.Rejected
+      if (why instanceof ClientException.Rejected rejected
           && String.valueOf(why.getMessage()).startsWith("keyspace " + token.getKey() + ": ")) {
         var login = logins.get(token.getKey());
-        return login != null && login.renews(token.getValue().join(), why.getMessage());
+        return login != null && login.renews(token.getValue().join(), rejected.errorName());
       }
     }
     return false;

@@ -129,6 +129,19 @@ public final class KvClient {
     return put(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value));
   }
 
+  /// Sets a key that the cluster deletes after `timeToLive`, unless another put replaces it. This
+  /// grants a lease, so it costs two writes.
+  ///
+  /// @param timeToLive rounded up to seconds; the cluster may grant more
+  public PutResponse put(ByteString key, ByteString value, Duration timeToLive) {
+    var request = PutRequest.newBuilder().setKey(key).setValue(value);
+    return new LeaseClient(calls).expiring(timeToLive, id -> put(request.setLease(id).build()));
+  }
+
+  public PutResponse put(String key, String value, Duration timeToLive) {
+    return put(ByteString.copyFromUtf8(key), ByteString.copyFromUtf8(value), timeToLive);
+  }
+
   public RangeResponse range(RangeRequest request) {
     return CallRouter.await(rangeAsync(request));
   }

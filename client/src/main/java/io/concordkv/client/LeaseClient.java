@@ -15,11 +15,10 @@ import io.grpc.Status;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.LongFunction;
 
 /// Manages leases, which delete their keys when they expire.
 public final class LeaseClient {
-  private static final String EXISTS = "etcdserver: lease already exists";
-
   private final CallRouter calls;
 
   LeaseClient(CallRouter calls) {
@@ -39,7 +38,7 @@ public final class LeaseClient {
   /// @param id 0 in a sharded keyspace, which chooses it. An unused second lease just expires
   private Lease open(Duration timeToLive, long id) {
     long sentNanos = System.nanoTime();
-    long seconds = Math.max(1, timeToLive.plusSeconds(1).minusNanos(1).toSeconds());
+    long seconds = seconds(timeToLive);
     long granted = seconds;
     try {
       var request = LeaseGrantRequest.newBuilder().setTTL(seconds).setID(id).build();
@@ -50,7 +49,7 @@ public final class LeaseClient {
       if (id != 0 && calls.shards().sharded()) {
         return open(timeToLive, 0); // this was the first answer of the keyspace
       }
-      if (!EXISTS.equals(e.getMessage())) {
+      if (!e.errorName().equals("LEASE_EXISTS")) {
         throw e;
       }
       // An earlier attempt was executed, and the answer with its time to live was lost.
@@ -62,6 +61,28 @@ public final class LeaseClient {
       granted = keepAliveOnce(id).getTTL();
     }
     return new Lease(this, id, granted, sentNanos);
+  }
+
+  private static long seconds(Duration timeToLive) {
+    return Math.max(1, timeToLive.plusSeconds(1).minusNanos(1).toSeconds());
+  }
+
+  /// Grants a lease that nobody renews, and makes a write with it. Several members may get the
+  /// request for the lease: an unused one just expires.
+  <T> T expiring(Duration timeToLive, LongFunction<T> write) {
+    if (timeToLive.isNegative() || timeToLive.isZero()) {
+      throw new IllegalArgumentException("the time to live is not positive: " + timeToLive);
+    }
+    var request = LeaseGrantRequest.newBuilder().setTTL(seconds(timeToLive)).build();
+    long id = CallRouter.await(calls.read(LeaseGrpc.getLeaseGrantMethod(), request)).getID();
+    try {
+      return write.apply(id);
+    } catch (ClientException.Rejected notExecuted) {
+      var unused =
+          calls.read(
+              LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeRequest.newBuilder().setID(id).build());
+      throw notExecuted;
+    }
   }
 
   public LeaseGrantResponse grant(long ttlSeconds) {
@@ -109,7 +130,7 @@ public final class LeaseClient {
     var reason = "the time to live of the lease is over";
     return new ClientException.Overdue(
         "LeaseKeepAlive",
-        calls.endpoint(calls.preferred()),
+        calls.preferred(),
         timeToLive,
         reason,
         Status.DEADLINE_EXCEEDED.withDescription(reason).asRuntimeException());
@@ -122,7 +143,7 @@ public final class LeaseClient {
   }
 
   public CompletableFuture<LeaseKeepAliveResponse> keepAliveOnceAsync(long id) {
-    var index = calls.preferred();
+    var endpoint = calls.preferred();
     return calls
         .read(
             LeaseGrpc.getLeaseKeepAliveMethod(),
@@ -133,7 +154,7 @@ public final class LeaseClient {
             throw new ClientException.Rejected(
                 Status.Code.NOT_FOUND,
                 text,
-                calls.endpoint(index),
+                endpoint,
                 Status.NOT_FOUND.withDescription(text).asRuntimeException());
           }
           return answer;

@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.proto.etcdserverpb.AuthenticateResponse;
@@ -21,16 +22,16 @@ final class LoginToken {
   static final int MAX_LOGINS = 3;
 
   private static final long SUPPLIER_SECONDS = 30;
-  private static final String NOT_ENABLED = "etcdserver: authentication is not enabled";
-  private static final String NO_USER = "etcdserver: user name is empty";
-  private static final List<String> INVALID =
-      List.of("etcdserver: invalid auth token", "etcdserver: revision of auth store is old");
+  private static final List<String> INVALID = List.of("INVALID_AUTH_TOKEN", "AUTH_REVISION_OLD");
 
   private final Credentials credentials;
   private final Function<AuthenticateRequest, CompletableFuture<AuthenticateResponse>> server;
 
   /// The present token or the login that fetches it. Guarded by this.
   private @Nullable CompletableFuture<String> token;
+
+  /// The latest call of the supplier of the password.
+  private volatile @Nullable CompletableFuture<String> password;
 
   /// @param server sends a login to the cluster, without a token
   LoginToken(
@@ -57,17 +58,24 @@ final class LoginToken {
         credentials instanceof Credentials.Token fixed ? fixed.token() : "");
   }
 
-  private CompletableFuture<AuthenticateResponse> logIn(String user, String password) {
-    return server.apply(
-        AuthenticateRequest.newBuilder().setName(user).setPassword(password).build());
+  private CompletableFuture<AuthenticateResponse> logIn(String user, String secret) {
+    return server.apply(AuthenticateRequest.newBuilder().setName(user).setPassword(secret).build());
   }
 
   /// The supplier may block, so it has a thread of its own.
   private CompletableFuture<AuthenticateResponse> logIn(Credentials.Supplied supplied) {
-    return CompletableFuture.supplyAsync(
-            supplied.password(), task -> ClientThreads.start("concord-password", task))
-        .orTimeout(SUPPLIER_SECONDS, TimeUnit.SECONDS)
-        .thenCompose(password -> logIn(supplied.user(), password));
+    var asked =
+        CompletableFuture.supplyAsync(
+                supplied.password(), task -> ClientThreads.start("concord-password", task))
+            .orTimeout(SUPPLIER_SECONDS, TimeUnit.SECONDS);
+    password = asked;
+    return asked.thenCompose(secret -> logIn(supplied.user(), secret));
+  }
+
+  /// The password for which the login waits; null: it waits for none.
+  @Nullable CompletableFuture<String> pendingPassword() {
+    var asked = password;
+    return asked == null || asked.isDone() ? null : asked;
   }
 
   private CompletableFuture<String> token(Supplier<CompletableFuture<AuthenticateResponse>> login) {
@@ -86,8 +94,7 @@ final class LoginToken {
               var why = failure instanceof CompletionException ? failure.getCause() : failure;
               if (why == null) {
                 fresh.complete(answer.getToken());
-              } else if (why instanceof ClientException.Rejected
-                  && NOT_ENABLED.equals(why.getMessage())) {
+              } else if (ErrorNames.of(why).equals("AUTH_NOT_ENABLED")) {
                 fresh.complete("");
               } else {
                 forget(fresh);
@@ -104,15 +111,13 @@ final class LoginToken {
     }
   }
 
-  /// Whether `reason` says that the server does not accept `old`, and a login may help. If so, the
-  /// next call of [#token] logs in.
-  boolean renews(String old, @Nullable String reason) {
-    if (!needed() || credentials instanceof Credentials.Token || reason == null) {
+  /// Whether the name of an error says that the server does not accept `old`, and a login may help.
+  /// If so, the next call of [#token] logs in.
+  boolean renews(String old, String error) {
+    if (!needed() || credentials instanceof Credentials.Token) {
       return false;
     }
-    // A watch gets the reason within a longer text.
-    boolean invalid =
-        INVALID.stream().anyMatch(reason::endsWith) || (old.isEmpty() && reason.endsWith(NO_USER));
+    boolean invalid = INVALID.contains(error) || (old.isEmpty() && error.equals("USER_EMPTY"));
     if (invalid) {
       synchronized (this) {
         if (token != null && token.isDone() && old.equals(token.getNow(""))) {
@@ -137,15 +142,15 @@ final class LoginToken {
             .whenComplete((current, refused) -> {
               if (refused != null) {
                 done.completeExceptionally(refused);
-              } else {
+              } else if (!done.isDone()) {
                 var unusedCall =
                     call.apply(current)
                         .whenComplete((answer, why) -> {
                           if (why == null) {
                             done.complete(answer);
                           } else if (logins > 1
-                              && why instanceof ClientException.Rejected
-                              && renews(current, why.getMessage())) {
+                              && why instanceof ClientException.Rejected rejected
+                              && renews(current, rejected.errorName())) {
                             with(call, logins - 1, done);
                           } else {
                             done.completeExceptionally(why);

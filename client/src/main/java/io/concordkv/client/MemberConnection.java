@@ -1,5 +1,8 @@
 package io.concordkv.client;
 
+import io.concordkv.client.connect.CallTrace;
+import io.concordkv.client.connect.ProxyRule;
+import io.concordkv.client.failure.CallFailure;
 import io.concordkv.client.site.NearestSite;
 import io.concordkv.client.site.PrimaryGenerations;
 import io.concordkv.proto.health.HealthCheckRequest;
@@ -28,7 +31,10 @@ final class MemberConnection {
   /// Time after an answer in which a member gets requests without a check.
   private static final long FRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  private static final String NO_LEADER = "etcdserver: no leader";
+  /// The result of each check at a member without a leader.
+  private static final Status NO_LEADER =
+      Status.UNAVAILABLE.withDescription("etcdserver: no leader");
+
   private static final Metadata NEEDS_LEADER = new Metadata();
 
   /// For calls without further headers. It never changes.
@@ -44,6 +50,7 @@ final class MemberConnection {
   private final Endpoint endpoint;
   private final ManagedChannel channel;
   private final boolean secure;
+  private final ProxyRule proxy;
   private final PrimaryGenerations generations;
 
   /// The same connection, for calls that a member must refuse while it knows no leader.
@@ -73,11 +80,13 @@ final class MemberConnection {
       Endpoint endpoint,
       ManagedChannel channel,
       boolean secure,
+      ProxyRule proxy,
       Duration dialTimeout,
       PrimaryGenerations generations) {
     this.generations = generations;
     this.endpoint = endpoint;
     this.secure = secure;
+    this.proxy = proxy;
     this.channel = channel;
     this.needingLeader =
         ClientInterceptors.intercept(
@@ -98,6 +107,11 @@ final class MemberConnection {
     return secure;
   }
 
+  /// Returns the reason for a failed connection, with its proxy.
+  String explain(String reason) {
+    return endpoint.unix() ? reason : proxy.explain(reason);
+  }
+
   /// Whether the member has recently served a call and is still connected.
   boolean fresh() {
     return System.nanoTime() - servedNanos < FRESH_NANOS
@@ -109,8 +123,9 @@ final class MemberConnection {
     servedNanos = System.nanoTime();
   }
 
-  static boolean saysNoLeader(Status status) {
-    return NO_LEADER.equals(status.getDescription());
+  /// Whether a check has failed because the member knows no leader.
+  static boolean saysNoLeader(Status checked) {
+    return NO_LEADER.equals(checked);
   }
 
   /// Creates a call, and opens a connection if there is none.
@@ -194,15 +209,16 @@ final class MemberConnection {
 
           @Override
           public void onError(Throwable failure) {
-            result.complete(health(Status.fromThrowable(failure), trace, connected));
+            result.complete(health(failure, trace, connected));
           }
         });
   }
 
-  private Health health(Status status, CallTrace trace, boolean connected) {
-    if (trace.answered() && saysNoLeader(status)) {
-      return new Health.Leaderless(status);
+  private Health health(Throwable failure, CallTrace trace, boolean connected) {
+    if (trace.answered() && CallFailure.of(failure).noLeader()) {
+      return new Health.Leaderless(NO_LEADER);
     }
+    var status = Status.fromThrowable(failure);
     return switch (status.getCode()) {
       case DEADLINE_EXCEEDED -> {
         var silence =

@@ -120,11 +120,15 @@ final class ShardDiscovery {
     }
     var id = (Long) Long.parseUnsignedLong(member);
     if (!id.equals(ids.put(endpoint, id))) {
-      // The routes choose from the known members.
-      var now = known;
-      if (now != null) {
-        now.routes().clear();
-      }
+      forgetRoutes();
+    }
+  }
+
+  /// Call it when the known members have changed: the routes choose from them.
+  void forgetRoutes() {
+    var now = known;
+    if (now != null) {
+      now.routes().clear();
     }
   }
 

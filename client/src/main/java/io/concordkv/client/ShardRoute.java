@@ -26,6 +26,9 @@ final class ShardRoute {
   private static final Metadata.Key<String> SPLITS =
       Metadata.Key.of("concord-splits", Metadata.ASCII_STRING_MARSHALLER);
 
+  private static final List<String> OTHER_SHARD =
+      List.of("SHARD_OF_OTHER_KEYSPACE", "KEY_OF_OTHER_SHARD", "SHARD_IS_SPLIT");
+
   private final CallRouter calls;
   private final ShardDiscovery routes;
   private final Shard shard;
@@ -155,8 +158,7 @@ final class ShardRoute {
 
   static boolean saysOtherShard(Throwable why) {
     return why instanceof ClientException.Rejected rejected
-        && rejected.isFailedPrecondition()
-        && String.valueOf(rejected.getMessage()).contains("header concord-shard");
+        && OTHER_SHARD.contains(rejected.errorName());
   }
 
   /// Reads the shards again if the calls miss the leader: it was unknown, has changed with the

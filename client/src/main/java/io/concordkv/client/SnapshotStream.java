@@ -55,7 +55,7 @@ public final class SnapshotStream implements AutoCloseable {
         stream.first = stream.receive();
         return stream;
       } catch (ClientException.Rejected e) {
-        if (logins == LoginToken.MAX_LOGINS || !login.renews(token, e.getMessage())) {
+        if (logins == LoginToken.MAX_LOGINS || !login.renews(token, e.errorName())) {
           throw e;
         }
       }

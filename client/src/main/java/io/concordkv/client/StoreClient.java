@@ -1,5 +1,6 @@
 package io.concordkv.client;
 
+import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.transaction.StoreCalls;
 import io.concordkv.client.transaction.StoreTransactions;
 import io.concordkv.proto.v1.CommitRequest;
@@ -30,7 +31,6 @@ public final class StoreClient implements StoreCalls {
 
   /// The begin of the answer to a request for a lock that another transaction has. The client must
   /// not simply try again, since the lock may be held for long.
-  private static final String LOCK_HELD = "concordkv: another transaction held a lock";
 
   private final CallRouter calls;
 
@@ -84,9 +84,8 @@ public final class StoreClient implements StoreCalls {
   /// No member can tell the outcome of such a commit any more. A new keyspace of the same name
   /// would not know it either, and could execute it again.
   private static boolean isOfDroppedKeyspace(ClientException failure) {
-    var text = String.valueOf(failure.getMessage());
-    return text.contains("there is no keyspace of this name")
-        || text.contains("the keyspace is being dropped");
+    var name = ErrorNames.of(failure);
+    return name.equals("KEYSPACE_NOT_FOUND") || name.equals("KEYSPACE_CLOSING");
   }
 
   /// Locks keys for a transaction before its commit. A request without keys tells the cluster that
@@ -120,12 +119,11 @@ public final class StoreClient implements StoreCalls {
   @Override
   public boolean isConflict(RuntimeException failure) {
     return failure instanceof ClientException.Rejected rejected
-        && (isAborted(rejected) || CallAttempt.LOCKED.equals(rejected.getMessage()));
+        && (isAborted(rejected) || rejected.errorName().equals("LOCK_TIMEOUT"));
   }
 
   private static boolean isAborted(ClientException.Rejected rejected) {
-    var text = rejected.getMessage();
-    return rejected.code() == Status.Code.ABORTED && (text == null || !text.contains(LOCK_HELD));
+    return rejected.code() == Status.Code.ABORTED && !rejected.errorName().equals("LOCK_HELD");
   }
 
   /// Lists the transactions that hold locks in the shards that one member leads.

@@ -7,6 +7,8 @@ import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.v1.WatchPosition;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.TimeoutException;
 
 /// Watches new and past changes of keys.
 public final class WatchClient {
@@ -39,6 +41,41 @@ public final class WatchClient {
   /// @param cursor the result of [Watcher#cursor] or [KeyScan#cursor]
   public Watcher resume(PrefixRange range, List<WatchPosition> cursor) {
     return open(create(range, 0).build(), cursor);
+  }
+
+  /// Loads all pairs whose keys begin with `prefix`, and keeps them up to date until the result is
+  /// closed. Each of its first calls has the call timeout.
+  ///
+  /// @throws IllegalStateException if the keys and values exceed [LocalCopy#MAX_BYTES]
+  public LocalCopy copy(String prefix) {
+    return copy(PrefixRange.of(prefix), LocalCopy.MAX_BYTES);
+  }
+
+  /// As [#copy(String)], for any range and with another limit.
+  public LocalCopy copy(PrefixRange range, long maxBytes) {
+    return LocalCopy.open(calls, range, maxBytes);
+  }
+
+  /// Returns a watch of all later changes, or fails after the call timeout.
+  Watcher registered(PrefixRange range) {
+    var watcher = open(create(range, 0).build());
+    if (watcher.revision() > 0 || !watcher.cursor().isEmpty()) {
+      return watcher;
+    }
+    watcher.close();
+    if (Thread.currentThread().isInterrupted()) {
+      throw new CancellationException("interrupted while waiting for a watch");
+    }
+    var reason = "no member has registered the watch";
+    throw watcher
+        .interruption()
+        .orElseGet(() ->
+            new ClientException.Overdue(
+                "Watch",
+                calls.preferred(),
+                calls.options().callTimeout(),
+                reason,
+                new TimeoutException(reason)));
   }
 
   private static WatchCreateRequest.Builder create(PrefixRange range, long revision) {

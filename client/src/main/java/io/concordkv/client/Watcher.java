@@ -1,23 +1,22 @@
 package io.concordkv.client;
 
+import io.concordkv.client.failure.CallFailure;
+import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.failure.FailureText;
 import io.concordkv.client.watch.ShardCursor;
-import io.concordkv.client.watch.WatchPosition;
+import io.concordkv.client.watch.WatchConnection;
+import io.concordkv.client.watch.WatchHistory;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
-import io.concordkv.proto.etcdserverpb.WatchProgressRequest;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.etcdserverpb.WatchResponse;
-import io.concordkv.proto.mvccpb.Event;
-import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.StoreGrpc;
-import io.concordkv.proto.v1.WatchRangeRequest;
-import io.concordkv.proto.v1.WatchRangeResponse;
+import io.concordkv.proto.v1.WatchPosition;
 import io.grpc.CallOptions;
-import io.grpc.ClientCall;
 import io.grpc.Deadline;
-import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -25,19 +24,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// A watch with a single reader thread. When its member closes the connection, stops answering or
 /// loses its leader, the watch continues at another member. Every event is delivered exactly once.
 ///
-/// Memory is bounded: the client requests at most [#WINDOW] messages ahead of the reader.
+/// The first answer of each connection must fit the [WatchHistory]. If it does not, the member may
+/// only lag, so a linearizable read decides whether the watch connects again or ends.
+///
+/// Memory is bounded: the client requests only a few messages ahead of the reader.
 public final class Watcher implements AutoCloseable {
-  private static final int WINDOW = 16;
-
   /// Pause between two connections without a message.
   private static final long PAUSE_MILLIS = 100;
 
@@ -52,7 +52,7 @@ public final class Watcher implements AutoCloseable {
 
   private final CallRouter calls;
   private final WatchCreateRequest request;
-  private final WatchPosition position;
+  private final io.concordkv.client.watch.WatchPosition position;
 
   /// The position in a sharded keyspace, instead of the other one.
   private final ShardCursor cursor;
@@ -61,9 +61,17 @@ public final class Watcher implements AutoCloseable {
   private boolean overShards;
 
   private final LinkedBlockingQueue<Item> items = new LinkedBlockingQueue<>();
-  private volatile @Nullable Stream<?, ?> stream;
+  private final WatchHistory history = new WatchHistory();
+  private volatile @Nullable Stream stream;
+
+  /// Whether the first answer of the stream has arrived.
+  private boolean greeted;
+
   private volatile boolean closed;
   private volatile @Nullable ClientException interruption;
+
+  /// As `interruption`, but also while the member has no leader. It ends with its first answer.
+  private @Nullable ClientException withoutLeader;
 
   /// Members with a role that excludes watches, such as learners.
   private final Set<MemberConnection> wrong = new HashSet<>();
@@ -79,13 +87,10 @@ public final class Watcher implements AutoCloseable {
   private long heardNanos;
 
   /// @param start the position in each shard of a sharded keyspace; empty: `request` has the start
-  Watcher(
-      CallRouter calls,
-      WatchCreateRequest request,
-      List<io.concordkv.proto.v1.WatchPosition> start) {
+  Watcher(CallRouter calls, WatchCreateRequest request, List<WatchPosition> start) {
     this.calls = calls;
     this.request = request;
-    this.position = new WatchPosition(request.getStartRevision());
+    this.position = new io.concordkv.client.watch.WatchPosition(request.getStartRevision());
     this.cursor = new ShardCursor(start);
     this.overShards = cursor.known();
   }
@@ -106,7 +111,8 @@ public final class Watcher implements AutoCloseable {
   /// Returns the next message with events, or a progress notification if requested. Waits without a
   /// limit, even if no member is reachable: [#interruption] reports this state.
   ///
-  /// @throws ClientException.Compacted if the next revision has been compacted
+  /// @throws ClientException.Compacted if the next revision has been compacted, or the keyspace has
+  ///   another history
   /// @throws ClientException.Rejected if the server refuses or ends the watch, or this watcher is
   ///   closed
   public WatchResponse next() throws InterruptedException {
@@ -137,10 +143,10 @@ public final class Watcher implements AutoCloseable {
   /// Returns the next item, or null at `end` or when a check of the member is due.
   private @Nullable Item item(long end) throws InterruptedException {
     if (closed) {
-      throw rejected(Status.CANCELLED.withDescription("the watcher is closed"));
+      throw rejected(Status.CANCELLED.withDescription("the watcher is closed").asRuntimeException());
     }
     if (calls.closed()) {
-      throw CallRouter.closedClient(calls.members().get(0).endpoint());
+      throw CallRouter.closedClient(calls.preferred());
     }
     if (!searching && (stream == null || System.nanoTime() - heardNanos >= QUIET_NANOS)) {
       search();
@@ -162,7 +168,7 @@ public final class Watcher implements AutoCloseable {
   /// Returns the position in each shard of a sharded keyspace, after the last message.
   /// [WatchClient#resume] continues there, also in another process. Empty in other keyspaces. Only
   /// the reader may call this.
-  public List<io.concordkv.proto.v1.WatchPosition> cursor() {
+  public List<WatchPosition> cursor() {
     return cursor.positions();
   }
 
@@ -173,7 +179,7 @@ public final class Watcher implements AutoCloseable {
   public void requestProgress() {
     var current = stream;
     if (current != null) {
-      current.progress.run();
+      current.call.requestProgress();
     }
   }
 
@@ -183,62 +189,118 @@ public final class Watcher implements AutoCloseable {
     return Optional.ofNullable(interruption);
   }
 
+  /// The reason why new changes may not arrive; null: a member with a leader serves the watch.
+  @Nullable ClientException withoutLeader() {
+    return withoutLeader;
+  }
+
+  private void interrupt(@Nullable ClientException why) {
+    interruption = why;
+    withoutLeader = why;
+  }
+
   private @Nullable WatchResponse take(Item item) {
+    var current = stream;
     if (item instanceof Searched search) {
       searched(search.result(), search.token());
     } else if (item instanceof LoginFailed failed) {
       loginFailed(failed.why());
-    } else if (item instanceof Message received && received.from() == stream) {
-      received.from().call.request(1);
-      heardNanos = System.nanoTime();
-      fruitless = false;
-      return received.message().get();
-    } else if (item instanceof Ended end && end.from() == stream) {
-      stream = null;
-      ended(end.from().member, end.status());
+    } else if (item instanceof Compared compared) {
+      compared(compared.read());
+    } else if (item instanceof Arrived next
+        && current != null
+        && current.call.equals(next.arrival().from())) {
+      if (next.arrival() instanceof WatchConnection.Message got) {
+        return received(current, got);
+      } else if (next.arrival() instanceof WatchConnection.Ended end) {
+        stream = null;
+        ended(current.member, end.status());
+      }
     }
     return null;
   }
 
-  private @Nullable WatchResponse accept(WatchResponse message) {
+  private @Nullable WatchResponse received(Stream from, WatchConnection.Message got) {
+    from.call.requestMessage();
+    heardNanos = System.nanoTime();
+    var message = got.message();
+    if (!greeted
+        && !message.getCanceled()
+        && !history.fits(from.call.history(), message.getHeader())) {
+      compare(from.member);
+      return null;
+    }
+    if (!greeted && from.leaderKnown) {
+      withoutLeader = null;
+    }
+    greeted = true;
+    fruitless = false;
+    interruption = null;
+    if (!message.getCanceled()) {
+      history.note(from.call.history(), message);
+    }
+    return accept(message, got.cursor());
+  }
+
+  /// Asks a member whose answer does not fit the history for its latest state.
+  private void compare(MemberConnection member) {
+    disconnect("the member may have another history");
+    withoutLeader =
+        rejected(
+            Status.UNAVAILABLE
+                .withDescription("the member lags, or has another history")
+                .asRuntimeException());
+    searching = true;
+    var limit =
+        CallOptions.DEFAULT.withDeadlineAfter(
+            calls.options().callTimeout().toNanos(), TimeUnit.NANOSECONDS);
+    var read =
+        WatchHistory.latest(
+            member.call(KVGrpc.getRangeMethod(), limit, true, token), request.getKey());
+    var unused =
+        read.whenComplete((latest, why) -> {
+          if (why != null) {
+            calls.moveOnFrom(member);
+          }
+          items.add(new Compared(read));
+        });
+  }
+
+  private void compared(CompletableFuture<WatchHistory.Latest> read) {
+    searching = false;
+    try {
+      var latest = read.join();
+      if (!history.fits(latest.named(), latest.header())) {
+        close();
+        throw ClientException.Compacted.otherHistory();
+      }
+    } catch (CompletionException unanswered) {
+      interrupt(rejected(unanswered));
+    }
+  }
+
+  private @Nullable WatchResponse accept(WatchResponse message, List<WatchPosition> positions) {
     if (message.getCompactRevision() > 0) {
       close();
       throw new ClientException.Compacted(message.getCompactRevision());
     }
     if (message.getCanceled()) {
       if (refusedTokens < LoginToken.MAX_LOGINS
-          && calls.login().renews(token, message.getCancelReason())) {
+          && calls.login().renews(token, ErrorNames.ofText(message.getCancelReason()))) {
         refusedTokens++;
-        disconnect();
+        disconnect("the watch needs another login");
         return null;
       }
       close();
-      throw rejected(Status.CANCELLED.withDescription(message.getCancelReason()));
+      throw rejected(
+          Status.CANCELLED.withDescription(message.getCancelReason()).asRuntimeException());
     }
     refusedTokens = 0;
-    var fresh = position.advance(message);
+    cursor.advance(positions);
+    var fresh = overShards ? ShardCursor.filter(request, message) : position.advance(message);
     return fresh == null || (fresh.getEventsCount() == 0 && !request.getProgressNotify())
         ? null
         : fresh;
-  }
-
-  /// Accepts a message about one shard.
-  private @Nullable WatchResponse accept(WatchRangeResponse message) {
-    refusedTokens = 0;
-    cursor.advance(message.getCursorList());
-    var events =
-        message.getEventsList().stream()
-            .filter(event ->
-                !request
-                    .getFiltersList()
-                    .contains(
-                        event.getType() == Event.EventType.PUT
-                            ? WatchCreateRequest.FilterType.NOPUT
-                            : WatchCreateRequest.FilterType.NODELETE))
-            .toList();
-    return events.isEmpty() && !request.getProgressNotify()
-        ? null
-        : WatchResponse.newBuilder().addAllEvents(events).build();
   }
 
   /// Searches for a member, starting with the current one.
@@ -247,9 +309,13 @@ public final class Watcher implements AutoCloseable {
     var candidates = new ArrayList<>(calls.members());
     candidates.removeAll(wrong);
     var current = stream;
-    if (current != null) {
-      candidates.remove(current.member);
+    if (current != null && candidates.remove(current.member)) {
       candidates.add(0, current.member);
+    }
+    if (candidates.isEmpty()) {
+      // The endpoints have changed.
+      wrong.clear();
+      candidates.addAll(calls.members());
     }
     var search =
         new MemberSearch(
@@ -287,7 +353,7 @@ public final class Watcher implements AutoCloseable {
       close();
       throw refused;
     }
-    interruption = why instanceof ClientException known ? known : interruption;
+    interrupt(why instanceof ClientException known ? known : interruption);
   }
 
   private void searched(MemberSearch.Result result, String fetched) {
@@ -298,81 +364,72 @@ public final class Watcher implements AutoCloseable {
     if (result instanceof MemberSearch.Result.Found found) {
       var member = found.member();
       if (current == null || current.member != member) {
-        connect(member);
+        connect(member, true);
+      } else if (greeted) {
+        interrupt(null);
       }
-    } else if (result instanceof MemberSearch.Result.Nobody nobody && current == null) {
-      connectWithoutLeader(nobody.failures());
+    } else if (result instanceof MemberSearch.Result.Nobody nobody) {
+      foundNobody(nobody.failures());
     }
   }
 
   /// Reading history needs no leader, and an election may be in progress.
-  private void connectWithoutLeader(Map<MemberConnection, Status> failures) {
+  private void foundNobody(Map<MemberConnection, Status> failures) {
     for (var each : failures.entrySet()) {
       if (MemberConnection.saysNoLeader(each.getValue())) {
-        connect(each.getKey());
+        withoutLeader = rejected(each.getValue().asRuntimeException());
+        if (stream == null) {
+          connect(each.getKey(), false);
+        }
         return;
       }
     }
-    interruption = ClientException.Unreachable.of(failures);
+    interrupt(ClientException.Unreachable.of(failures));
   }
 
-  private void connect(MemberConnection member) {
-    var before = stream;
-    if (before != null) {
-      before.call.cancel("the watch goes on at another member", null);
-    }
+  private void connect(MemberConnection member, boolean leaderKnown) {
+    disconnect("the watch goes on at another member");
     // The search has shown whether the keyspace is sharded. A start revision is that of one shard.
     overShards |= calls.shards().sharded() && !position.known();
     var fresh = overShards ? watchShards(member) : watchKeyspace(member);
     interruption = null;
-    stream = fresh;
+    greeted = false;
+    stream = new Stream(member, fresh, leaderKnown);
     if (closed) {
       // The thread that closed the watcher in the meantime did not see this connection.
-      fresh.call.cancel("closed", null);
+      fresh.cancel("closed");
     }
   }
 
-  private Stream<?, ?> watchKeyspace(MemberConnection member) {
-    var call = member.call(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT, false, token);
-    var progress =
-        WatchRequest.newBuilder()
-            .setProgressRequest(WatchProgressRequest.getDefaultInstance())
-            .build();
-    var fresh = new Stream<>(member, call, this::accept, () -> call.sendMessage(progress));
-    fresh.start(WatchRequest.newBuilder().setCreateRequest(position.resume(request)).build());
-    return fresh;
+  private WatchConnection watchKeyspace(MemberConnection member) {
+    return WatchConnection.ofKeyspace(
+        member.call(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT, false, token),
+        WatchRequest.newBuilder().setCreateRequest(position.resume(request)).build(),
+        arrival -> items.add(new Arrived(arrival)));
   }
 
-  private Stream<?, ?> watchShards(MemberConnection member) {
-    var call = member.call(StoreGrpc.getWatchMethod(), CallOptions.DEFAULT, false, token);
-    var fresh =
-        new Stream<WatchRangeRequest, WatchRangeResponse>(member, call, this::accept, () -> {});
-    fresh.start(
-        cursor.resume(
-            WatchRangeRequest.newBuilder()
-                .setRange(
-                    KeyRange.newBuilder()
-                        .setKey(request.getKey())
-                        .setRangeEnd(request.getRangeEnd()))
-                .setPrevKv(request.getPrevKv())
-                .build()));
-    call.halfClose();
-    return fresh;
+  private WatchConnection watchShards(MemberConnection member) {
+    return WatchConnection.ofShards(
+        member.call(StoreGrpc.getWatchMethod(), CallOptions.DEFAULT, false, token),
+        cursor.resume(request),
+        arrival -> items.add(new Arrived(arrival)));
   }
 
-  private void disconnect() {
+  private void disconnect(String reason) {
     var current = stream;
     stream = null;
     if (current != null) {
-      current.call.cancel("the watch needs another login", null);
+      current.call.cancel(reason);
     }
   }
 
-  private void ended(MemberConnection member, Status status) {
+  private void ended(MemberConnection member, StatusRuntimeException status) {
     if (closed) {
       return;
     }
-    switch (status.getCode()) {
+    var failure = CallFailure.of(status);
+    withoutLeader = rejected(status);
+    switch (failure.code()) {
       case OK, UNAVAILABLE, UNKNOWN, INTERNAL, CANCELLED -> calls.moveOnFrom(member);
       case OUT_OF_RANGE -> {
         // Only a watch over shards ends in this way.
@@ -380,12 +437,11 @@ public final class Watcher implements AutoCloseable {
         throw new ClientException.Compacted(0);
       }
       default -> {
-        if (refusedTokens < LoginToken.MAX_LOGINS
-            && calls.login().renews(token, status.getDescription())) {
+        if (refusedTokens < LoginToken.MAX_LOGINS && calls.login().renews(token, failure.name())) {
           refusedTokens++;
           return;
         }
-        if (!CallAttempt.saysWrongMember(status)) {
+        if (!failure.wrongMember()) {
           throw rejected(status);
         }
         wrong.add(member);
@@ -396,13 +452,14 @@ public final class Watcher implements AutoCloseable {
     }
   }
 
-  private ClientException rejected(Status status) {
+  private ClientException rejected(Throwable failure) {
+    var status = Status.fromThrowable(failure);
     var current = stream;
     return new ClientException.Rejected(
         status.getCode(),
         FailureText.of(status),
-        current == null ? calls.members().get(0).endpoint() : current.member.endpoint(),
-        status.asRuntimeException());
+        current == null ? calls.preferred() : current.member.endpoint(),
+        failure);
   }
 
   /// Any thread may call this. It wakes a waiting reader.
@@ -411,7 +468,7 @@ public final class Watcher implements AutoCloseable {
     closed = true;
     var current = stream;
     if (current != null) {
-      current.call.cancel("closed", null);
+      current.call.cancel("closed");
     }
     items.add(new Closed());
   }
@@ -424,47 +481,10 @@ public final class Watcher implements AutoCloseable {
 
   private record LoginFailed(Throwable why) implements Item {}
 
-  /// @param message returns the new part of the message; null if it has none
-  private record Message(Stream<?, ?> from, Supplier<@Nullable WatchResponse> message)
-      implements Item {}
+  private record Compared(CompletableFuture<WatchHistory.Latest> read) implements Item {}
 
-  private record Ended(Stream<?, ?> from, Status status) implements Item {}
+  private record Arrived(WatchConnection.Arrival arrival) implements Item {}
 
-  /// The connection to a member.
-  private final class Stream<Q, A> extends ClientCall.Listener<A> {
-    final MemberConnection member;
-    final ClientCall<Q, A> call;
-
-    /// Asks for a progress notification.
-    final Runnable progress;
-
-    private final Function<A, @Nullable WatchResponse> accept;
-
-    Stream(
-        MemberConnection member,
-        ClientCall<Q, A> call,
-        Function<A, @Nullable WatchResponse> accept,
-        Runnable progress) {
-      this.member = member;
-      this.call = call;
-      this.accept = accept;
-      this.progress = progress;
-    }
-
-    void start(Q first) {
-      call.start(this, new Metadata());
-      call.request(WINDOW);
-      call.sendMessage(first);
-    }
-
-    @Override
-    public void onMessage(A message) {
-      items.add(new Message(this, () -> accept.apply(message)));
-    }
-
-    @Override
-    public void onClose(Status status, Metadata trailers) {
-      items.add(new Ended(this, status));
-    }
-  }
+  /// @param leaderKnown whether the member knew a leader when the call began
+  private record Stream(MemberConnection member, WatchConnection call, boolean leaderKnown) {}
 }

@@ -24,7 +24,7 @@ public final class AuthCommand {
       try {
         auth.enable();
       } catch (ClientException.Rejected e) {
-        if (!"etcdserver: root user does not have root role".equals(e.getMessage())) {
+        if (!e.errorName().equals("ROOT_ROLE_NOT_GRANTED")) {
           throw e;
         }
         grantRoot(auth);
@@ -37,7 +37,7 @@ public final class AuthCommand {
       try {
         auth.addRole(ROOT);
       } catch (ClientException.Rejected e) {
-        if (!"etcdserver: role name already exists".equals(e.getMessage())) {
+        if (!e.errorName().equals("ROLE_EXISTS")) {
           throw e;
         }
       }

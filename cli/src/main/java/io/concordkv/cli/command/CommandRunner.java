@@ -121,9 +121,9 @@ public final class CommandRunner {
               + ". Is the server running? try: concord status --cluster";
       case ClientException.Rejected refused when refused.limit().isPresent() ->
           refused.getLocalizedMessage();
-      case ClientException.Rejected _ when message.equals("etcdserver: no leader") ->
+      case ClientException.Rejected refused when refused.errorName().equals("NO_LEADER") ->
           message + ". Has the cluster lost its quorum? try: concord status --cluster";
-      case ClientException.Rejected _ when message.equals("etcdserver: user name is empty") ->
+      case ClientException.Rejected refused when refused.errorName().equals("USER_EMPTY") ->
           message + ". The cluster needs a login; try: --user=name";
       case ClientException.Rejected rejected when !message.startsWith("etcdserver:") ->
           rejected.endpoint() + " answered: " + message;

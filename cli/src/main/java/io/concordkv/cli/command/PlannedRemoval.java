@@ -1,6 +1,5 @@
 package io.concordkv.cli.command;
 
-import io.concordkv.base.ErrorCode;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.MemberRemoveResponse;
@@ -23,8 +22,7 @@ record PlannedRemoval(ConcordClient client, Consumer<String> progress) {
         return client.cluster().remove(id);
       } catch (ClientException.Rejected refused) {
         // The server has already waited for some seconds.
-        if (!String.valueOf(refused.getMessage())
-            .contains(ErrorCode.KEYSPACE_NEEDS_MEMBER.message())) {
+        if (!refused.errorName().equals("KEYSPACE_NEEDS_MEMBER")) {
           throw refused;
         }
         long left = replicas(id);

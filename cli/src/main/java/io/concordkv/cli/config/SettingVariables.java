@@ -27,6 +27,7 @@ record SettingVariables(Map<String, ServerSettings.Value> values, List<String> w
           "CONCORD_JAVA_HOME",
           "CONCORD_JAVA_OPTS",
           "CONCORD_KEY",
+          "CONCORD_PROXY",
           "ETCD_UNSUPPORTED_ARCH");
 
   /// Variables by which container tools describe a service named `etcd` or `concord`.

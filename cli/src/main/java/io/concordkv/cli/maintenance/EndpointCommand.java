@@ -119,7 +119,7 @@ public final class EndpointCommand {
     }
 
     private static boolean permissionDenied(ClientException.Rejected refused) {
-      return "etcdserver: permission denied".equals(refused.getMessage());
+      return refused.errorName().equals("PERMISSION_DENIED");
     }
 
     private static String alarms(AlarmResponse answer) {

@@ -1,7 +1,6 @@
 package io.concordkv.cli.transfer;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.rows.RowFile;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.KvClient;
@@ -72,7 +71,7 @@ final class PairBatches {
       written += batch.size();
       return true;
     } catch (ClientException.Rejected e) {
-      sharded = String.valueOf(e.getMessage()).startsWith(ErrorCode.KEYSPACE_IS_SHARDED.message());
+      sharded = e.errorName().equals("KEYSPACE_IS_SHARDED");
       if (!sharded && !isOfRow(e)) {
         throw e;
       }
@@ -98,8 +97,7 @@ final class PairBatches {
   private static boolean isOfRow(ClientException.Rejected refused) {
     var text = String.valueOf(refused.getMessage());
     return refused.isInvalidArgument()
-        ? !text.equals(ErrorCode.USER_EMPTY.message())
-            && !text.startsWith(ErrorCode.LOGIN_FAILED.message())
+        ? !refused.errorName().equals("USER_EMPTY") && !refused.errorName().equals("LOGIN_FAILED")
         : text.contains("larger than max") || text.contains("exceeds maximum size");
   }
 }

@@ -6,7 +6,6 @@ import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.v3electionpb.LeaderResponse;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeoutException;
 
 /// Elections with at most one leader for each name. Programs that use etcd's `concurrency` package
 /// take part in the same elections. It is thread-safe.
@@ -24,18 +23,15 @@ public final class Elections {
   ///   seconds
   public Leadership campaign(String name, ByteString value, Duration timeToLive)
       throws InterruptedException {
-    try {
-      return LeasedCandidacy.enter(
-          client,
-          timeToLive,
-          lease ->
-              new Leadership(
-                  client,
-                  QueuedCandidacy.win(client, lease, name, value, Duration.ofNanos(Long.MAX_VALUE)),
-                  lease));
-    } catch (TimeoutException e) {
-      throw new IllegalStateException(e);
-    }
+    return tryCampaign(name, value, timeToLive, LeasedCandidacy.UNLIMITED).orElseThrow();
+  }
+
+  /// As [#campaign], but returns an empty result if this candidate has not won within `patience`.
+  public Optional<Leadership> tryCampaign(
+      String name, ByteString value, Duration timeToLive, Duration patience)
+      throws InterruptedException {
+    return LeasedCandidacy.win(client, name, value, timeToLive, patience)
+        .map(ownership -> new Leadership(client, ownership));
   }
 
   /// Returns the present leader with its key and value.

@@ -1,16 +1,16 @@
 package io.concordkv.client.coordination;
 
-import io.concordkv.client.Lease;
+import io.concordkv.proto.etcdserverpb.Compare;
 import java.util.concurrent.CompletableFuture;
 
-/// A lock that this client holds until it closes the lock or loses its lease.
+/// A lock that this client holds until it closes the lock or loses its lease or its key.
 public final class HeldLock implements AutoCloseable {
   private final QueuedCandidacy candidacy;
-  private final Lease lease;
+  private final KeyOwnership ownership;
 
-  HeldLock(QueuedCandidacy candidacy, Lease lease) {
-    this.candidacy = candidacy;
-    this.lease = lease;
+  HeldLock(KeyOwnership ownership) {
+    this.candidacy = ownership.candidacy();
+    this.ownership = ownership;
   }
 
   /// The key that exists while the lock is held.
@@ -29,20 +29,26 @@ public final class HeldLock implements AutoCloseable {
     return candidacy.ownedRevision();
   }
 
-  /// Whether this client certainly holds the lock. Once false, it stays false.
+  /// A condition for `KvBatch.ifTrue`, which holds only while this client holds the lock.
+  public Compare guard() {
+    return candidacy.isMine();
+  }
+
+  /// Whether this client holds the lock. It becomes false before the lease can expire, and a moment
+  /// after another program has deleted the key. Once false, it stays false.
   public boolean held() {
-    return lease.alive();
+    return ownership.held();
   }
 
   /// Completes with the reason when the lock is lost; never if it is closed before.
   public CompletableFuture<Throwable> lost() {
-    return lease.lost();
+    return ownership.lost();
   }
 
   /// Releases the lock. If no member is reachable, this fails, and the lock is released when its
   /// lease expires.
   @Override
   public void close() {
-    lease.close();
+    ownership.close();
   }
 }

@@ -9,6 +9,7 @@ import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.mvccpb.Event;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v3electionpb.LeaderResponse;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,7 @@ public final class LeaderObserver implements AutoCloseable {
   private final Deque<LeaderResponse> values = new ArrayDeque<>();
   private volatile @Nullable Watcher watcher;
   private volatile boolean closed;
+  private boolean vacant;
 
   LeaderObserver(ConcordClient client, ByteString prefix) {
     this.client = client;
@@ -31,37 +33,42 @@ public final class LeaderObserver implements AutoCloseable {
   ///
   /// @throws ClientException.Rejected if the server refuses the watch, or this observer is closed
   public LeaderResponse next() throws InterruptedException {
+    while (true) {
+      var value = poll(Duration.ofDays(1));
+      if (value != null) {
+        return value;
+      }
+    }
+  }
+
+  /// As [#next], but returns null after `timeout`. A read of the leader has the call timeout.
+  public @Nullable LeaderResponse poll(Duration timeout) throws InterruptedException {
+    long endNanos = System.nanoTime() + timeout.toNanos();
     while (values.isEmpty()) {
       var current = watcher;
       if (current == null) {
         find();
-      } else {
-        follow(current);
+      } else if (!follow(current, Duration.ofNanos(endNanos - System.nanoTime()))) {
+        return null;
       }
     }
     return values.remove();
   }
 
-  /// Reads the leader, or waits for the first candidate.
-  private void find() throws InterruptedException {
+  /// Reads the leader, and watches its key. Without a leader, it watches for the first candidate.
+  private void find() {
     var answer = client.kv().range(Elections.first(prefix));
     long next = answer.getHeader().getRevision() + 1;
-    if (answer.getKvsCount() > 0) {
+    vacant = answer.getKvsCount() == 0;
+    if (vacant) {
+      watch(prefix, QueuedCandidacy.end(prefix), next);
+    } else {
       add(answer.getHeader(), answer.getKvs(0));
       watch(answer.getKvs(0).getKey(), ByteString.EMPTY, next);
-      return;
-    }
-    try (var first = watch(prefix, QueuedCandidacy.end(prefix), next)) {
-      while (first.next().getEventsList().stream()
-          .noneMatch(event -> event.getType() == Event.EventType.PUT)) {}
-    } catch (ClientException.Compacted e) {
-      // The next call reads the leader again.
-    } finally {
-      watcher = null;
     }
   }
 
-  private Watcher watch(ByteString key, ByteString end, long revision) {
+  private void watch(ByteString key, ByteString end, long revision) {
     var opened =
         client
             .watch()
@@ -75,24 +82,28 @@ public final class LeaderObserver implements AutoCloseable {
     if (closed) {
       opened.close();
     }
-    return opened;
   }
 
-  /// Reads the next values of the present leader, until its key is deleted.
-  private void follow(Watcher current) throws InterruptedException {
+  /// Reads the next values of the present leader, until another one may lead. Returns false if
+  /// nothing has arrived within `timeout`.
+  private boolean follow(Watcher current, Duration timeout) throws InterruptedException {
     try {
-      var message = current.next();
+      var message = current.poll(timeout);
+      if (message == null) {
+        return false;
+      }
       for (var event : message.getEventsList()) {
-        if (event.getType() == Event.EventType.DELETE) {
+        if (vacant || event.getType() == Event.EventType.DELETE) {
           current.close();
           watcher = null;
-          return;
+          break;
         }
         add(message.getHeader(), event.getKv());
       }
     } catch (ClientException.Compacted e) {
       watcher = null;
     }
+    return true;
   }
 
   private void add(ResponseHeader header, KeyValue pair) {

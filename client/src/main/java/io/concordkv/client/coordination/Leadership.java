@@ -2,22 +2,22 @@ package io.concordkv.client.coordination;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.client.ConcordClient;
-import io.concordkv.client.Lease;
+import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import java.util.concurrent.CompletableFuture;
 
-/// The leadership of this client, until it resigns or loses its lease.
+/// The leadership of this client, until it resigns or loses its lease or its key.
 public final class Leadership implements AutoCloseable {
   private final ConcordClient client;
   private final QueuedCandidacy candidacy;
-  private final Lease lease;
+  private final KeyOwnership ownership;
 
-  Leadership(ConcordClient client, QueuedCandidacy candidacy, Lease lease) {
+  Leadership(ConcordClient client, KeyOwnership ownership) {
     this.client = client;
-    this.candidacy = candidacy;
-    this.lease = lease;
+    this.candidacy = ownership.candidacy();
+    this.ownership = ownership;
   }
 
   /// The key that holds the value of this leader.
@@ -30,21 +30,31 @@ public final class Leadership implements AutoCloseable {
     return candidacy.createRevision();
   }
 
-  /// Whether this client is certainly the leader. Once false, it stays false.
+  /// A condition for `KvBatch.ifTrue`, which holds only while this client is the leader.
+  public Compare guard() {
+    return candidacy.isMine();
+  }
+
+  /// Whether this client is the leader. It becomes false before the lease can expire, and a moment
+  /// after another program has deleted the key. Once false, it stays false.
   public boolean held() {
-    return lease.alive();
+    return ownership.held();
   }
 
   /// Completes with the reason when the leadership is lost; never if the leader resigns before.
   public CompletableFuture<Throwable> lost() {
-    return lease.lost();
+    return ownership.lost();
   }
 
   /// Replaces the value that observers see.
   ///
   /// @throws IllegalStateException if this client is no longer the leader
   public void proclaim(ByteString value) {
-    var put = PutRequest.newBuilder().setKey(candidacy.key()).setValue(value).setLease(lease.id());
+    var put =
+        PutRequest.newBuilder()
+            .setKey(candidacy.key())
+            .setValue(value)
+            .setLease(ownership.leaseId());
     var answer =
         client
             .kv()
@@ -62,6 +72,6 @@ public final class Leadership implements AutoCloseable {
   /// expires.
   @Override
   public void close() {
-    lease.close();
+    ownership.close();
   }
 }

@@ -1,28 +1,35 @@
 package io.concordkv.client.coordination;
 
+import com.google.protobuf.ByteString;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Lease;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 
 /// Opens the lease of a candidate, and closes it if the candidate does not win. This deletes its
 /// key from the queue.
 final class LeasedCandidacy {
+  static final Duration UNLIMITED = Duration.ofNanos(Long.MAX_VALUE);
+
   private LeasedCandidacy() {}
 
-  interface Work<T> {
-    T with(Lease lease) throws InterruptedException, TimeoutException;
-  }
-
-  static <T> T enter(ConcordClient client, Duration timeToLive, Work<T> work)
-      throws InterruptedException, TimeoutException {
+  /// Waits until a new candidate is the owner.
+  ///
+  /// @param patience zero: the candidate enters only an empty queue
+  /// @return empty if it is not the owner after `patience`
+  static Optional<KeyOwnership> win(
+      ConcordClient client, String name, ByteString value, Duration timeToLive, Duration patience)
+      throws InterruptedException {
     var lease = client.lease().open(timeToLive);
     boolean won = false;
     try {
-      var result = work.with(lease);
+      var candidacy = QueuedCandidacy.win(client, lease, name, value, patience);
       won = true;
-      return result;
+      return Optional.of(KeyOwnership.begin(client, candidacy, lease));
+    } catch (TimeoutException e) {
+      return Optional.empty();
     } finally {
       if (!won) {
         leave(lease);
@@ -30,7 +37,7 @@ final class LeasedCandidacy {
     }
   }
 
-  private static void leave(Lease lease) {
+  static void leave(Lease lease) {
     // The revocation must also happen after an interrupt.
     boolean interrupted = Thread.interrupted();
     try {

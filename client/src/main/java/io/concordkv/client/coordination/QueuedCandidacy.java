@@ -5,6 +5,7 @@ import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Lease;
 import io.concordkv.client.Watcher;
+import io.concordkv.client.kv.KvBatch;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -12,6 +13,7 @@ import io.concordkv.proto.etcdserverpb.RequestOp;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.mvccpb.Event;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
@@ -21,7 +23,7 @@ import java.util.function.Supplier;
 /// lease. The candidate with the lowest creation revision is the owner. Each of the others waits
 /// until the key before its own is deleted, so that a release wakes one of them.
 final class QueuedCandidacy {
-  private static final Duration RETRY = Duration.ofMillis(200);
+  static final Duration RETRY = Duration.ofMillis(200);
 
   private final ConcordClient client;
   private final Lease lease;
@@ -38,7 +40,8 @@ final class QueuedCandidacy {
     this.lease = lease;
     this.prefix = prefix(name);
     this.key = prefix.concat(ByteString.copyFromUtf8(Long.toHexString(lease.id())));
-    this.deadlineNanos = System.nanoTime() + Math.min(patience.toNanos(), Long.MAX_VALUE / 2);
+    this.deadlineNanos =
+        System.nanoTime() + Math.min(TimeUnit.NANOSECONDS.convert(patience), Long.MAX_VALUE / 2);
   }
 
   static ByteString prefix(String name) {
@@ -53,8 +56,12 @@ final class QueuedCandidacy {
       ConcordClient client, Lease lease, String name, ByteString value, Duration patience)
       throws InterruptedException, TimeoutException {
     var candidacy = new QueuedCandidacy(client, lease, name, patience);
-    candidacy.enter(value);
-    candidacy.awaitOwnership();
+    if (patience.isZero() || patience.isNegative()) {
+      candidacy.enterEmptyQueue(value);
+    } else {
+      candidacy.enter(value);
+      candidacy.awaitOwnership();
+    }
     return candidacy;
   }
 
@@ -77,6 +84,34 @@ final class QueuedCandidacy {
         .setCreateRevision(createRevision)
         .setTarget(Compare.CompareTarget.CREATE)
         .build();
+  }
+
+  /// Whether the cluster has the key that this candidate wrote.
+  boolean isStored() {
+    return client
+        .kv()
+        .get(key)
+        .filter(own -> own.getCreateRevision() == createRevision)
+        .isPresent();
+  }
+
+  /// A loser in the queue would count as the holder until it has left, and refuse other tries.
+  private void enterEmptyQueue(ByteString value) throws InterruptedException, TimeoutException {
+    var empty =
+        Compare.newBuilder()
+            .setKey(prefix)
+            .setRangeEnd(end(prefix))
+            .setTarget(Compare.CompareTarget.CREATE);
+    var batch =
+        new KvBatch().ifTrue(empty.build()).put(key, value, lease.id()).otherwise().get(key);
+    var answer = untilAnswered(() -> client.kv().txn(batch));
+    ownedRevision = answer.getHeader().getRevision();
+    // The key is there if the answer to an earlier attempt was lost.
+    var own = answer.getResponses(0).getResponseRange().getKvsList();
+    if (!answer.getSucceeded() && own.isEmpty()) {
+      throw timeout();
+    }
+    createRevision = own.isEmpty() ? ownedRevision : own.get(0).getCreateRevision();
   }
 
   private void enter(ByteString value) throws InterruptedException, TimeoutException {
@@ -120,7 +155,7 @@ final class QueuedCandidacy {
     }
   }
 
-  private static boolean isTemporary(ClientException failure) {
+  static boolean isTemporary(ClientException failure) {
     return failure instanceof ClientException.Rejected rejected
         ? rejected.isTemporary()
         : !(failure instanceof ClientException.Compacted);

@@ -1,6 +1,10 @@
 package io.concordkv.client.watch;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
+import io.concordkv.proto.etcdserverpb.WatchResponse;
+import io.concordkv.proto.mvccpb.Event;
+import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.WatchPosition;
 import io.concordkv.proto.v1.WatchRangeRequest;
 import java.util.List;
@@ -33,5 +37,26 @@ public final class ShardCursor {
   /// Returns the request that continues the watch on a new connection.
   public WatchRangeRequest resume(WatchRangeRequest request) {
     return request.toBuilder().clearCursor().addAllCursor(positions.values()).build();
+  }
+
+  /// As [#resume(WatchRangeRequest)], for the range of a watch of etcd.
+  public WatchRangeRequest resume(WatchCreateRequest request) {
+    var range = KeyRange.newBuilder().setKey(request.getKey()).setRangeEnd(request.getRangeEnd());
+    return resume(
+        WatchRangeRequest.newBuilder().setRange(range).setPrevKv(request.getPrevKv()).build());
+  }
+
+  /// Applies the filters of `request`, which a watch over shards lacks.
+  public static WatchResponse filter(WatchCreateRequest request, WatchResponse message) {
+    var events =
+        message.getEventsList().stream()
+            .filter(event ->
+                !request
+                    .getFiltersList()
+                    .contains(
+                        event.getType() == Event.EventType.PUT
+                            ? WatchCreateRequest.FilterType.NOPUT
+                            : WatchCreateRequest.FilterType.NODELETE));
+    return WatchResponse.newBuilder().addAllEvents(events.toList()).build();
   }
 }

@@ -1,4 +1,4 @@
-package io.concordkv.client;
+package io.concordkv.client.connect;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientStreamTracer;
@@ -6,13 +6,13 @@ import io.grpc.Metadata;
 
 /// What gRPC did with one call: whether the request was handed to a live connection, and whether
 /// the other end answered. A write may be repeated only while [#sent] is false.
-final class CallTrace extends ClientStreamTracer {
+public final class CallTrace extends ClientStreamTracer {
   private volatile boolean sent;
   private volatile boolean answered;
   private volatile boolean ended;
 
   /// Returns `options` for a call that this trace follows.
-  CallOptions follow(CallOptions options) {
+  public CallOptions follow(CallOptions options) {
     return options.withStreamTracerFactory(
         new Factory() {
           @Override
@@ -24,17 +24,17 @@ final class CallTrace extends ClientStreamTracer {
 
   /// Whether a member may have received the request. It becomes true shortly before the first byte
   /// is sent.
-  boolean sent() {
+  public boolean sent() {
     return sent;
   }
 
   /// Whether the status of the call came from the remote end.
-  boolean answered() {
+  public boolean answered() {
     return answered;
   }
 
   /// Whether the remote end has completed the call. A connection can also fail within an answer.
-  boolean ended() {
+  public boolean ended() {
     return ended;
   }
 

@@ -1,4 +1,4 @@
-package io.concordkv.client;
+package io.concordkv.client.connect;
 
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;
@@ -9,19 +9,19 @@ import io.grpc.StatusOr;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.UnixDomainSocketAddress;
-import java.net.UnknownHostException;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Resolves host names that gRPC refuses, such as `stack_etcd_1`. gRPC accepts only host names that
 /// [java.net.URI] can parse, which excludes underscores.
-final class HostResolver extends NameResolver {
+public final class HostResolver extends NameResolver {
   private static final String SCHEME = "concord-host";
 
   private final String host;
@@ -36,15 +36,15 @@ final class HostResolver extends NameResolver {
     this.args = args;
   }
 
-  /// Returns a channel to `endpoint`. It uses the resolver of gRPC if that accepts the name.
-  static NettyChannelBuilder channel(Endpoint endpoint) {
-    if (endpoint.unix()) {
-      return NettyChannelBuilder.forAddress(UnixDomainSocketAddress.of(endpoint.host()))
-          .overrideAuthority("localhost")
-          .channelType(NioDomainSocketChannel.class, UnixDomainSocketAddress.class);
-    }
-    var host = endpoint.host();
-    int port = endpoint.port();
+  /// Returns a channel to a Unix socket.
+  public static NettyChannelBuilder channel(String socketPath) {
+    return NettyChannelBuilder.forAddress(UnixDomainSocketAddress.of(socketPath))
+        .overrideAuthority("localhost")
+        .channelType(NioDomainSocketChannel.class, UnixDomainSocketAddress.class);
+  }
+
+  /// Returns a channel to a host. It uses the resolver of gRPC if that accepts the name.
+  public static NettyChannelBuilder channel(String host, int port) {
     try {
       var authority = host.contains(":") ? "[" + host + "]:" + port : host + ":" + port;
       if (new URI("//" + authority).getHost() != null) {
@@ -55,7 +55,7 @@ final class HostResolver extends NameResolver {
               new URI(SCHEME, "", "/" + host + ":" + port, null).toString())
           .channelType(NioSocketChannel.class);
     } catch (URISyntaxException e) {
-      throw new IllegalArgumentException("endpoint " + endpoint + " has no valid host", e);
+      throw new IllegalArgumentException("endpoint " + host + ":" + port + " has no valid host", e);
     }
   }
 
@@ -88,11 +88,16 @@ final class HostResolver extends NameResolver {
 
   private StatusOr<List<EquivalentAddressGroup>> find() {
     try {
+      var proxied =
+          args.getProxyDetector().proxyFor(InetSocketAddress.createUnresolved(host, port));
+      if (proxied != null) {
+        return StatusOr.fromValue(List.of(new EquivalentAddressGroup(proxied)));
+      }
       return StatusOr.fromValue(
           Stream.of(InetAddress.getAllByName(host))
               .map(address -> new EquivalentAddressGroup(new InetSocketAddress(address, port)))
               .toList());
-    } catch (UnknownHostException e) {
+    } catch (IOException e) {
       return StatusOr.fromStatus(
           Status.UNAVAILABLE.withDescription("Unable to resolve host " + host).withCause(e));
     }

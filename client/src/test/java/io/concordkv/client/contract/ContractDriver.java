@@ -1,0 +1,331 @@
+package io.concordkv.client.contract;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.client.ClientException;
+import io.concordkv.client.ClientOptions;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.client.Credentials;
+import io.concordkv.client.LocalCopy;
+import io.concordkv.client.Watcher;
+import io.concordkv.client.coordination.Elections;
+import io.concordkv.client.coordination.HeldLock;
+import io.concordkv.client.coordination.Leadership;
+import io.concordkv.client.coordination.Locks;
+import io.concordkv.client.kv.KvBatch;
+import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.proto.etcdserverpb.Compare;
+import io.concordkv.proto.mvccpb.Event;
+import io.concordkv.proto.mvccpb.KeyValue;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+
+/// The driver of the Java client for `clients/contract`, whose README has the commands.
+public final class ContractDriver {
+  private final Map<String, Object> handles = new HashMap<>();
+  private final Map<String, AtomicInteger> changes = new HashMap<>();
+
+  /// A lock or a leadership.
+  private record Hold(
+      BooleanSupplier held,
+      CompletableFuture<Throwable> lost,
+      long token,
+      Compare guard,
+      Runnable release)
+      implements AutoCloseable {
+    Hold(HeldLock lock) {
+      this(lock::held, lock.lost(), lock.fencingToken(), lock.guard(), lock::close);
+    }
+
+    Hold(Leadership leader) {
+      this(leader::held, leader.lost(), leader.fencingToken(), leader.guard(), leader::close);
+    }
+
+    @Override
+    public void close() {
+      release.run();
+    }
+  }
+
+  private ContractDriver() {}
+
+  public static void main(String[] arguments) throws IOException {
+    var driver = new ContractDriver();
+    var input = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+    for (var line = input.readLine(); line != null; line = input.readLine()) {
+      try {
+        System.out.println("ok " + driver.run(line.split(" ", -1)));
+      } catch (Exception failure) {
+        System.out.println("error " + describe(failure).replace('\n', ' '));
+      }
+    }
+  }
+
+  private static String describe(Throwable failure) {
+    if (failure instanceof ExecutionException && failure.getCause() != null) {
+      return describe(failure.getCause());
+    }
+    var code = "";
+    var kind = "other";
+    if (failure instanceof ClientException.Rejected rejected) {
+      kind = "refused";
+      code = rejected.errorName();
+    } else if (failure instanceof ClientException.OutcomeUnknown unknown) {
+      kind = "unknown";
+      code = unknown.errorName();
+    } else if (failure instanceof ClientException.Unreachable) {
+      kind = "unreachable";
+    } else if (failure instanceof ClientException.Compacted) {
+      kind = "compacted";
+    } else if (failure instanceof ClientException.Overdue || failure instanceof TimeoutException) {
+      kind = "timeout";
+    } else if (failure instanceof IllegalArgumentException) {
+      kind = "invalid";
+    } else if (String.valueOf(failure.getMessage()).endsWith("was deleted while it waited")) {
+      kind = "lost";
+    }
+    return kind + " " + (code.isEmpty() ? "-" : code) + " " + failure;
+  }
+
+  private Object run(String[] words) throws Exception {
+    if (words[0].equals("open")) {
+      return keep(words[1], open(words));
+    }
+    var handle = Objects.requireNonNull(handles.get(words[1]));
+    return switch (words[0]) {
+      case "close" -> {
+        handles.remove(words[1]);
+        ((AutoCloseable) handle).close();
+        yield "";
+      }
+      case "next" -> events((Watcher) handle, millis(words[2]));
+      case "granted" -> keep(words[1], await((FutureTask<?>) handle, millis(words[2])));
+      case "held" -> ((Hold) handle).held().getAsBoolean();
+      case "lost" ->
+          ((Hold) handle)
+              .lost()
+              .thenApply(why -> true)
+              .completeOnTimeout(false, Long.parseLong(words[2]), TimeUnit.MILLISECONDS)
+              .get();
+      case "token" -> ((Hold) handle).token();
+      case "pairs" ->
+          ((LocalCopy) handle)
+              .pairs().stream().map(ContractDriver::text).collect(Collectors.joining(" "));
+      case "stale" -> ((LocalCopy) handle).stale();
+      case "changes" -> Objects.requireNonNull(changes.get(words[1]));
+      default -> run((ConcordClient) handle, words);
+    };
+  }
+
+  private Object run(ConcordClient client, String[] words) throws Exception {
+    var locks = new Locks(client);
+    return switch (words[0]) {
+      case "put" -> {
+        if (words.length > 4) {
+          client.kv().put(words[2], words[3], seconds(words[4]));
+        } else {
+          client.kv().put(words[2], words[3]);
+        }
+        yield "";
+      }
+      case "get" ->
+          client.kv().get(words[2]).map(pair -> pair.getValue().toStringUtf8()).orElse("");
+      case "watch" ->
+          keep(
+              words[2],
+              words.length > 4
+                  ? client.watch().prefix(words[3], Long.parseLong(words[4]))
+                  : client.watch().prefix(words[3]));
+      case "lock" ->
+          keep(
+              words[2],
+              won(locks.tryAcquire(words[3], seconds(words[4]), millis(words[5])).map(Hold::new)));
+      case "campaign" ->
+          keep(
+              words[2],
+              won(
+                  new Elections(client)
+                      .tryCampaign(
+                          words[3],
+                          ByteString.copyFromUtf8(words[4]),
+                          seconds(words[5]),
+                          millis(words[6]))
+                      .map(Hold::new)));
+      case "queue" ->
+          keep(words[2], start(() -> new Hold(locks.acquire(words[3], seconds(words[4])))));
+      case "guarded" -> {
+        var guard = ((Hold) Objects.requireNonNull(handles.get(words[2]))).guard();
+        yield client.kv().txn(new KvBatch().ifTrue(guard).put(words[3], words[4])).getSucceeded();
+      }
+      case "leader" ->
+          new Elections(client)
+              .leader(words[2])
+              .map(leader -> leader.getKv().getValue().toStringUtf8())
+              .orElse("");
+      case "contend" ->
+          contend(
+              locks,
+              words[2],
+              Integer.parseInt(words[3]),
+              Integer.parseInt(words[4]),
+              millis(words[5]));
+      case "interrupt" -> interrupt(locks, words[2], seconds(words[3]), Integer.parseInt(words[4]));
+      case "copy" -> {
+        long limit = words.length > 4 ? Long.parseLong(words[4]) : LocalCopy.MAX_BYTES;
+        var copy = client.watch().copy(PrefixRange.of(words[3]), limit);
+        var count = new AtomicInteger();
+        copy.onChange(count::incrementAndGet);
+        changes.put(words[2], count);
+        yield keep(words[2], copy);
+      }
+      default -> throw new IllegalStateException("unknown command " + words[0]);
+    };
+  }
+
+  private static ConcordClient open(String[] words) {
+    var given = new HashMap<String, String>();
+    for (var option : List.of(words).subList(3, words.length)) {
+      given.put(option.split("=", 2)[0], option.split("=", 2)[1]);
+    }
+    var options =
+        ClientOptions.of(words[2].split(","))
+            .withCallTimeout(millis(given.getOrDefault("timeout", "30000")))
+            .withKeyspace(given.getOrDefault("keyspace", ""))
+            .withProxy(given.getOrDefault("proxy", ""))
+            .withMemberRefresh(millis(given.getOrDefault("follow", "0")));
+    var user = given.get("user");
+    if (user != null) {
+      var hangs = new AtomicBoolean(given.containsKey("hang"));
+      var password = given.getOrDefault("password", "");
+      options =
+          options.withCredentials(
+              new Credentials.Supplied(
+                  user,
+                  () ->
+                      hangs.getAndSet(false) ? new CompletableFuture<String>().join() : password));
+    }
+    return ConcordClient.open(options);
+  }
+
+  private static int contend(Locks locks, String name, int workers, int rounds, Duration limit)
+      throws InterruptedException, ExecutionException {
+    var inside = new AtomicBoolean();
+    var successes = new AtomicInteger();
+    var tasks = new ArrayList<FutureTask<?>>();
+    for (int worker = 0; worker < workers; worker++) {
+      tasks.add(
+          start(() -> {
+            for (int round = 0; round < rounds; round++) {
+              locks
+                  .tryAcquire(name, Duration.ofMinutes(1), limit)
+                  .ifPresent(lock -> {
+                    if (inside.getAndSet(true)) {
+                      throw new IllegalStateException("two holders");
+                    }
+                    LockSupport.parkNanos(1_000_000);
+                    successes.incrementAndGet();
+                    inside.set(false);
+                    lock.close();
+                  });
+            }
+            return "";
+          }));
+    }
+    for (var task : tasks) {
+      task.get();
+    }
+    return successes.get();
+  }
+
+  private static String interrupt(Locks locks, String name, Duration ttl, int rounds)
+      throws InterruptedException {
+    long startNanos = System.nanoTime();
+    for (int i = 0; i < 10; i++) {
+      locks.acquire(name, ttl).close();
+    }
+    long usualNanos = (System.nanoTime() - startNanos) / 10;
+    for (int round = 0; round < rounds; round++) {
+      var thread =
+          new Thread(() -> {
+            try {
+              locks.acquire(name, ttl).close();
+            } catch (InterruptedException | CancellationException interrupted) {
+              Thread.currentThread().interrupt();
+            }
+          });
+      thread.start();
+      LockSupport.parkNanos(ThreadLocalRandom.current().nextLong(2 * usualNanos));
+      thread.interrupt();
+      thread.join();
+    }
+    return "";
+  }
+
+  private static FutureTask<Object> start(Callable<Object> work) {
+    var task = new FutureTask<>(work);
+    var thread = new Thread(task);
+    thread.setDaemon(true);
+    thread.start();
+    return task;
+  }
+
+  private static Object await(FutureTask<?> task, Duration limit)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    return task.get(limit.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  private static Hold won(Optional<Hold> hold) throws TimeoutException {
+    return hold.orElseThrow(() -> new TimeoutException("not free"));
+  }
+
+  private static String events(Watcher watcher, Duration limit) throws InterruptedException {
+    var message = watcher.poll(limit);
+    return message == null
+        ? ""
+        : message.getEventsList().stream()
+            .map(event ->
+                event.getType() == Event.EventType.PUT
+                    ? "put:" + text(event.getKv())
+                    : "delete:" + event.getKv().getKey().toStringUtf8())
+            .collect(Collectors.joining(" "));
+  }
+
+  private String keep(String name, Object handle) {
+    handles.put(name, handle);
+    return "";
+  }
+
+  private static String text(KeyValue pair) {
+    return pair.getKey().toStringUtf8() + "=" + pair.getValue().toStringUtf8();
+  }
+
+  private static Duration millis(String number) {
+    return Duration.ofMillis(Long.parseLong(number));
+  }
+
+  private static Duration seconds(String number) {
+    return Duration.ofSeconds(Long.parseLong(number));
+  }
+}
