@@ -155,6 +155,9 @@ test-go: build ## lint and test the Go client with this build, and with ETCD=pat
 test-java: install build ## try the Java client on Java 17 with the libraries of Spring Boot, the example plugin, and an OIDC login
 	@packaging/java/check.sh
 
+test-contract: build ## run the contract of all clients with the Java client; the targets of the other clients include it
+	@clients/contract/java.sh '$(ETCD)'
+
 test-kafka: ## kill members and sinks, and compare a real Kafka broker with a scan
 	@$(maven) -q -f plugins/kafka/broker.xml dependency:copy-dependencies
 	@$(maven) -pl cli -am verify -Dit.test=SinkFailoverIT -Dtest=NoUnitTest $(every-tag) \
@@ -177,7 +180,7 @@ test-spring: build ## install the Spring Boot starter, and run two instances of 
 	@$(maven) -q -Dmaven.test.skip=true -pl spring -am install
 	@examples/spring/check.sh
 
-test-clients: test-go test-cpp test-python test-typescript test-spring ## run the tests of all these
+test-clients: test-contract test-go test-cpp test-python test-typescript test-spring ## run the tests of all these
 
 test-package: dist ## build programs in five languages from the archive and from a Git URL, and kill their leader
 	@packaging/check.sh

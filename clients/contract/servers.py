@@ -120,9 +120,11 @@ class Node(Gateway):
         return Path(shutil.copytree(self._directory / "snapshots/old", self._directory.with_suffix(".snapshot")))
 
     def restore(self, snapshot: Path) -> None:
-        """Starts with the same name and addresses, so the cluster keeps its id."""
+        """Starts with the same name and addresses. Etcd keeps its id; ConcordKV demands another one."""
         self.kill()
         shutil.rmtree(self._directory)
+        if not ETCD:
+            self._identity.append("--initial-cluster-token=restored")
         program = _tool("etcdutl", "etcdctl") if ETCD else ROOT / "bin/concord"
         _run(program, "snapshot", "restore", snapshot, *self._identity)
         self.start()

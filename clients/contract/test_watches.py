@@ -93,7 +93,7 @@ def test_watches_copies_and_locks_notice_another_history(do, server, stop_later,
         relay.lead_to(server.endpoint)
         assert do.failure("next", moved, LONG).kind == "compacted"
 
-        # The restored cluster has the same id, and a lower revision.
+        # The restored cluster has a lower revision.
         node.restore(snapshot)
         node.put(f"{name}/new", 1)
         assert do.failure("next", watch, LONG).kind == "compacted"
