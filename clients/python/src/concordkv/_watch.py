@@ -127,10 +127,15 @@ class AsyncWatch(Resource):
         try:
             stream = await self._open()
         except RejectedError as error:
-            if not error.temporary and self._history.name:  # a new keyspace refuses the cursor of the old one
+            # A new keyspace refuses the cursor of the old one. etcd 3.4 denies a watch whose token has expired, and
+            # the read causes a new login.
+            denied = error.name == "PERMISSION_DENIED"
+            if denied or (self._history.name and not error.temporary):
                 with suppress(RejectedError):
                     await self._require_history()
-            raise
+            if not denied:
+                raise
+            stream = await self._open()
         first = stream.peek()
         header = first.header if isinstance(first, WatchResponse) and not stream.member.sharded else None
         if first is None or self._history.differs(stream.call.headers, header):
