@@ -27,9 +27,9 @@ export CONCORD_TEST_SERVER=''
 pytest -q
 PYTHONPATH=$work/oldest pytest -q tests/test_readme.py tests/test_queries.py
 ../with-standby.sh pytest -q tests/test_standby.py
-../contract/check.sh "$driver" -q
+../contract/check.sh "$driver"
 if [ -n "$etcd" ]; then
   CONCORD_TEST_SERVER=$etcd
   pytest -q
-  ../contract/check.sh "$driver" -q
+  ../contract/check.sh "$driver"
 fi
