@@ -1,4 +1,4 @@
-"""The calls of gRPC over one connection of HTTP/2 (RFC 9113), on the event loop.
+"""The calls of gRPC over one connection, on the event loop. The library `h2` keeps the protocol HTTP/2.
 
 The library of gRPC has native threads and global state. A child that is forked while they work hangs or crashes. This
 module has neither, so a child just opens its own connections.
@@ -10,29 +10,27 @@ import asyncio
 import math
 import struct
 from collections import deque
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from typing import TypeAlias, cast
 from urllib.parse import unquote
 
 from grpc import StatusCode
-from hpack import Decoder, HPACKError
+from h2 import events
+from h2.config import H2Configuration
+from h2.connection import H2Connection
+from h2.errors import ErrorCodes
+from h2.exceptions import H2Error
+from h2.settings import SettingCodes
+from hpack import NeverIndexedHeaderTuple
+from hyperframe.frame import Frame, GoAwayFrame
 
 from ._errors import NotSentError, RejectedError
 
 Headers: TypeAlias = Sequence[tuple[str, str]]
 
-_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
-_DATA, _HEADERS, _RESET, _SETTINGS, _PING, _GOAWAY, _WINDOW_UPDATE, _CONTINUATION = 0, 1, 3, 4, 6, 7, 8, 9
-_END_STREAM, _ACK, _END_HEADERS, _PADDED, _PRIORITY = 1, 1, 4, 8, 32
-_ENABLE_PUSH, _MAX_CONCURRENT_STREAMS, _INITIAL_WINDOW_SIZE = 2, 3, 4
-_REFUSED_STREAM, _CANCEL = 7, 8
-_NO_HEADER_TABLE = b"\x20"
-
-_MAX_FRAME_BYTES = 16_384
 _MAX_HEADER_BYTES = 1 << 20
 _MAX_STREAM_ID = (1 << 31) - 1
-_DEFAULT_WINDOW_BYTES = 65_535
 _STREAM_WINDOW_BYTES = 4 << 20
 _CONNECTION_WINDOW_BYTES = 1 << 30
 
@@ -51,18 +49,24 @@ _HTTP_CODES = {
 }
 
 
+class _Protocol(H2Connection):
+    def _receive_goaway_frame(self, frame: GoAwayFrame) -> tuple[list[Frame], list[events.Event]]:
+        """`h2` would refuse all later frames. But a server that stops in order still answers its open calls."""
+        event = events.ConnectionTerminated()
+        event.last_stream_id = frame.last_stream_id
+        return [], [event]
+
+
 class Call:
     """One request with its answers. A reader that is cancelled loses none of them."""
 
-    def __init__(self, connection: "Connection", stream: int, request: bytes, window: int) -> None:
+    def __init__(self, connection: "Connection", stream: int, request: bytes) -> None:
         self.stream = stream
         self.headers: dict[str, str] = {}
         self.answers: deque[bytes] = deque()
         self.ended = False
         self.failure: RejectedError | None = None
         self.unsent = memoryview(struct.pack(">BI", 0, len(request)) + request)
-        self.window = window
-        """The bytes that the server accepts."""
         self.connection = connection
         self._partial = bytearray()
         self._received = 0
@@ -108,7 +112,7 @@ class Call:
 
     def _open_window(self) -> None:
         if self._received >= _STREAM_WINDOW_BYTES // 2 and not self.answers and not self.ended:
-            self.connection.write(_frame(_WINDOW_UPDATE, 0, self.stream, self._received.to_bytes(4)))
+            self.connection.open_window(self._received, self.stream)
             self._received = 0
 
 
@@ -121,21 +125,19 @@ class Connection(asyncio.Protocol):
         self.unanswered = False
         """Whether no byte has arrived since the last request or ping."""
         self._endpoint = endpoint
-        self._origin = _encode([(":method", "POST"), (":scheme", "https" if secure else "http")])
-        self._origin += _encode([(":authority", authority)])
+        self._origin = [(":method", "POST"), (":scheme", "https" if secure else "http"), (":authority", authority)]
+        self._h2 = _Protocol(H2Configuration(validate_outbound_headers=False, normalize_outbound_headers=False))
         self._calls: dict[int, Call] = {}
         self._sending: dict[int, Call] = {}
-        self._next_stream = 1
-        self._max_calls = _MAX_STREAM_ID
         self._vacancy = asyncio.Event()
-        self._window = self._first_window = _DEFAULT_WINDOW_BYTES
         self._received = 0
-        self._input = bytearray()
-        self._block = b""
-        self._block_ends_stream = False
-        self._decoder = Decoder(_MAX_HEADER_BYTES)
+        self._first_bytes = b""
         self._quiet_ticks = 0
         self._lost = asyncio.Event()
+
+    @property
+    def _max_calls(self) -> int:
+        return self._h2.remote_settings.max_concurrent_streams
 
     async def start(self, path: str, request: bytes, headers: Headers, seconds: float, *, limited: bool) -> Call:
         """Sends a request within `seconds`. If it is `limited`, the server learns of this time."""
@@ -153,17 +155,14 @@ class Connection(asyncio.Protocol):
         fields += [("user-agent", "concordkv-python"), *headers]
         if limited:
             fields.append(("grpc-timeout", f"{min(max(1, math.ceil(seconds * 1000)), 99_999_999)}m"))
-        call = Call(self, self._next_stream, request, self._first_window)
+        call = Call(self, self._h2.get_next_available_stream_id(), request)
         self._calls[call.stream] = self._sending[call.stream] = call
-        block = (_NO_HEADER_TABLE if call.stream == 1 else b"") + self._origin + _encode(fields)
-        frames = []
-        for at in range(0, len(block), _MAX_FRAME_BYTES):
-            flags = _END_HEADERS if at + _MAX_FRAME_BYTES >= len(block) else 0
-            frames.append(_frame(_CONTINUATION if at else _HEADERS, flags, call.stream, block[at:][:_MAX_FRAME_BYTES]))
+        # No proxy may put a token into its table of headers.
+        sent = [NeverIndexedHeaderTuple(*each) if "token" in each[0] else each for each in self._origin + fields]
+        self._h2.send_headers(call.stream, sent)
         self.unanswered = True
-        self._send(frames)
-        self._next_stream += 2
-        if self._next_stream > _MAX_STREAM_ID:
+        self._send()
+        if call.stream + 2 > _MAX_STREAM_ID:
             self.drain("the connection has used all its streams")
         return call
 
@@ -178,7 +177,8 @@ class Connection(asyncio.Protocol):
                     self._quiet_ticks += bool(self._calls or self.unanswered)
                     if self._quiet_ticks == _TICKS_UNTIL_PING:
                         self.unanswered = True
-                        self.write(_frame(_PING, 0, 0, bytes(8)))
+                        self._h2.ping(bytes(8))
+                        self._flush()
                     elif self._quiet_ticks == _TICKS_UNTIL_END:
                         self.abort("the member has not answered a ping")
         finally:
@@ -202,7 +202,9 @@ class Connection(asyncio.Protocol):
         del self._calls[call.stream]
         self._sending.pop(call.stream, None)
         if reset:
-            self.write(_frame(_RESET, 0, call.stream, _CANCEL.to_bytes(4)))
+            with suppress(H2Error):  # a later frame that has arrived may have ended the stream
+                self._h2.reset_stream(call.stream, ErrorCodes.CANCEL)
+            self._flush()
         call.finish(failure)
         self._vacancy.set()
         if self.failure:
@@ -211,15 +213,26 @@ class Connection(asyncio.Protocol):
     def error(self, reason: str, code: StatusCode = StatusCode.UNAVAILABLE) -> RejectedError:
         return RejectedError(reason, code, self._endpoint)
 
-    def write(self, data: bytes) -> None:
-        if not self._transport.is_closing():
+    def open_window(self, size: int, stream: int | None) -> None:
+        with suppress(H2Error, KeyError):  # as for a reset
+            self._h2.increment_flow_control_window(size, stream)
+        self._flush()
+
+    def _flush(self) -> None:
+        if (data := self._h2.data_to_send()) and not self._transport.is_closing():
             self._transport.write(data)
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.Transport, transport)
-        settings = struct.pack(">HIHI", _ENABLE_PUSH, 0, _INITIAL_WINDOW_SIZE, _STREAM_WINDOW_BYTES)
-        window = _frame(_WINDOW_UPDATE, 0, 0, _CONNECTION_WINDOW_BYTES.to_bytes(4))
-        self.write(_PREFACE + _frame(_SETTINGS, 0, 0, settings) + window)
+        self._h2.initiate_connection()
+        self._h2.update_settings(
+            {
+                SettingCodes.ENABLE_PUSH: 0,
+                SettingCodes.INITIAL_WINDOW_SIZE: _STREAM_WINDOW_BYTES,
+                SettingCodes.MAX_HEADER_LIST_SIZE: _MAX_HEADER_BYTES,
+            }
+        )
+        self.open_window(_CONNECTION_WINDOW_BYTES, None)
 
     def connection_lost(self, exc: Exception | None) -> None:
         self._lost.set()
@@ -227,74 +240,47 @@ class Connection(asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         self.unanswered, self._quiet_ticks = False, 0
-        waiting = self._input
-        waiting += data
+        self._first_bytes += data[: 12 - len(self._first_bytes)]
         try:
-            while len(waiting) >= 9:
-                head, flags, stream = struct.unpack_from(">IBI", waiting)
-                if (size := head >> 8) > _MAX_FRAME_BYTES:
-                    raise ValueError(f"a frame begins with {bytes(waiting[:12])!r}")
-                if len(waiting) < 9 + size:
-                    break
-                payload = bytes(waiting[9 : 9 + size])
-                del waiting[: 9 + size]
-                self._accept(head & 255, flags, stream & _MAX_STREAM_ID, payload)
-        except (ValueError, IndexError, struct.error, HPACKError) as error:
+            # `h2` would wait for the end of a frame whose length is the text of another protocol.
+            if self._first_bytes[3:4] not in (b"", b"\x04"):
+                raise ValueError(f"it begins with {self._first_bytes!r}")
+            for event in self._h2.receive_data(data):
+                self._accept(event)
+            self._send()
+        except (ValueError, H2Error) as error:
             self.abort(f"the other side does not speak gRPC: {error}")
 
-    def _accept(self, kind: int, flags: int, stream: int, payload: bytes) -> None:
-        call, size = self._calls.get(stream), len(payload)
-        if kind in (_DATA, _HEADERS) and flags & _PADDED:
-            payload = payload[1 : size - payload[0]]
-        if kind == _DATA:
-            self._received += size
+    def _accept(self, event: events.Event) -> None:
+        call = self._calls.get(getattr(event, "stream_id", 0))
+        if isinstance(event, events.DataReceived):
+            self._received += event.flow_controlled_length
             if self._received >= _CONNECTION_WINDOW_BYTES // 2:
-                self.write(_frame(_WINDOW_UPDATE, 0, 0, self._received.to_bytes(4)))
+                self.open_window(self._received, None)
                 self._received = 0
             if call:
-                call.receive(payload, size)
-                if flags & _END_STREAM:
-                    self.end(call, self.error("the answer has no status", StatusCode.INTERNAL), bool(call.unsent))
-        elif kind in (_HEADERS, _CONTINUATION):
-            if kind == _HEADERS:
-                self._block, self._block_ends_stream = b"", bool(flags & _END_STREAM)
-                payload = payload[5:] if flags & _PRIORITY else payload
-            self._block += payload
-            if len(self._block) > _MAX_HEADER_BYTES:
-                raise ValueError(f"the headers have more than {_MAX_HEADER_BYTES} bytes")
-            if flags & _END_HEADERS:
-                self._accept_headers(call)
-        elif kind == _RESET and call:
-            code = int.from_bytes(payload)
-            reason = f"the member has reset the call with the code {code} of HTTP/2"
-            refused = code == _REFUSED_STREAM
+                call.receive(event.data, event.flow_controlled_length)
+        elif isinstance(event, events.ResponseReceived | events.TrailersReceived) and call:
+            fields = {name.decode(errors="replace"): value.decode(errors="replace") for name, value in event.headers}
+            self._accept_headers(call, fields, event.stream_ended is not None)
+        elif isinstance(event, events.StreamEnded) and call:
+            self.end(call, self.error("the answer has no status", StatusCode.INTERNAL), bool(call.unsent))
+        elif isinstance(event, events.StreamReset) and call:
+            reason = f"the call was reset with the code {int(event.error_code)} of HTTP/2"
+            refused = event.remote_reset and event.error_code == ErrorCodes.REFUSED_STREAM
             self.end(call, NotSentError(reason, self._endpoint) if refused else self.error(reason), False)
-        elif kind == _SETTINGS and not flags & _ACK:
-            self._accept_settings(dict(struct.iter_unpack(">HI", payload)))
-        elif kind == _PING and not flags & _ACK:
-            self.write(_frame(_PING, _ACK, 0, payload))
-        elif kind == _GOAWAY:
-            last, reason = int.from_bytes(payload[:4]) & _MAX_STREAM_ID, "the member closes the connection"
-            for each in [each for each in self._calls.values() if each.stream > last]:
+        elif isinstance(event, events.RemoteSettingsChanged):
+            self.greeted.set()
+            self._vacancy.set()
+        elif isinstance(event, events.ConnectionTerminated):
+            reason = "the member closes the connection"
+            for each in [each for each in self._calls.values() if each.stream > (event.last_stream_id or 0)]:
                 self.end(each, NotSentError(reason, self._endpoint), False)
             self.drain(reason)
-        elif kind == _WINDOW_UPDATE:
-            more = int.from_bytes(payload) & _MAX_STREAM_ID
-            if call:
-                call.window += more
-            elif not stream:
-                self._window += more
-            self._send([])
 
-    def _accept_headers(self, call: Call | None) -> None:
-        # The headers of an ended call change the table of the decoder, too.
-        pairs = cast(Iterable[tuple[bytes, bytes]], self._decoder.decode(self._block, raw=True))
-        fields = {name.decode(errors="replace"): value.decode(errors="replace") for name, value in pairs}
+    def _accept_headers(self, call: Call, fields: dict[str, str], ends: bool) -> None:
         status = fields.get(":status", "200")
-        if not call or status.startswith("1"):
-            return
         call.headers = call.headers or fields
-        ends = self._block_ends_stream
         if ends and "grpc-status" in fields:
             failure = None
             if (code := _CODES.get(fields["grpc-status"], StatusCode.UNKNOWN)) != StatusCode.OK:
@@ -306,50 +292,14 @@ class Connection(asyncio.Protocol):
             reason = f"the answer has the status {status} of HTTP, and is none of gRPC"
             self.end(call, self.error(reason, _HTTP_CODES.get(status, StatusCode.UNKNOWN)), True)
 
-    def _accept_settings(self, settings: dict[int, int]) -> None:
-        self._max_calls = settings.get(_MAX_CONCURRENT_STREAMS, self._max_calls)
-        change = settings.get(_INITIAL_WINDOW_SIZE, self._first_window) - self._first_window
-        self._first_window += change
-        for call in self._sending.values():
-            call.window += change
-        self._send([_frame(_SETTINGS, _ACK, 0, b"")])
-        self.greeted.set()
-        self._vacancy.set()
-
-    def _send(self, frames: list[bytes]) -> None:
-        """Writes the frames, and then the requests as far as their windows permit."""
-        sent = []
-        for call in self._sending.values():
-            if self._window <= 0:
-                break
-            while (size := min(len(call.unsent), call.window, self._window, _MAX_FRAME_BYTES)) > 0:
+    def _send(self) -> None:
+        """Writes the requests as far as their windows permit."""
+        h2 = self._h2
+        for call in list(self._sending.values()):
+            while size := min(len(call.unsent), max(0, h2.local_flow_control_window(call.stream))):
+                size = min(size, h2.max_outbound_frame_size)
                 part, call.unsent = call.unsent[:size], call.unsent[size:]
-                call.window -= size
-                self._window -= size
-                frames.append(_frame(_DATA, 0 if call.unsent else _END_STREAM, call.stream, part))
+                h2.send_data(call.stream, bytes(part), end_stream=not call.unsent)
             if not call.unsent:
-                sent.append(call.stream)
-        for stream in sent:
-            del self._sending[stream]
-        if frames:
-            self.write(b"".join(frames))
-
-
-def _frame(kind: int, flags: int, stream: int, payload: bytes | memoryview) -> bytes:
-    return struct.pack(">IBI", len(payload) << 8 | kind, flags, stream) + payload
-
-
-def _encode(fields: Headers) -> bytes:
-    """Encodes headers as literals that no proxy may put into a table (RFC 7541, 6.2.3): they include tokens."""
-    block = bytearray()
-    for field in fields:
-        block.append(0x10)
-        for text in map(str.encode, field):
-            block.append(min(len(text), 127))
-            if (rest := len(text) - 127) >= 0:
-                while rest >= 128:
-                    block.append(rest & 127 | 128)
-                    rest >>= 7
-                block.append(rest)
-            block += text
-    return bytes(block)
+                del self._sending[call.stream]
+        self._flush()

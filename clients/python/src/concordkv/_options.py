@@ -122,9 +122,11 @@ def load_tls(tls: Tls | None) -> ssl.SSLContext:
         if ca is not None:
             context.load_verify_locations(ca)
         else:
-            context.load_default_certs()
-            with suppress(FileNotFoundError):  # some systems give Python no authorities
-                context.load_verify_locations(Path(grpc.__file__).parent / "_cython/_credentials/roots.pem")
+            roots = Path(grpc.__file__).parent / "_cython/_credentials/roots.pem"
+            if roots.exists():
+                context.load_verify_locations(roots)
+            else:  # the packages of some systems leave them out
+                context.load_default_certs()
         if tls.cert is not None:
             context.load_cert_chain(tls.cert, tls.key, password="")
     except ssl.SSLError as error:
