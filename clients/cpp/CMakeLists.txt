@@ -38,20 +38,27 @@ set_source_files_properties(${proto_sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSI
 
 add_library(concordkv
   src/call_route.cpp
+  src/candidacy.cpp
+  src/channels.cpp
   src/client.cpp
   src/coordination.cpp
+  src/copy_state.cpp
   src/core.cpp
   src/endpoint.cpp
+  src/error_name.cpp
   src/failure.cpp
   src/key_value.cpp
   src/lease_state.cpp
   src/login.cpp
+  src/member_list.cpp
   src/member_search.cpp
   src/messages.cpp
+  src/proxy.cpp
   src/store_run.cpp
   src/tls_files.cpp
   src/transaction.cpp
   src/transport.cpp
+  src/watch_cursor.cpp
   src/watch_state.cpp
   ${proto_sources})
 add_library(concordkv::concordkv ALIAS concordkv)

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Checks the C++ client: format, lints, and all tests with sanitizers. The servers are those of this checkout,
-# then the etcd at the path $1 or in the PATH; without one, those of this checkout again.
+# Checks the C++ client: format, lints, all tests and the contract, with sanitizers. The servers are those of this
+# checkout, then the etcd at the path $1 or in the PATH; without one, those of this checkout again.
 # JOBS is the number of compilers (all processors), CONCORDKV_TEST_PORT the first port (25000).
 set -eu
 cd "$(dirname "$0")"
@@ -25,6 +25,7 @@ need protobuf-compiler protoc --version
 need protobuf-compiler-grpc command -v grpc_cpp_plugin
 need openssl openssl version
 need git git --version
+need python3-venv python3 -m ensurepip --version
 need libgrpc++-dev header grpcpp/channel.h
 need libprotobuf-dev header google/protobuf/message_lite.h
 need libgtest-dev header gtest/gtest.h
@@ -76,4 +77,12 @@ run() { # SANITIZER SERVER
 }
 run address "$root/bin/etcd"
 ../with-standby.sh "$out/address/tests/concordkv_tests" --gtest_brief=1 --gtest_filter='Standby.*'
-TSAN_OPTIONS="suppressions=$PWD/tests/tsan.supp" run thread "${etcd:-$root/bin/etcd}"
+step "the contract with $root/bin/etcd"
+../contract/check.sh "'$out/address/tests/concordkv_driver'"
+
+export TSAN_OPTIONS="suppressions=$PWD/tests/tsan.supp"
+run thread "${etcd:-$root/bin/etcd}"
+if [ -n "$etcd" ]; then
+  step "the contract with $etcd"
+  CONCORD_TEST_SERVER=$etcd ../contract/check.sh "'$out/thread/tests/concordkv_driver'"
+fi

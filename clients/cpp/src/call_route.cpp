@@ -21,19 +21,25 @@ bool contains(const std::vector<Member*>& members, const Member* member) {
 }  // namespace
 
 CallRoute::CallRoute(Core& core, const Method& method, const MessageLite& request, const MessageLite& answer,
-                     Headers headers, TimePoint deadline)
+                     Headers headers, Limit limit)
     : core_(core),
       method_(method),
       request_(request),
       answer_(answer),
       headers_(std::move(headers)),
-      deadline_(deadline),
-      members_(core.members()) {
+      deadline_(limit.deadline),
+      stop_(std::move(limit.stop)),
+      known_(core.members()) {
+  members_.reserve(known_.size());
+  for (const auto& member : known_) {
+    members_.push_back(member.get());
+  }
   headers_.needs_leader = method.kind.needs_leader;
 }
 
-Result<std::unique_ptr<MessageLite>> CallRoute::run() {
-  if (members_.front()->fresh()) {
+Result<std::unique_ptr<MessageLite>> CallRoute::run(std::string* history) {
+  const std::stop_callback wake(stop_, [this] { signal_->notify(); });
+  if (!stop_.stop_requested() && members_.front()->fresh()) {
     send(*members_.front());
   }
   while (true) {
@@ -42,11 +48,17 @@ Result<std::unique_ptr<MessageLite>> CallRoute::run() {
         Copy copy = std::move(copies_[i]);
         copies_.erase(copies_.begin() + static_cast<std::ptrdiff_t>(i--));
         if (auto result = finish(copy)) {
+          if (history != nullptr) {
+            *history = copy.call->status().history;
+          }
           return std::move(*result);
         }
       }
     }
     const auto now = Clock::now();
+    if (stop_.stop_requested()) {
+      return unexpected(method_.kind.repeatable || copies_.empty() ? stopped(method_.name()) : late());
+    }
     if (now >= deadline_) {
       return unexpected(late());
     }
@@ -126,12 +138,11 @@ std::optional<Result<std::unique_ptr<MessageLite>>> CallRoute::finish(Copy& copy
     return unexpected(repeatable ? overdue(method_.name(), *copy.member, status)
                                  : outcome_unknown(method_.name(), *copy.member, status));
   }
-  const bool elsewhere = status.text.starts_with("concordkv: this member has no replica") ||
-                         status.text.starts_with("concordkv: not the primary");
+  const bool elsewhere = says_ask_another(status) && !says_no_leader(status);
   if (elsewhere && copies_.empty() && contains(failed_, copy.member) && deadline_ - Clock::now() < last_attempt) {
     return unexpected(rejected(method_.name(), *copy.member, status));
   }
-  const bool not_executed = status.unsent || says_no_leader(status) || says_wrong_member(status) || elsewhere;
+  const bool not_executed = status.unsent || says_ask_another(status) || says_wrong_member(status);
   const bool failed_member = !status.answered || status.code == Code::unavailable;
   if (not_executed || (repeatable && failed_member)) {
     search_after(*copy.member, status);
@@ -168,9 +179,9 @@ Error CallRoute::late() const {
   if (search_) {
     return search_->error(method_.name());
   }
-  return failure_
-             ? *failure_
-             : unreachable(method_.name(), {{members_.front(), {.text = "the time limit was over before the call"}}});
+  return failure_ ? *failure_
+                  : unreachable(method_.name(),
+                                {{known_.front().get(), {.text = "the time limit was over before the call"}}});
 }
 
 }  // namespace concordkv::detail

@@ -23,9 +23,10 @@ class CallRoute {
  public:
   /// @param answer an empty message of the type of the answer
   CallRoute(Core& core, const Method& method, const MessageLite& request, const MessageLite& answer, Headers headers,
-            TimePoint deadline);
+            Limit limit);
 
-  Result<std::unique_ptr<MessageLite>> run();
+  /// @param history gets the header `concord-history` of the answer
+  Result<std::unique_ptr<MessageLite>> run(std::string* history = nullptr);
 
  private:
   struct Copy {
@@ -47,7 +48,10 @@ class CallRoute {
   const MessageLite& answer_;
   Headers headers_;
   TimePoint deadline_;
+  std::stop_token stop_;
   std::shared_ptr<Signal> signal_ = std::make_shared<Signal>();
+  /// Keeps the members alive while the endpoints change.
+  Members known_;
   std::vector<Member*> members_;
   std::vector<Copy> copies_;
   /// Members that failed this call, the latest one last. Before their next attempt there is a pause.

@@ -1,5 +1,6 @@
 #include "concordkv/client.hpp"
 
+#include "copy_state.hpp"
 #include "core.hpp"
 #include "lease_state.hpp"
 #include "messages.hpp"
@@ -24,6 +25,18 @@ bool is_keyspace_name(const std::string& name) {
   return name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
 }
 
+Result<PutResult> send_put(detail::Core& core, std::string_view key, std::string_view value, const PutOptions& options,
+                           const detail::Limit& limit) {
+  return core.call<etcdserverpb::PutResponse>(detail::put_method, detail::to_message(key, value, options), limit)
+      .transform([](etcdserverpb::PutResponse&& answer) {
+        PutResult result{.revision = answer.header().revision()};
+        if (answer.has_prev_kv()) {
+          result.previous.push_back(detail::to_key_value(std::move(*answer.mutable_prev_kv())));
+        }
+        return result;
+      });
+}
+
 }  // namespace
 
 Result<Client> Client::open(Options options) {
@@ -44,48 +57,72 @@ Result<Client> Client::open(Options options) {
       return invalid("\"" + keyspace + "\" is no keyspace, or has no user", "correct Options::keyspace_users");
     }
   }
-  const auto pollers = detail::start_pollers(options.connections);
-  std::optional<detail::TlsFiles> files;
-  std::vector<std::unique_ptr<detail::Member>> members;
+  if (options.follow_members.count() < 0) {
+    return invalid("the period is negative", "correct Options::follow_members");
+  }
+  auto proxy = detail::Proxy::choose(options.proxy);
+  if (!proxy) {
+    return unexpected(std::move(proxy).error());
+  }
+  std::vector<detail::Endpoint> endpoints;
+  bool may_use_tls = options.follow_members.count() > 0;
   for (const auto& text : options.endpoints) {
     const auto endpoint = detail::Endpoint::parse(text, options.tls.has_value());
     if (!endpoint) {
       return unexpected(endpoint.error());
     }
-    if (endpoint->secure && !files) {
-      auto read = detail::read_tls_files(options.tls.value_or(Tls{}));
-      if (!read) {
-        return unexpected(std::move(read).error());
-      }
-      files = std::move(*read);
-    }
-    members.push_back(std::make_unique<detail::Member>(
-        *endpoint,
-        detail::Connections::open(*endpoint, endpoint->secure ? &*files : nullptr, pollers, options.dial_timeout)));
+    may_use_tls = may_use_tls || endpoint->secure;
+    endpoints.push_back(*endpoint);
   }
+  auto files = may_use_tls ? detail::read_tls_files(options.tls.value_or(Tls{})) : Result<detail::TlsFiles>();
+  if (!files) {
+    return unexpected(std::move(files).error());
+  }
+  detail::Dialing dialing{.pollers = detail::start_pollers(options.connections),
+                          .timeout = options.dial_timeout,
+                          .tls = std::move(*files),
+                          .proxy = std::move(*proxy)};
   const auto timeout = options.call_timeout;
-  return Client(std::make_shared<detail::Core>(std::move(options), std::move(members)), timeout);
+  const auto close = [](std::stop_source* closed) { std::unique_ptr<std::stop_source>(closed)->request_stop(); };
+  return Client(std::make_shared<detail::Core>(std::move(options), std::move(endpoints), std::move(dialing)), timeout,
+                std::shared_ptr<std::stop_source>(new std::stop_source(), close));
 }
 
-Client::Client(std::shared_ptr<detail::Core> core, std::chrono::milliseconds timeout)
-    : core_(std::move(core)), timeout_(timeout) {}
+Client::Client(std::shared_ptr<detail::Core> core, std::chrono::milliseconds timeout,
+               std::shared_ptr<std::stop_source> closed)
+    : core_(std::move(core)), timeout_(timeout), closed_(std::move(closed)) {}
 Client::Client(Client&&) noexcept = default;
 Client& Client::operator=(Client&&) noexcept = default;
 Client::~Client() = default;
 
-Client Client::with_timeout(std::chrono::milliseconds timeout) const { return {core_, timeout}; }
+Client Client::with_timeout(std::chrono::milliseconds timeout) const { return {core_, timeout, closed_}; }
 
 Result<PutResult> Client::put(std::string_view key, std::string_view value, const PutOptions& options) const {
-  return core_
-      ->call<etcdserverpb::PutResponse>(detail::put_method, detail::to_message(key, value, options),
-                                        after(Clock::now(), timeout_))
-      .transform([](etcdserverpb::PutResponse&& answer) {
-        PutResult result{.revision = answer.header().revision()};
-        if (answer.has_prev_kv()) {
-          result.previous.push_back(detail::to_key_value(std::move(*answer.mutable_prev_kv())));
-        }
-        return result;
-      });
+  const auto limit = detail::Limit::of(timeout_);
+  if (!options.ttl) {
+    return send_put(*core_, key, value, options, limit);
+  }
+  if (options.ttl->count() <= 0) {
+    return unexpected(
+        Error{.call = "Put", .cause = "the time to live is not positive", .next_step = "correct PutOptions::ttl"});
+  }
+  if (options.lease != 0 || options.keep_lease) {
+    return unexpected(Error{.call = "Put",
+                            .cause = "a put has a time to live or a lease, not both",
+                            .next_step = "set only one of PutOptions::ttl, lease and keep_lease"});
+  }
+  // Unlike `ceil`, this cannot overflow.
+  const auto ttl = std::chrono::duration_cast<std::chrono::seconds>(*options.ttl - std::chrono::milliseconds(1)) +
+                   std::chrono::seconds(1);
+  const auto lease = detail::request_lease(*core_, ttl, limit);
+  if (!lease) {
+    return unexpected(lease.error());
+  }
+  auto result = send_put(*core_, key, value, {.lease = lease->id, .previous = options.previous}, limit);
+  if (!result && !result.error().may_be_applied()) {
+    (void)detail::revoke_lease(*core_, lease->id, limit);  // after a failure, it expires
+  }
+  return result;
 }
 
 Result<std::optional<KeyValue>> Client::get(std::string_view key, const RangeOptions& options) const {
@@ -130,8 +167,7 @@ Result<std::vector<KeyValue>> Pages::next() {
   }
   done_ = !page->more || page->kvs.empty();
   if (!done_) {
-    const std::string next = page->kvs.back().key + '\0';
-    range_ = KeyRange::between(next, range_.end() == std::string(1, '\0') ? std::string() : range_.end());
+    range_ = detail::behind(range_, page->kvs.back().key);
   }
   return std::move(page->kvs);
 }
@@ -153,6 +189,11 @@ Result<Lease> Client::grant_lease(std::chrono::seconds ttl) const {
 Result<Watch> Client::watch(const KeyRange& range, const WatchOptions& options) const {
   return detail::WatchState::open(core_, range, options, after(Clock::now(), timeout_))
       .transform([](std::shared_ptr<detail::WatchState>&& state) { return Watch(std::move(state)); });
+}
+
+Result<LocalCopy> Client::local_copy(std::string_view prefix, const LocalCopyOptions& options) const {
+  return detail::CopyState::open(core_, prefix, options, timeout_, closed_->get_token())
+      .transform([](std::shared_ptr<detail::CopyState>&& state) { return LocalCopy(std::move(state)); });
 }
 
 }  // namespace concordkv

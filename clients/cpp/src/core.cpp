@@ -4,7 +4,9 @@
 #include <string_view>
 
 #include "call_route.hpp"
+#include "error_name.hpp"
 #include "grpc/health.pb.h"
+#include "member_list.hpp"
 
 namespace concordkv::detail {
 
@@ -23,40 +25,57 @@ bool Member::fresh() const {
   return Clock::now() - served < fresh_for && connections_->connected();
 }
 
-Core::Core(Options options, std::vector<std::unique_ptr<Member>> members)
+Core::Core(Options options, std::vector<Endpoint> given, Dialing dialing)
     : options_(std::move(options)),
-      members_(std::move(members)),
+      given_(std::move(given)),
+      dialing_(std::move(dialing)),
       login_(*this, options_.keyspace, {options_.user, options_.password, options_.password_supplier}) {
   for (const auto& [keyspace, user] : options_.keyspace_users) {
     other_logins_.try_emplace(keyspace, *this, keyspace, user);
   }
-}
-
-std::vector<Member*> Core::members() const {
-  std::vector<Member*> all;
-  all.reserve(members_.size());
-  for (const auto& member : members_) {
-    all.push_back(member.get());
+  for (const auto& endpoint : given_) {
+    members_.push_back(std::make_shared<Member>(endpoint, dialing_));
   }
-  std::rotate(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(preferred_.load(std::memory_order_relaxed)),
-              all.end());
-  return all;
-}
-
-void Core::prefer(const Member& member) noexcept {
-  for (std::size_t i = 0; i < members_.size(); i++) {
-    if (members_[i].get() == &member) {
-      preferred_.store(i, std::memory_order_relaxed);
-    }
+  if (options_.follow_members.count() > 0) {
+    follower_ = std::jthread([this](const std::stop_token& stop) { follow_members(*this, stop); });
   }
 }
 
-void Core::move_on_from(const Member& member) noexcept {
-  for (std::size_t i = 0; i < members_.size(); i++) {
-    if (members_[i].get() == &member) {
-      preferred_.compare_exchange_strong(i, (i + 1) % members_.size(), std::memory_order_relaxed);
-      return;
+void Core::set_listed(const std::vector<Endpoint>& listed) {
+  const auto has = [](const std::vector<Endpoint>& endpoints, const Member& member) {
+    return std::any_of(endpoints.begin(), endpoints.end(), [&member](const Endpoint& each) {
+      return each.address() == member.name() && each.secure == member.endpoint().secure;
+    });
+  };
+  // Only one thread changes the set of members. It opens and closes their connections without the mutex.
+  Members all = members();
+  const auto present = static_cast<std::ptrdiff_t>(all.size());
+  for (const auto& endpoint : listed) {
+    if (std::none_of(all.begin(), all.end(), [&](const auto& member) { return has({endpoint}, *member); })) {
+      all.push_back(std::make_shared<Member>(endpoint, dialing_));
     }
+  }
+  const std::lock_guard lock(mutex_);
+  std::erase_if(members_, [&](const auto& member) { return !has(given_, *member) && !has(listed, *member); });
+  members_.insert(members_.end(), all.begin() + present, all.end());
+}
+
+Members Core::members() const {
+  const std::lock_guard lock(mutex_);
+  return members_;
+}
+
+void Core::prefer(const Member& member) {
+  const std::lock_guard lock(mutex_);
+  const auto found =
+      std::find_if(members_.begin(), members_.end(), [&member](const auto& each) { return each.get() == &member; });
+  std::rotate(members_.begin(), found, members_.end());
+}
+
+void Core::move_on_from(const Member& member) {
+  const std::lock_guard lock(mutex_);
+  if (members_.front().get() == &member) {
+    std::rotate(members_.begin(), members_.begin() + 1, members_.end());
   }
 }
 
@@ -68,29 +87,30 @@ bool Core::is_outdated(std::int64_t generation) noexcept {
 }
 
 Result<std::unique_ptr<MessageLite>> Core::exchange(const Method& method, const MessageLite& request,
-                                                    const MessageLite& answer, TimePoint deadline) {
+                                                    const MessageLite& answer, const Limit& limit,
+                                                    std::string* history) {
   for (std::size_t login = 1;; login++) {
-    auto headers = log_in(method, deadline);
+    auto headers = log_in(method, limit);
     if (!headers) {
       return unexpected(std::move(headers).error());
     }
-    auto result = CallRoute(*this, method, request, answer, *headers, deadline).run();
+    auto result = CallRoute(*this, method, request, answer, *headers, limit).run(history);
     if (result || login == Login::max_logins + other_logins_.size() || result.error().kind != ErrorKind::rejected ||
-        !renews(*headers, result.error().cause)) {
+        !renews(*headers, result.error())) {
       return result;
     }
   }
 }
 
-Result<Headers> Core::log_in(const Method& method, TimePoint deadline) {
-  auto own = login_.token(deadline);
+Result<Headers> Core::log_in(const Method& method, const Limit& limit) {
+  auto own = login_.token(limit);
   if (!own) {
     return unexpected(std::move(own).error());
   }
   Headers headers{.token = std::move(*own), .keyspace = options_.keyspace};
   if (method.across) {
     for (auto& [keyspace, other] : other_logins_) {
-      auto token = other.token(deadline);
+      auto token = other.token(limit);
       if (!token) {
         return unexpected(std::move(token).error());
       }
@@ -100,19 +120,19 @@ Result<Headers> Core::log_in(const Method& method, TimePoint deadline) {
   return headers;
 }
 
-bool Core::renews(const Headers& sent, const std::string& reason) {
+bool Core::renews(const Headers& sent, const Error& error) {
   for (const auto& [keyspace, token] : sent.other_tokens) {
-    if (reason.starts_with("keyspace " + keyspace + ": ")) {
-      return other_logins_.at(keyspace).renews(token, reason);
+    if (keyspace_of_error(error.cause) == keyspace) {
+      return other_logins_.at(keyspace).renews(token, error.name);
     }
   }
-  return login_.renews(sent.token, reason);
+  return login_.renews(sent.token, error.name);
 }
 
-Result<bool> Core::sharded(TimePoint deadline) {
+Result<bool> Core::sharded(const Limit& limit) {
   if (!answered_ && !options_.keyspace.empty()) {
     auto answer = call<grpc::health::v1::HealthCheckResponse>({"/grpc.health.v1.Health/Check", local_read},
-                                                              grpc::health::v1::HealthCheckRequest(), deadline);
+                                                              grpc::health::v1::HealthCheckRequest(), limit);
     if (!answer) {
       return unexpected(std::move(answer).error());
     }

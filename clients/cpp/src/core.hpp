@@ -4,7 +4,9 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "concordkv/error.hpp"
@@ -39,11 +41,16 @@ struct Method {
 };
 
 /// One endpoint, its connections, and the known state of its member.
-class Member {
+class Member : public std::enable_shared_from_this<Member> {
  public:
-  Member(Endpoint endpoint, std::unique_ptr<Connections> connections)
-      : endpoint_(std::move(endpoint)), name_(endpoint_.address()), connections_(std::move(connections)) {}
+  Member(Endpoint endpoint, const Dialing& dialing)
+      : endpoint_(std::move(endpoint)),
+        name_(endpoint_.address()),
+        proxy_(dialing.proxy ? dialing.proxy->address : ""),
+        connections_(Connections::open(endpoint_, dialing)) {}
 
+  /// The address of the proxy; empty: none.
+  [[nodiscard]] const std::string& proxy() const noexcept { return proxy_; }
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   [[nodiscard]] const Endpoint& endpoint() const noexcept { return endpoint_; }
   [[nodiscard]] Connections& connections() noexcept { return *connections_; }
@@ -56,34 +63,44 @@ class Member {
  private:
   Endpoint endpoint_;
   std::string name_;
+  std::string proxy_;
   std::unique_ptr<Connections> connections_;
   std::atomic<Clock::rep> served_ = 0;
 };
 
+using Members = std::vector<std::shared_ptr<Member>>;
+
 /// The state that a client shares with its leases, watches and locks. Thread safe.
 class Core {
  public:
-  Core(Options options, std::vector<std::unique_ptr<Member>> members);
+  Core(Options options, std::vector<Endpoint> given, Dialing dialing);
 
   [[nodiscard]] const Options& options() const noexcept { return options_; }
   [[nodiscard]] Login& login() noexcept { return login_; }
 
+  /// The endpoints of the options.
+  [[nodiscard]] const std::vector<Endpoint>& given() const noexcept { return given_; }
+  /// Replaces the endpoints beside the given ones. A dropped member lives as long as a call or a watch uses it.
+  void set_listed(const std::vector<Endpoint>& listed);
+
   /// Returns all members, the preferred one first.
-  [[nodiscard]] std::vector<Member*> members() const;
-  void prefer(const Member& member) noexcept;
+  [[nodiscard]] Members members() const;
+  void prefer(const Member& member);
   /// Prefers the member after `member`, if that one is still preferred.
-  void move_on_from(const Member& member) noexcept;
+  void move_on_from(const Member& member);
   /// Notes the answer to a check. Returns whether its primary has missed a failover, or was rebuilt.
   bool is_outdated(std::int64_t generation) noexcept;
 
   /// Whether the keyspace is sharded. It asks a member unless one has answered before.
-  Result<bool> sharded(TimePoint deadline);
+  Result<bool> sharded(const Limit& limit);
   void note_answer(bool from_shards) noexcept;
 
   /// Sends a request to a member that can serve it, with the token of the user.
+  /// @param history gets the header `concord-history` of the answer
   template <class Answer>
-  Result<Answer> call(const Method& method, const MessageLite& request, TimePoint deadline) {
-    auto answer = exchange(method, request, Answer::default_instance(), deadline);
+  Result<Answer> call(const Method& method, const MessageLite& request, const Limit& limit,
+                      std::string* history = nullptr) {
+    auto answer = exchange(method, request, Answer::default_instance(), limit, history);
     if (!answer) {
       return unexpected(std::move(answer).error());
     }
@@ -92,20 +109,24 @@ class Core {
 
  private:
   Result<std::unique_ptr<MessageLite>> exchange(const Method& method, const MessageLite& request,
-                                                const MessageLite& answer, TimePoint deadline);
+                                                const MessageLite& answer, const Limit& limit, std::string* history);
 
-  Result<Headers> log_in(const Method& method, TimePoint deadline);
-  /// As `Login::renews`, for the keyspace that `reason` names.
-  bool renews(const Headers& sent, const std::string& reason);
+  Result<Headers> log_in(const Method& method, const Limit& limit);
+  /// As `Login::renews`, for the keyspace that the error names.
+  bool renews(const Headers& sent, const Error& error);
 
   Options options_;
-  std::vector<std::unique_ptr<Member>> members_;
-  std::atomic<std::size_t> preferred_ = 0;
+  std::vector<Endpoint> given_;
+  Dialing dialing_;
+  mutable std::mutex mutex_;
+  Members members_;
   std::atomic<std::int64_t> newest_generation_ = 0;
   std::atomic<bool> sharded_ = false;
   std::atomic<bool> answered_ = false;
   Login login_;
   std::map<std::string, Login> other_logins_;
+  /// The last member, since it uses the others.
+  std::jthread follower_;
 };
 
 }  // namespace concordkv::detail

@@ -1,13 +1,16 @@
 #include "endpoint.hpp"
 
+#include <arpa/inet.h>
+
+#include <algorithm>
 #include <charconv>
+#include <optional>
 #include <string_view>
 
 namespace concordkv::detail {
 
 namespace {
 
-constexpr int default_port = 2379;
 constexpr int max_port = 65535;
 
 unexpected<Error> invalid(const std::string& text, const std::string& cause) {
@@ -19,22 +22,57 @@ unexpected<Error> invalid(const std::string& text, const std::string& cause) {
 }
 
 bool take_prefix(std::string_view& text, std::string_view prefix) {
-  if (!text.starts_with(prefix)) {
+  if (lower_case(text.substr(0, prefix.size())) != prefix) {
     return false;
   }
   text.remove_prefix(prefix.size());
   return true;
 }
 
+/// Returns the address if the host is one. An IPv4 address is mapped to IPv6.
+std::optional<in6_addr> ip_address(const std::string& host) {
+  in6_addr address{};
+  const std::string text = host.find(':') == std::string::npos ? "::ffff:" + host : host;
+  return inet_pton(AF_INET6, text.c_str(), &address) == 1 ? std::optional(address) : std::nullopt;
+}
+
 }  // namespace
+
+std::string_view trimmed(std::string_view text) {
+  constexpr std::string_view blanks = " \t\r\n";
+  text.remove_prefix(std::min(text.size(), text.find_first_not_of(blanks)));
+  return text.substr(0, text.find_last_not_of(blanks) + 1);
+}
+
+std::string lower_case(std::string_view text) {
+  std::string lower(text);
+  for (auto& letter : lower) {
+    letter = static_cast<char>(letter >= 'A' && letter <= 'Z' ? letter - 'A' + 'a' : letter);
+  }
+  return lower;
+}
+
+bool Endpoint::loopback() const {
+  constexpr int first_ipv4_byte = 12;
+  const auto ip = ip_address(host);
+  if (!ip) {
+    return lower_case(host) == "localhost" || lower_case(host).ends_with(".localhost");
+  }
+  return IN6_IS_ADDR_LOOPBACK(&*ip) || (IN6_IS_ADDR_V4MAPPED(&*ip) && ip->s6_addr[first_ipv4_byte] == IN_LOOPBACKNET);
+}
+
+bool Endpoint::wildcard() const {
+  const auto ip = ip_address(host);
+  return host == "0.0.0.0" || (ip && IN6_IS_ADDR_UNSPECIFIED(&*ip));
+}
 
 std::string Endpoint::address() const {
   const bool brackets = host.find(':') != std::string::npos;
   return (brackets ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
 
-Result<Endpoint> Endpoint::parse(const std::string& text, bool secure) {
-  std::string_view rest = text;
+Result<Endpoint> Endpoint::parse(const std::string& text, bool secure, int default_port) {
+  std::string_view rest = trimmed(text);
   Endpoint endpoint{.port = default_port, .secure = secure};
   if (take_prefix(rest, "https://")) {
     endpoint.secure = true;

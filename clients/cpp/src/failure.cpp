@@ -10,7 +10,7 @@ namespace {
 
 struct Advice {
   std::string_view sign;
-  /// A shorter text for the cause; empty: as the sign's text.
+  /// A shorter text for the cause.
   std::string_view cause;
   std::string_view next_step;
 };
@@ -37,39 +37,50 @@ constexpr std::array connection_failures{
     Advice{"Socket closed", "connection closed", "check that the server runs, and use https:// if it speaks TLS"},
 };
 
-/// Refusals of servers.
-constexpr std::array refusals{
-    Advice{"no leader", "", "check that most members run and reach each other"},
-    Advice{"permission denied", "", "grant a role of the user access to these keys"},
-    Advice{"invalid user ID or password", "", "check Options::user and Options::password"},
-    Advice{"user name is empty", "", "set Options::user and Options::password"},
-    Advice{"invalid auth token", "", "log in with a user, or renew Options::token"},
-    Advice{"lease not found", "", "grant a new lease: this one has ended"},
-    Advice{"database space exceeded", "", "delete keys, compact, defragment, and disarm the alarm"},
-    Advice{"too many operations", "", "split the transaction"},
-    Advice{"request is too large", "", "split the request, or raise --max-request-bytes of the servers"},
-    Advice{"duplicate key", "", "change each key once in a transaction"},
-    Advice{"too many requests", "", "repeat the call later"},
-    Advice{"required revision has been compacted", "", "read a newer revision"},
-    Advice{"future revision", "", "read a revision that exists"},
-    Advice{"key is not provided", "", "use a key with at least one byte"},
+struct Remedy {
+  std::string_view name;
+  std::string_view next_step;
 };
 
-template <std::size_t N>
-const Advice* find(const std::array<Advice, N>& all, std::string_view text) {
-  const auto* found = std::find_if(
-      all.begin(), all.end(), [&](const Advice& advice) { return text.find(advice.sign) != std::string_view::npos; });
-  return found == all.end() ? nullptr : found;
+/// Refusals of servers.
+constexpr std::array remedies{
+    Remedy{"NO_LEADER", "check that most members run and reach each other"},
+    Remedy{"PERMISSION_DENIED", "grant a role of the user access to these keys"},
+    Remedy{"LOGIN_FAILED", "check Options::user and Options::password"},
+    Remedy{"USER_EMPTY", "set Options::user and Options::password"},
+    Remedy{"INVALID_AUTH_TOKEN", "log in with a user, or renew Options::token"},
+    Remedy{"LEASE_NOT_FOUND", "grant a new lease: this one has ended"},
+    Remedy{"NO_SPACE", "delete keys, compact, defragment, and disarm the alarm"},
+    Remedy{"TOO_MANY_OPERATIONS", "split the transaction"},
+    Remedy{"REQUEST_TOO_LARGE", "split the request, or raise --max-request-bytes of the servers"},
+    Remedy{"DUPLICATE_KEY", "change each key once in a transaction"},
+    Remedy{"TOO_MANY_REQUESTS", "repeat the call later"},
+    Remedy{"COMPACTED", "read a newer revision"},
+    Remedy{"FUTURE_REVISION", "read a revision that exists"},
+    Remedy{"KEY_EMPTY", "use a key with at least one byte"},
+};
+
+bool is_one_of(std::string_view name, std::initializer_list<std::string_view> names) {
+  return std::find(names.begin(), names.end(), name) != names.end();
 }
 
-Error describe(ErrorKind kind, const std::string& call, const std::string& endpoint, const Status& status) {
-  Error error{.kind = kind, .call = call, .endpoint = endpoint, .cause = status.text, .code = status.code};
+Error describe(ErrorKind kind, const std::string& call, const Member& member, const Status& status) {
+  Error error{.kind = kind,
+              .call = call,
+              .endpoint = member.name(),
+              .cause = status.text,
+              .code = status.code,
+              .name = status.name};
   if (status.answered) {
-    const auto* advice = find(refusals, status.text);
-    error.next_step = advice == nullptr ? "correct the call, or see the log of the server" : advice->next_step;
+    const auto* remedy =
+        std::find_if(remedies.begin(), remedies.end(), [&](const Remedy& each) { return each.name == status.name; });
+    error.next_step = remedy == remedies.end() ? "correct the call, or see the log of the server" : remedy->next_step;
     return error;
   }
-  if (const auto* advice = find(connection_failures, status.text)) {
+  const auto* advice = std::find_if(connection_failures.begin(), connection_failures.end(), [&](const Advice& each) {
+    return status.text.find(each.sign) != std::string::npos;
+  });
+  if (advice != connection_failures.end()) {
     error.cause = advice->cause;
     error.next_step = advice->next_step;
   } else if (status.code == Code::deadline_exceeded) {
@@ -78,17 +89,24 @@ Error describe(ErrorKind kind, const std::string& call, const std::string& endpo
   } else {
     error.next_step = "check that the server runs";
   }
+  if (!member.proxy().empty()) {
+    error.cause += " (through the proxy " + member.proxy() + ")";
+    error.next_step = "check the proxy, then " + error.next_step;
+  }
   return error;
 }
 
 }  // namespace
 
-bool says_no_leader(const Status& status) { return status.answered && status.text == "etcdserver: no leader"; }
+bool says_no_leader(const Status& status) { return status.name == "NO_LEADER"; }
+
+bool says_ask_another(const Status& status) {
+  return is_one_of(status.name, {"NO_LEADER", "NO_REPLICA_HERE", "NOT_PRIMARY"});
+}
 
 bool says_wrong_member(const Status& status) {
   return status.code == Code::unimplemented ||
-         (status.code == Code::failed_precondition && (status.text == "etcdserver: rpc not supported for learner" ||
-                                                       status.text.starts_with("concordkv: this member is a witness")));
+         is_one_of(status.name, {"NOT_SUPPORTED_FOR_LEARNER", "NOT_SUPPORTED_FOR_WITNESS"});
 }
 
 bool says_not_executed(const Status& status) {
@@ -101,37 +119,49 @@ bool says_not_executed(const Status& status) {
     case Code::deadline_exceeded:
     case Code::internal:
     case Code::unavailable:
-      return status.text == "etcdserver: too many requests" || status.text == "etcdserver: unhealthy cluster" ||
-             status.text.starts_with("concordkv: validator ") ||
-             (status.text.starts_with("keyspace ") && status.text.find(": concordkv: validator ") != std::string::npos);
+      return is_one_of(status.name, {"TOO_MANY_REQUESTS", "UNHEALTHY", "MEMBERS_CHANGING", "NOT_ENOUGH_STARTED",
+                                     "VALIDATOR_FAILED"});
     default:
-      return true;
+      // A full etcd applies a put that has passed its first check.
+      return status.name != "NO_SPACE" || status.named;
   }
+}
+
+bool is_lasting(const Error& error) {
+  if (error.kind != ErrorKind::rejected) {
+    return error.kind == ErrorKind::compacted;
+  }
+  return error.code != Code::unavailable && error.code != Code::deadline_exceeded && error.code != Code::aborted &&
+         !is_one_of(error.name, {"TOO_MANY_REQUESTS", "MEMORY_LIMIT"});
+}
+
+Error stopped(const std::string& call) {
+  return {.kind = ErrorKind::cancelled, .call = call, .cause = "this program cancelled the call"};
 }
 
 Error rejected(const std::string& call, const Member& member, const Status& status) {
   const bool unserved = !status.answered || says_no_leader(status);
-  Error error = describe(unserved ? ErrorKind::unreachable : ErrorKind::rejected, call, member.name(), status);
-  if (status.code == Code::out_of_range && status.text.ends_with("required revision has been compacted")) {
+  Error error = describe(unserved ? ErrorKind::unreachable : ErrorKind::rejected, call, member, status);
+  if (status.name == "COMPACTED") {
     error.kind = ErrorKind::compacted;
   }
   return error;
 }
 
 Error outcome_unknown(const std::string& call, const Member& member, const Status& status) {
-  Error error = describe(ErrorKind::outcome_unknown, call, member.name(), status);
+  Error error = describe(ErrorKind::outcome_unknown, call, member, status);
   error.next_step = "the change may have been applied: read before you repeat it";
   return error;
 }
 
 Error overdue(const std::string& call, const Member& member, const Status& status) {
-  return describe(ErrorKind::timeout, call, member.name(), status);
+  return describe(ErrorKind::timeout, call, member, status);
 }
 
 Error unreachable(const std::string& call, const std::vector<std::pair<const Member*, Status>>& failures) {
   Error all{.kind = ErrorKind::unreachable, .call = call};
   for (const auto& [member, status] : failures) {
-    const Error one = describe(ErrorKind::unreachable, call, member->name(), status);
+    const Error one = describe(ErrorKind::unreachable, call, *member, status);
     all.code = one.code;
     all.endpoint += (all.endpoint.empty() ? "" : ", ") + one.endpoint;
     if (all.cause.empty()) {

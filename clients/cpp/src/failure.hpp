@@ -10,11 +10,18 @@
 namespace concordkv::detail {
 
 [[nodiscard]] bool says_no_leader(const Status& status);
+/// Whether the member cannot serve the call at present. It has not executed the call.
+[[nodiscard]] bool says_ask_another(const Status& status);
 /// Whether the role of the member excludes this call. It has not executed the call.
 [[nodiscard]] bool says_wrong_member(const Status& status);
 /// Whether a member that received a change has not executed it and never will.
 [[nodiscard]] bool says_not_executed(const Status& status);
 
+/// Whether a member has refused a call for a reason that does not end by itself.
+[[nodiscard]] bool is_lasting(const Error& error);
+
+/// The error of a call that this program has cancelled.
+[[nodiscard]] Error stopped(const std::string& call);
 [[nodiscard]] Error rejected(const std::string& call, const Member& member, const Status& status);
 [[nodiscard]] Error outcome_unknown(const std::string& call, const Member& member, const Status& status);
 [[nodiscard]] Error overdue(const std::string& call, const Member& member, const Status& status);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <random>
+#include <utility>
 
 #include "concordkv/lease.hpp"
 #include "etcd/rpc.pb.h"
@@ -35,11 +36,11 @@ std::int64_t random_id() {
 }
 
 /// Renews a lease once. Returns its time to live.
-Result<std::chrono::seconds> keep_alive(Core& core, std::int64_t id, TimePoint deadline) {
+Result<std::chrono::seconds> keep_alive(Core& core, std::int64_t id, const Limit& limit) {
   etcdserverpb::LeaseKeepAliveRequest request;
   request.set_id(id);
   // A stream with one message has the form of a simple call.
-  auto answer = core.call<etcdserverpb::LeaseKeepAliveResponse>(keep_alive_method, request, deadline);
+  auto answer = core.call<etcdserverpb::LeaseKeepAliveResponse>(keep_alive_method, request, limit);
   if (!answer) {
     return unexpected(std::move(answer).error());
   }
@@ -51,35 +52,54 @@ Result<std::chrono::seconds> keep_alive(Core& core, std::int64_t id, TimePoint d
 
 }  // namespace
 
-Result<std::shared_ptr<LeaseState>> LeaseState::grant(std::shared_ptr<Core> core, std::chrono::seconds ttl,
-                                                      std::chrono::milliseconds timeout) {
-  etcdserverpb::LeaseGrantRequest request;
-  request.set_ttl(std::max<std::int64_t>(1, ttl.count()));
-  const auto sent = Clock::now();
-  const auto deadline = after(sent, timeout);
-  const auto sharded = core->sharded(deadline);
+Result<GrantedLease> request_lease(Core& core, std::chrono::seconds ttl, const Limit& limit) {
+  const auto sharded = core.sharded(limit);
   if (!sharded) {
     return unexpected(sharded.error());
   }
+  etcdserverpb::LeaseGrantRequest request;
+  request.set_ttl(std::max<std::int64_t>(1, ttl.count()));
   // With an id of the client, a second execution only finds the lease of the first one. A sharded keyspace
   // chooses the id; an unused lease just expires.
   request.set_id(*sharded ? 0 : random_id());
-  auto answer = core->call<etcdserverpb::LeaseGrantResponse>(grant_method, request, deadline);
-  if (!answer && answer.error().cause != "etcdserver: lease already exists") {
+  auto answer = core.call<etcdserverpb::LeaseGrantResponse>(grant_method, request, limit);
+  if (answer) {
+    return GrantedLease{answer->id(), std::chrono::seconds(answer->ttl())};
+  }
+  if (answer.error().name == "LEASE_EXISTS" && request.id() != 0) {
+    return GrantedLease{request.id(), std::chrono::seconds(0)};
+  }
+  return unexpected(std::move(answer).error());
+}
+
+Result<void> revoke_lease(Core& core, std::int64_t id, const Limit& limit) {
+  etcdserverpb::LeaseRevokeRequest request;
+  request.set_id(id);
+  auto answer = core.call<etcdserverpb::LeaseRevokeResponse>(revoke_method, request, limit);
+  if (!answer && answer.error().code != Code::not_found) {
     return unexpected(std::move(answer).error());
   }
-  request.set_id(answer ? answer->id() : request.id());
-  if (answer && Clock::now() - sent < std::chrono::milliseconds(1000 * answer->ttl() / renewals)) {
-    return std::make_shared<LeaseState>(std::move(core), request.id(), std::chrono::seconds(answer->ttl()), sent,
-                                        timeout);
+  return {};
+}
+
+Result<std::shared_ptr<LeaseState>> LeaseState::grant(std::shared_ptr<Core> core, std::chrono::seconds ttl,
+                                                      std::chrono::milliseconds timeout, const std::stop_token& stop) {
+  const auto sent = Clock::now();
+  const Limit limit(after(sent, timeout), stop);
+  const auto granted = request_lease(*core, ttl, limit);
+  if (!granted) {
+    return unexpected(granted.error());
+  }
+  if (Clock::now() < after(sent, std::chrono::milliseconds(granted->ttl) / renewals)) {
+    return std::make_shared<LeaseState>(std::move(core), granted->id, granted->ttl, sent, timeout);
   }
   // The grant waited for a leader, so the time to live began long after the request.
   const auto renewed = Clock::now();
-  auto renewal = keep_alive(*core, request.id(), deadline);
+  auto renewal = keep_alive(*core, granted->id, limit);
   if (!renewal) {
     return unexpected(std::move(renewal).error());
   }
-  return std::make_shared<LeaseState>(std::move(core), request.id(), *renewal, renewed, timeout);
+  return std::make_shared<LeaseState>(std::move(core), granted->id, *renewal, renewed, timeout);
 }
 
 LeaseState::LeaseState(std::shared_ptr<Core> core, std::int64_t id, std::chrono::seconds ttl, TimePoint sent,
@@ -137,13 +157,17 @@ void LeaseState::keep() {
   failure_ = lease_lost(failure_ ? failure_->cause : "no renewal succeeded within the time to live");
   auto lost = lost_;
   lock.unlock();
+  ending_.request_stop();
   // A callback may destroy this object.
   lost.request_stop();
 }
 
 bool LeaseState::renew(TimePoint now, TimePoint deadline) {
-  auto ttl = keep_alive(*core_, id_, deadline);
+  auto ttl = keep_alive(*core_, id_, {deadline, ending_.get_token()});
   const std::lock_guard lock(mutex_);
+  if (ended_) {
+    return false;
+  }
   if (!ttl) {
     failure_ = std::move(ttl).error();
     return failure_->kind != ErrorKind::lease_lost;
@@ -157,34 +181,56 @@ bool LeaseState::renew(TimePoint now, TimePoint deadline) {
   return true;
 }
 
-void LeaseState::stop() {
-  std::thread keeper;
-  {
-    const std::lock_guard lock(mutex_);
-    ended_ = true;
-    keeper = std::move(keeper_);
+void LeaseState::end_with(std::function<std::optional<Error>(const std::stop_token&)> wait) {
+  const std::lock_guard lock(mutex_);
+  watcher_ = std::thread([this, run = std::move(wait)] {
+    if (auto reason = run(ending_.get_token())) {
+      abandon(std::move(*reason));
+    }
+  });
+}
+
+void LeaseState::abandon(Error reason) {
+  std::unique_lock lock(mutex_);
+  if (ended_) {
+    return;
   }
+  // A callback may destroy the owner of this object. It then revokes the lease itself.
+  const auto self = shared_from_this();
+  ended_ = true;
+  abandoned_ = true;
+  failure_ = std::move(reason);
+  lock.unlock();
   changed_.notify_all();
-  if (keeper.get_id() == std::this_thread::get_id()) {
-    keeper.detach();  // a callback of `lost` ends the lease
-  } else if (keeper.joinable()) {
-    keeper.join();
+  ending_.request_stop();
+  lost_.request_stop();
+  lock.lock();
+  const bool exists = std::exchange(abandoned_, false);
+  lock.unlock();
+  if (exists) {
+    (void)revoke_lease(*core_, id_, Limit::of(timeout_));  // after a failure, it expires
   }
+}
+
+void LeaseState::stop() {
+  std::unique_lock lock(mutex_);
+  ended_ = true;
+  auto keeper = std::move(keeper_);
+  auto watcher = std::move(watcher_);
+  lock.unlock();
+  changed_.notify_all();
+  ending_.request_stop();
+  join_or_detach(keeper);
+  join_or_detach(watcher);
 }
 
 Result<void> LeaseState::revoke() {
   const bool was_alive = alive();
   stop();
-  if (!was_alive) {
-    return {};
-  }
-  etcdserverpb::LeaseRevokeRequest request;
-  request.set_id(id_);
-  auto answer = core_->call<etcdserverpb::LeaseRevokeResponse>(revoke_method, request, after(Clock::now(), timeout_));
-  if (!answer && answer.error().code != Code::not_found) {
-    return unexpected(std::move(answer).error());
-  }
-  return {};
+  std::unique_lock lock(mutex_);
+  const bool exists = std::exchange(abandoned_, false) || was_alive;
+  lock.unlock();
+  return exists ? revoke_lease(*core_, id_, Limit::of(timeout_)) : Result<void>();
 }
 
 }  // namespace concordkv::detail

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -13,16 +14,27 @@
 
 namespace concordkv::detail {
 
+struct GrantedLease {
+  std::int64_t id;
+  /// 0 if only the answer to a repetition of the request came.
+  std::chrono::seconds ttl;
+};
+
+/// Grants a lease that nobody renews.
+Result<GrantedLease> request_lease(Core& core, std::chrono::seconds ttl, const Limit& limit);
+/// Succeeds, too, if the lease does not exist.
+Result<void> revoke_lease(Core& core, std::int64_t id, const Limit& limit);
+
 /// A lease and the thread that renews it.
 ///
 /// The owner of a lock may rely on the lease only while the cluster keeps it. The cluster counts the time to
 /// live from the arrival of a renewal. The client counts from the time before it was sent, and subtracts a
 /// tenth, at most 1 s. A failed renewal changes nothing: others follow until the deadline. Only the answer that the
 /// lease does not exist ends it earlier.
-class LeaseState {
+class LeaseState : public std::enable_shared_from_this<LeaseState> {
  public:
   static Result<std::shared_ptr<LeaseState>> grant(std::shared_ptr<Core> core, std::chrono::seconds ttl,
-                                                   std::chrono::milliseconds timeout);
+                                                   std::chrono::milliseconds timeout, const std::stop_token& stop = {});
 
   /// @param sent time before the request that granted the lease was sent
   LeaseState(std::shared_ptr<Core> core, std::int64_t id, std::chrono::seconds ttl, TimePoint sent,
@@ -37,11 +49,16 @@ class LeaseState {
   [[nodiscard]] std::stop_token lost() const noexcept { return lost_.get_token(); }
   [[nodiscard]] std::optional<Error> failure() const;
 
+  /// Runs `wait` in another thread. If it returns an error, the lease is lost and revoked. Its argument stops when the
+  /// lease ends otherwise. Call it at most once.
+  void end_with(std::function<std::optional<Error>(const std::stop_token&)> wait);
   Result<void> revoke();
   void stop();
 
  private:
   void keep();
+  /// Reports the loss, and revokes the lease.
+  void abandon(Error reason);
   /// Renews the lease once. Returns false if the cluster does not know it.
   bool renew(TimePoint now, TimePoint deadline);
   static TimePoint deadline(TimePoint sent, std::chrono::seconds ttl);
@@ -51,13 +68,18 @@ class LeaseState {
   std::chrono::seconds ttl_;
   std::chrono::milliseconds timeout_;
   std::stop_source lost_;
+  /// Ends the calls and waits of both threads.
+  std::stop_source ending_;
 
   mutable std::mutex mutex_;
   std::condition_variable changed_;
   TimePoint renewed_;
   TimePoint deadline_;
   bool ended_ = false;
+  /// Whether the lease is lost, but the cluster may still keep it.
+  bool abandoned_ = false;
   std::optional<Error> failure_;
+  std::thread watcher_;
   std::thread keeper_;
 };
 

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -24,24 +26,30 @@ class Login {
   static constexpr int max_logins = 3;
 
   Login(Core& core, std::string keyspace, User user)
-      : core_(core), keyspace_(std::move(keyspace)), user_(std::move(user)) {}
+      : core_(core), keyspace_(std::move(keyspace)), user_(std::make_shared<const User>(std::move(user))) {}
 
   /// Returns the token. It is empty without a user, and while the cluster has no authentication.
-  Result<std::string> token(TimePoint deadline);
-  /// Whether `reason` says that the server does not accept `old`, and a login may help. If so, the next
+  Result<std::string> token(const Limit& limit);
+  /// Returns the token if it needs no login.
+  std::optional<std::string> present_token();
+  /// Whether the name of an error says that the server does not accept `old`, and a login may help. If so, the next
   /// call of `token` logs in.
-  bool renews(const std::string& old, std::string_view reason);
+  bool renews(const std::string& old, std::string_view error);
 
  private:
-  Result<std::string> fetch(TimePoint deadline);
+  Result<std::string> fetch(const Limit& limit);
+  /// Asks the supplier in another thread, since it may never return.
+  Result<std::string> supplied_password(const Limit& limit);
 
   Core& core_;
   std::string keyspace_;
-  User user_;
+  std::shared_ptr<const User> user_;
   std::mutex mutex_;
-  std::condition_variable changed_;
+  std::condition_variable_any changed_;
   std::optional<std::string> token_;
   bool pending_ = false;
+  /// The number of calls of the supplier that have not returned.
+  std::shared_ptr<std::atomic<int>> suppliers_ = std::make_shared<std::atomic<int>>(0);
 };
 
 }  // namespace concordkv::detail

@@ -44,7 +44,7 @@ class MemberSearch {
     Member* member;
     std::unique_ptr<UnaryCall> call = {};
     TimePoint again = {};
-    Status failure = {};
+    Status failure = {.code = Code::deadline_exceeded};
     bool begun = false;
     bool leaderless = false;
     bool unreachable = false;

@@ -179,18 +179,29 @@ TxnResult to_result(etcdserverpb::TxnResponse&& answer) {
   return result;
 }
 
-Result<RangeResult> read(Core& core, const KeyRange& range, const RangeOptions& options, TimePoint deadline) {
+KeyRange behind(const KeyRange& range, const std::string& key) {
+  return KeyRange::between(key + '\0', range.end() == std::string(1, '\0') ? std::string() : range.end());
+}
+
+Result<RangeResult> read(Core& core, const KeyRange& range, const RangeOptions& options, const Limit& limit) {
   return core
       .call<etcdserverpb::RangeResponse>(options.serializable ? local_range_method : range_method,
-                                         to_message(range, options), deadline)
+                                         to_message(range, options), limit)
       .transform([](etcdserverpb::RangeResponse&& answer) { return to_result(std::move(answer)); });
 }
 
-Result<TxnResult> execute(Core& core, const Txn& txn, TimePoint deadline, bool repeatable) {
+Result<TxnResult> execute(Core& core, const Txn& txn, const Limit& limit, bool repeatable) {
+  const auto expires = [](const Operation& operation) { return operation.put_options.ttl.has_value(); };
+  if (std::any_of(txn.then.begin(), txn.then.end(), expires) ||
+      std::any_of(txn.otherwise.begin(), txn.otherwise.end(), expires)) {
+    return unexpected(Error{.call = txn_method.name(),
+                            .cause = "a put in a batch has no time to live",
+                            .next_step = "grant a lease, and set PutOptions::lease"});
+  }
   const auto reads = [](const Operation& operation) { return operation.type == Operation::Type::range; };
   const bool safe = repeatable || (std::all_of(txn.then.begin(), txn.then.end(), reads) &&
                                    std::all_of(txn.otherwise.begin(), txn.otherwise.end(), reads));
-  return core.call<etcdserverpb::TxnResponse>(safe ? repeatable_txn_method : txn_method, to_message(txn), deadline)
+  return core.call<etcdserverpb::TxnResponse>(safe ? repeatable_txn_method : txn_method, to_message(txn), limit)
       .transform([](etcdserverpb::TxnResponse&& answer) { return to_result(std::move(answer)); });
 }
 

@@ -27,10 +27,12 @@ inline constexpr Method repeatable_txn_method{"/etcdserverpb.KV/Txn", repeatable
 [[nodiscard]] RangeResult to_result(etcdserverpb::RangeResponse&& answer);
 [[nodiscard]] TxnResult to_result(etcdserverpb::TxnResponse&& answer);
 
+/// Returns the part of `range` behind `key`.
+[[nodiscard]] KeyRange behind(const KeyRange& range, const std::string& key);
 /// Reads a range with the method that its options need.
 [[nodiscard]] Result<RangeResult> read(Core& core, const KeyRange& range, const RangeOptions& options,
-                                       TimePoint deadline);
+                                       const Limit& limit);
 /// Executes a transaction. Repeats it if it has no changes, or if `repeatable` says that this is safe.
-[[nodiscard]] Result<TxnResult> execute(Core& core, const Txn& txn, TimePoint deadline, bool repeatable = false);
+[[nodiscard]] Result<TxnResult> execute(Core& core, const Txn& txn, const Limit& limit, bool repeatable = false);
 
 }  // namespace concordkv::detail

@@ -1,8 +1,11 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
+#include <stop_token>
+#include <thread>
 
 namespace concordkv::detail {
 
@@ -12,7 +15,29 @@ using TimePoint = Clock::time_point;
 /// Adds a duration that may be very long.
 inline TimePoint after(TimePoint start, std::chrono::milliseconds duration) {
   constexpr std::chrono::hours limit(24 * 365);
-  return start + (duration < limit ? duration : std::chrono::milliseconds(limit));
+  return start + std::clamp<std::chrono::milliseconds>(duration, -limit, limit);
+}
+
+/// The end of a wait: a time, or earlier a request of another thread.
+struct Limit {
+  // NOLINTNEXTLINE(google-explicit-constructor): most waits have only a deadline
+  Limit(TimePoint time, std::stop_token token = {}) : deadline(time), stop(std::move(token)) {}
+
+  static Limit of(std::chrono::milliseconds timeout, std::stop_token token = {}) {
+    return {after(Clock::now(), timeout), std::move(token)};
+  }
+
+  TimePoint deadline;
+  std::stop_token stop;
+};
+
+/// Waits for the end of a thread, unless a callback in this very thread has asked for it.
+inline void join_or_detach(std::thread& thread) {
+  if (thread.get_id() == std::this_thread::get_id()) {
+    thread.detach();
+  } else if (thread.joinable()) {
+    thread.join();
+  }
 }
 
 /// Wakes one waiting thread. A notification without a waiter is kept for the next wait.
@@ -36,5 +61,13 @@ class Signal {
   std::condition_variable condition_;
   bool notified_ = false;
 };
+
+/// Returns false, and early, after a stop.
+inline bool sleep_unless_stopped(std::chrono::milliseconds duration, const std::stop_token& stop) {
+  Signal signal;
+  const std::stop_callback wake(stop, [&signal] { signal.notify(); });
+  signal.wait_until(after(Clock::now(), duration));
+  return !stop.stop_requested();
+}
 
 }  // namespace concordkv::detail

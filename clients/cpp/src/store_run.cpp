@@ -24,10 +24,7 @@ std::string new_commit_key() {
   return key;
 }
 
-bool says_dropped(const Error& error) {
-  return error.cause.find("there is no keyspace of this name") != std::string::npos ||
-         error.cause.find("the keyspace is being dropped") != std::string::npos;
-}
+bool says_dropped(const Error& error) { return error.name == "KEYSPACE_NOT_FOUND" || error.name == "KEYSPACE_CLOSING"; }
 
 }  // namespace
 

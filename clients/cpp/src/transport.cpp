@@ -3,10 +3,8 @@
 #include <grpc/support/time.h>
 #include <grpcpp/channel.h>
 #include <grpcpp/client_context.h>
-#include <grpcpp/create_channel.h>
 #include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
-#include <grpcpp/security/credentials.h>
 
 #include <charconv>
 #include <condition_variable>
@@ -15,6 +13,9 @@
 #include <mutex>
 #include <thread>
 #include <utility>
+
+#include "channels.hpp"
+#include "error_name.hpp"
 
 namespace concordkv::detail {
 
@@ -56,7 +57,7 @@ bool sent_by_server(const grpc::Status& status) {
     case grpc::DEADLINE_EXCEEDED:
     case grpc::INTERNAL:
     case grpc::UNAVAILABLE:
-      return text.starts_with("etcdserver: ") || text.starts_with("concordkv: ") || text.starts_with("keyspace ");
+      return is_server_text(text);
     case grpc::UNKNOWN:
       return !text.empty() && text != "Stream removed";
     default:
@@ -64,13 +65,24 @@ bool sent_by_server(const grpc::Status& status) {
   }
 }
 
-Status convert(const grpc::Status& status) {
+std::string value_in(const std::multimap<grpc::string_ref, grpc::string_ref>& metadata, const char* key) {
+  const auto found = metadata.find(key);
+  return found == metadata.end() ? std::string() : std::string(found->second.begin(), found->second.end());
+}
+
+Status convert(const grpc::Status& status, const grpc::ClientContext& context) {
+  if (status.ok()) {
+    return {.answered = true};
+  }
   const auto& text = status.error_message();
+  const auto trailer = value_in(context.GetServerTrailingMetadata(), "concord-error");
   return {
       .code = status.error_code(),
       .text = text,
-      .answered = sent_by_server(status),
-      .unsent = status.error_code() == grpc::UNAVAILABLE &&
+      .name = error_name(trailer, text),
+      .named = !trailer.empty(),
+      .answered = !trailer.empty() || sent_by_server(status),
+      .unsent = trailer.empty() && status.error_code() == grpc::UNAVAILABLE &&
                 (text.starts_with("failed to connect to all addresses") || text.starts_with("DNS resolution failed"))};
 }
 
@@ -177,10 +189,11 @@ class Exchange {
  private:
   void finish() {
     const auto self = std::move(self_);
-    status_ = convert(grpc_status_);
+    status_ = convert(grpc_status_, context_);
     if (grpc_status_.ok()) {
       const auto& headers = context_.GetServerInitialMetadata();
       status_.sharded = headers.contains("concord-member");
+      status_.history = value_in(headers, "concord-history");
       status_.generation = -1;
       if (const auto found = headers.find("concord-generation"); found != headers.end()) {
         std::from_chars(found->second.begin(), found->second.end(), status_.generation);
@@ -225,8 +238,10 @@ class GrpcCall final : public UnaryCall {
 /// The state of a stream that its reader and the poller share. It reads while there is room in the window.
 class StreamExchange {
  public:
-  StreamExchange(Poller& poller, const MessageLite& request, const MessageLite& answer, std::shared_ptr<Signal> signal)
+  StreamExchange(Poller& poller, const MessageLite& request, const MessageLite& answer, Requests requests,
+                 std::shared_ptr<Signal> signal)
       : poller_(poller),
+        requests_(requests),
         request_(request.New()),
         next_(answer.New()),
         signal_(std::move(signal)),
@@ -288,6 +303,11 @@ class StreamExchange {
     return done_ && messages_.empty();
   }
 
+  std::string history() {
+    const std::lock_guard lock(mutex_);
+    return history_.value_or("");
+  }
+
   Status status() {
     const std::lock_guard lock(mutex_);
     return status_;
@@ -303,7 +323,11 @@ class StreamExchange {
       });
       return;
     }
-    stream_->Write(*request_, &written_);
+    if (requests_ == Requests::one) {
+      stream_->WriteLast(*request_, {}, &written_);
+    } else {
+      stream_->Write(*request_, &written_);
+    }
     stream_->Read(next_.get(), &read_);
   }
 
@@ -313,6 +337,9 @@ class StreamExchange {
       last_ = last_ || !success;
       if (success) {
         messages_.push_back(std::move(next_));
+        if (!history_) {
+          history_ = value_in(context_.GetServerInitialMetadata(), "concord-history");
+        }
       }
       read = !last_ && messages_.size() < window;
       reading_ = read;
@@ -330,7 +357,7 @@ class StreamExchange {
     const auto self = std::move(self_);
     {
       const std::lock_guard lock(mutex_);
-      status_ = convert(grpc_status_);
+      status_ = convert(grpc_status_, context_);
       done_ = true;
     }
     signal_->notify();
@@ -352,6 +379,7 @@ class StreamExchange {
   }
 
   Poller& poller_;
+  Requests requests_;
   grpc::ClientContext context_;
   std::unique_ptr<MessageLite> request_;
   std::unique_ptr<MessageLite> next_;
@@ -367,6 +395,7 @@ class StreamExchange {
   std::mutex mutex_;
   std::deque<std::unique_ptr<MessageLite>> messages_;
   Status status_;
+  std::optional<std::string> history_;
   bool reading_ = true;
   bool writing_ = true;
   /// Whether no read and no write can begin.
@@ -383,6 +412,7 @@ class GrpcStream final : public MessageStream {
   ~GrpcStream() override { exchange_->cancel(); }
 
   std::unique_ptr<MessageLite> poll() override { return exchange_->poll(); }
+  [[nodiscard]] std::string history() const override { return exchange_->history(); }
   bool send(const MessageLite& request) override { return exchange_->send(request); }
   [[nodiscard]] bool ended() const override { return exchange_->ended(); }
   [[nodiscard]] Status status() const override { return exchange_->status(); }
@@ -406,10 +436,11 @@ class GrpcConnections final : public Connections {
   }
 
   std::unique_ptr<MessageStream> stream(const char* method, const MessageLite& request, const MessageLite& answer,
-                                        const Headers& headers, std::shared_ptr<Signal> signal) override {
+                                        Requests requests, const Headers& headers,
+                                        std::shared_ptr<Signal> signal) override {
     const auto index = next();
     Stub stub(channels_[index]);
-    auto exchange = std::make_shared<StreamExchange>((*pollers_)[index], request, answer, std::move(signal));
+    auto exchange = std::make_shared<StreamExchange>((*pollers_)[index], request, answer, requests, std::move(signal));
     exchange->start(exchange, stub, method, headers);
     return std::make_unique<GrpcStream>(std::move(exchange));
   }
@@ -432,46 +463,14 @@ class GrpcConnections final : public Connections {
   std::atomic<std::size_t> next_ = 0;
 };
 
-std::shared_ptr<grpc::ChannelCredentials> credentials(const TlsFiles* tls) {
-  if (tls == nullptr) {
-    return grpc::InsecureChannelCredentials();
-  }
-  return grpc::SslCredentials(
-      {.pem_root_certs = tls->authorities, .pem_private_key = tls->key, .pem_cert_chain = tls->certificate});
-}
-
 }  // namespace
 
 std::shared_ptr<Pollers> start_pollers(int connections) {
   return std::make_shared<Pollers>(static_cast<std::size_t>(connections));
 }
 
-std::unique_ptr<Connections> Connections::open(const Endpoint& endpoint, const TlsFiles* tls,
-                                               std::shared_ptr<Pollers> pollers,
-                                               std::chrono::milliseconds dial_timeout) {
-  constexpr int first_pause_millis = 100;
-  constexpr int max_pause_millis = 1000;
-  constexpr int ping_millis = 10000;  // servers refuse pings in less than 5 s
-  constexpr int ping_timeout_millis = 5000;
-  grpc::ChannelArguments arguments;
-  arguments.SetInt(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, -1);
-  arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, first_pause_millis);
-  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, max_pause_millis);
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, static_cast<int>(dial_timeout.count()));
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, ping_millis);
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, ping_timeout_millis);
-  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  // Otherwise, equal channels of a process share one connection.
-  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  if (tls != nullptr && !tls->server_name.empty()) {
-    arguments.SetSslTargetNameOverride(tls->server_name);
-  }
-  const auto identity = credentials(tls);
-  std::vector<std::shared_ptr<grpc::Channel>> channels;
-  for (std::size_t i = 0; i < pollers->size(); i++) {
-    channels.push_back(grpc::CreateCustomChannel("dns:///" + endpoint.address(), identity, arguments));
-  }
-  return std::make_unique<GrpcConnections>(std::move(pollers), std::move(channels));
+std::unique_ptr<Connections> Connections::open(const Endpoint& endpoint, const Dialing& dialing) {
+  return std::make_unique<GrpcConnections>(dialing.pollers, open_channels(endpoint, dialing, dialing.pollers->size()));
 }
 
 }  // namespace concordkv::detail

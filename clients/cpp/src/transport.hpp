@@ -6,14 +6,16 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "endpoint.hpp"
+#include "proxy.hpp"
 #include "signal.hpp"
 
-/// The only part of the client that includes gRPC.
+/// Hides gRPC from the rest of the client.
 namespace concordkv::detail {
 
 using google::protobuf::MessageLite;
@@ -40,6 +42,10 @@ enum Code : int {
 struct Status {
   int code = ok;
   std::string text = {};
+  /// As `error_name`.
+  std::string name = {};
+  /// Whether the server sent the name.
+  bool named = false;
   /// Whether the server sent this status. Otherwise, the connection failed.
   bool answered = false;
   /// Whether the request certainly never left this machine.
@@ -48,6 +54,8 @@ struct Status {
   bool sharded = false;
   /// Positive in the answer to a health check if it comes from the primary of a pair; -1: the answer has none.
   std::int64_t generation = 0;
+  /// The header `concord-history` of a successful answer; empty: none.
+  std::string history = {};
 };
 
 struct Headers {
@@ -76,7 +84,10 @@ class UnaryCall {
   virtual std::unique_ptr<MessageLite> take_answer() = 0;
 };
 
-/// A call with several requests and answers. Holds a few messages ahead of its reader. The destructor
+/// The number of requests in a stream.
+enum class Requests { one, many };
+
+/// A call with several answers. Holds a few messages ahead of its reader. The destructor
 /// cancels the call.
 class MessageStream {
  public:
@@ -87,6 +98,8 @@ class MessageStream {
 
   /// Returns null if none is waiting.
   virtual std::unique_ptr<MessageLite> poll() = 0;
+  /// The header `concord-history`; empty: none. Only after a message.
+  [[nodiscard]] virtual std::string history() const = 0;
   /// Sends another request, unless the one before is still on its way or the call ends.
   virtual bool send(const MessageLite& request) = 0;
   /// Whether the call has ended and all messages were polled.
@@ -107,6 +120,15 @@ class Pollers;
 
 std::shared_ptr<Pollers> start_pollers(int connections);
 
+/// The settings that all connections of a client share.
+struct Dialing {
+  std::shared_ptr<Pollers> pollers;
+  std::chrono::milliseconds timeout;
+  /// For endpoints with TLS.
+  TlsFiles tls = {};
+  std::optional<Proxy> proxy = {};
+};
+
 /// The connections to one endpoint.
 class Connections {
  public:
@@ -121,14 +143,13 @@ class Connections {
                                           const Headers& headers, TimePoint deadline,
                                           std::shared_ptr<Signal> signal) = 0;
   virtual std::unique_ptr<MessageStream> stream(const char* method, const MessageLite& request,
-                                                const MessageLite& answer, const Headers& headers,
+                                                const MessageLite& answer, Requests requests, const Headers& headers,
                                                 std::shared_ptr<Signal> signal) = 0;
   [[nodiscard]] virtual bool connected() const = 0;
   /// Ends the pause after failed connections, so that the next call tries again.
   virtual void retry_now() = 0;
 
-  static std::unique_ptr<Connections> open(const Endpoint& endpoint, const TlsFiles* tls,
-                                           std::shared_ptr<Pollers> pollers, std::chrono::milliseconds dial_timeout);
+  static std::unique_ptr<Connections> open(const Endpoint& endpoint, const Dialing& dialing);
 };
 
 }  // namespace concordkv::detail

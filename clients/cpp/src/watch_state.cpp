@@ -9,254 +9,320 @@ namespace concordkv::detail {
 
 namespace {
 
-constexpr Method watch_method{"/etcdserverpb.Watch/Watch", repeatable_call};
+constexpr const char* watch_call = "Watch";
 
 /// Time without a message after which the watch asks for the present revision.
 constexpr std::chrono::milliseconds ask_after{1500};
-/// Time without a message after which the member is checked.
+/// Time without an event after which the member is checked. A member without a leader still reports its revision.
 constexpr std::chrono::milliseconds check_after{3000};
 /// Time limit of that check before another member is checked.
-constexpr std::chrono::seconds patience{1};
+constexpr std::chrono::milliseconds check_patience{1000};
 /// Time limit of the search for a member with a leader. After it, a member without one suffices.
 constexpr std::chrono::seconds search_time{2};
-/// Pause between two connections without a message.
-constexpr std::chrono::milliseconds pause{100};
+/// The search lasts longer by the patience for each further member, up to this number.
+constexpr int max_awaited_members = 4;
+/// Pause between two connections.
+constexpr std::chrono::milliseconds connect_pause{100};
+
+Error other_history() {
+  return {.kind = ErrorKind::compacted,
+          .call = watch_call,
+          .cause = "the keyspace has another history, as after a restore, so its revisions mean other changes",
+          .next_step = "read the keys, then begin a new watch",
+          .code = Code::out_of_range,
+          .name = "COMPACTED"};
+}
 
 }  // namespace
 
-WatchState::WatchState(std::shared_ptr<Core> core, const KeyRange& range, const WatchOptions& options)
-    : core_(std::move(core)), position_(options.start_revision) {
-  request_.set_key(range.key());
-  request_.set_range_end(range.end());
-  request_.set_prev_kv(options.previous);
-  if (options.ignore_puts) {
-    request_.add_filters(etcdserverpb::WatchCreateRequest::NOPUT);
-  }
-  if (options.ignore_removes) {
-    request_.add_filters(etcdserverpb::WatchCreateRequest::NODELETE);
-  }
-}
+WatchState::WatchState(std::shared_ptr<Core> core, const KeyRange& range, const WatchOptions& options, bool sharded)
+    : core_(std::move(core)), cursor_(range, options, sharded) {}
 
 Result<std::shared_ptr<WatchState>> WatchState::open(std::shared_ptr<Core> core, const KeyRange& range,
-                                                     const WatchOptions& options, TimePoint deadline) {
-  const auto sharded = core->sharded(deadline);
+                                                     const WatchOptions& options, const Limit& limit,
+                                                     std::int64_t reported) {
+  const auto sharded = core->sharded(limit);
   if (!sharded) {
     return unexpected(sharded.error());
   }
-  auto state = std::make_shared<WatchState>(std::move(core), range, options);
-  state->request_.set_progress_notify(!*sharded);  // several shards have no common revision
+  auto state = std::make_shared<WatchState>(std::move(core), range, options, *sharded);
+  state->note_revision(reported);
+  const std::stop_callback wake(limit.stop, [watch = state.get()] { watch->cancel(); });
   while (true) {
     const auto now = Clock::now();
-    if (auto result = state->step(now); result && !*result) {
-      return unexpected(std::move(*result).error());
+    state->step(now);
+    if (state->ended_) {
+      return unexpected(*state->ended_);
     }
     if (state->created_) {
       return state;
     }
-    if (now >= deadline) {
-      auto reason = state->interruption();
-      return unexpected(
-          reason ? *reason
-                 : overdue(watch_method.name(), *state->core_->members().front(), {.code = Code::deadline_exceeded}));
+    if (now >= limit.deadline) {
+      return unexpected(state->interruption().value_or(
+          overdue(watch_call, *state->core_->members().front(), {.code = Code::deadline_exceeded})));
     }
-    state->wait(deadline);
+    state->wait(limit.deadline);
   }
 }
 
-Result<std::vector<Event>> WatchState::next(TimePoint deadline) {
+Result<std::vector<Event>> WatchState::next(const Limit& limit) {
+  const std::stop_callback wake(limit.stop, [this] { cancel(); });
   while (true) {
     const auto now = Clock::now();
-    if (auto result = step(now)) {
-      return std::move(*result);
+    auto events = step(now);
+    if (ended_) {
+      return unexpected(*ended_);
     }
-    if (now >= deadline) {
-      return Events();
+    if (!events.empty() || now >= limit.deadline) {
+      return events;
     }
-    wait(deadline);
+    wait(limit.deadline);
   }
 }
 
 void WatchState::wait(TimePoint deadline) {
-  const auto wake = search_   ? std::min(search_->next_step(), search_limit_)
-                    : stream_ ? std::max(heard_, asked_) + ask_after
-                              : search_at_;
+  auto wake = search_at_;
+  if (call_.joinable()) {
+    wake = TimePoint::max();
+  } else if (search_) {
+    wake = std::min(search_->next_step(), search_limit_);
+  } else if (stream_ && registered_) {
+    wake = std::min(wake, active_ + ask_after);
+  }
   signal_->wait_until(std::min(deadline, wake));
 }
 
-std::optional<Result<std::vector<Event>>> WatchState::step(TimePoint now) {
-  while (!ended_ && !cancelled_ && stream_) {
+std::vector<Event> WatchState::step(TimePoint now) {
+  if (cancelled_ && !ended_) {
+    end({.kind = ErrorKind::cancelled, .call = watch_call, .cause = "this program cancelled the watch"});
+  }
+  while (stream_) {
     if (auto message = stream_->poll()) {
       const bool first = !created_;
-      heard_ = now;
-      search_.reset();
-      if (auto result = accept(std::move(static_cast<etcdserverpb::WatchResponse&>(*message)))) {
-        return result;
-      }
+      auto events = accept(*message, now);
       if (first && created_) {
-        return std::nullopt;  // `open` returns before the first event
+        signal_->notify();  // `open` returns before the first event, which may already wait
+        return {};
+      }
+      if (!events.empty()) {
+        return events;
       }
     } else if (stream_->ended()) {
-      const Status status = stream_->status();
-      stream_.reset();
-      if (auto result = disconnected(status)) {
-        return result;
-      }
+      disconnected(stream_->status());
     } else {
       check_silence(now);
       break;
     }
   }
-  if (cancelled_ && !ended_) {
-    stream_.reset();
-    search_.reset();
-    return end({.kind = ErrorKind::cancelled, .call = "Watch", .cause = "this program cancelled the watch"});
+  if (call_.joinable() && call_done_) {
+    finish_call();
   }
-  if (ended_) {
-    return unexpected(*ended_);
+  if (!ended_ && !call_.joinable() && !search_ && now >= search_at_) {
+    if (doubted_) {
+      check_history();
+    } else {
+      search(now);
+    }
   }
-  if (!search_ && !stream_ && now >= search_at_) {
-    search(now);
+  if (search_) {
+    step_search(now);
   }
-  return search_ ? step_search(now) : std::nullopt;
+  return {};
 }
 
 void WatchState::check_silence(TimePoint now) {
   // Before the registration, the answer would not cover this watch.
-  if (registered_ && now - heard_ >= ask_after && now - asked_ >= ask_after) {
-    etcdserverpb::WatchRequest request;
-    request.mutable_progress_request();
-    asked_ = now;
-    if (request_.progress_notify()) {
-      stream_->send(request);
-    }
-  }
-  if (!search_ && now - heard_ >= check_after && now >= search_at_) {
-    search(now);
+  if (registered_ && now - active_ >= ask_after) {
+    active_ = now;
+    cursor_.ask_for_progress(*stream_);
   }
 }
 
 void WatchState::search(TimePoint now) {
-  auto candidates = core_->members();
-  std::erase_if(candidates,
-                [this](Member* member) { return std::find(wrong_.begin(), wrong_.end(), member) != wrong_.end(); });
+  searched_ = core_->members();
+  // The present member comes first, even if the endpoints no longer have it.
+  std::vector<Member*> candidates;
   if (stream_) {
-    std::stable_partition(candidates.begin(), candidates.end(), [this](Member* member) { return member == member_; });
+    candidates.push_back(member_.get());
+    searched_.push_back(member_);
   }
-  search_limit_ = now + search_time;
-  search_at_ = now + (stream_ ? check_after : pause);
-  search_.emplace(*core_, candidates, true, stream_ ? patience : MemberSearch::patience, signal_);
+  for (const auto& member : searched_) {
+    if (!(stream_ && member == member_) && !wrong_.contains(member->name())) {
+      candidates.push_back(member.get());
+    }
+  }
+  if (candidates.empty()) {
+    wrong_.clear();  // the endpoints have changed
+    candidates.push_back(searched_.front().get());
+  }
+  const auto patience = stream_ ? check_patience : MemberSearch::patience;
+  search_limit_ = now + search_time + patience * std::min(static_cast<int>(candidates.size()) - 1, max_awaited_members);
+  search_.emplace(*core_, candidates, true, patience, signal_);
 }
 
-std::optional<Result<std::vector<Event>>> WatchState::step_search(TimePoint now) {
+void WatchState::step_search(TimePoint now) {
   search_->step(now);
   Member* member = search_->found();
   if (member == nullptr && !search_->exhausted() && now < search_limit_) {
-    return std::nullopt;
+    return;
   }
-  if (member == nullptr && !stream_) {
+  unserved_ = member == nullptr;
+  if (unserved_) {
+    interrupt(search_->error(watch_call));
     // Reading history needs no leader, and an election may be in progress.
-    member = search_->leaderless();
-    interrupt(search_->error(watch_method.name()));
+    member = stream_ ? nullptr : search_->leaderless();
   }
   search_.reset();
-  if (member == nullptr || (stream_ && member == member_)) {
-    return std::nullopt;
+  search_at_ = now + (stream_ && !unserved_ ? check_after : connect_pause);
+  if (stream_ && member == member_.get()) {
+    if (registered_) {
+      interrupt(std::nullopt);
+    }
+  } else if (member != nullptr) {
+    connect(*member);
   }
-  return connect(*member);
 }
 
-std::optional<Result<std::vector<Event>>> WatchState::connect(Member& member) {
-  auto token = core_->login().token(after(Clock::now(), core_->options().call_timeout));
+void WatchState::connect(Member& member) {
+  stream_.reset();
+  auto token = core_->login().present_token();
   if (!token) {
-    if (token.error().kind == ErrorKind::rejected && token.error().code != Code::unavailable) {
-      return end(std::move(token).error());
-    }
-    interrupt(std::move(token).error());
-    return std::nullopt;
+    begin_call([this](const Limit& limit) {
+      const auto fetched = core_->login().token(limit);
+      return fetched ? Result<void>() : unexpected(fetched.error());
+    });
+    return;
   }
   token_ = std::move(*token);
-  request_.set_start_revision(position_);
-  etcdserverpb::WatchRequest request;
-  *request.mutable_create_request() = request_;
-  stream_ = member.connections().stream(watch_method.path, request, etcdserverpb::WatchResponse::default_instance(),
-                                        {.token = token_, .keyspace = core_->options().keyspace}, signal_);
-  member_ = &member;
+  member_ = member.shared_from_this();
+  stream_ = cursor_.open(member, {.token = token_, .keyspace = core_->options().keyspace}, signal_);
   registered_ = false;
-  heard_ = Clock::now();
-  return std::nullopt;
+  search_at_ = Clock::now() + (unserved_ ? check_patience : check_after);
 }
 
-std::optional<Result<std::vector<Event>>> WatchState::accept(etcdserverpb::WatchResponse&& message) {
-  if (message.compact_revision() > 0) {
-    return end({.kind = ErrorKind::compacted,
-                .call = watch_method.name(),
-                .endpoint = member_->name(),
-                .cause = "revision " + std::to_string(position_) + " has been compacted",
-                .next_step = "read the keys, then watch from the revision after the read",
-                .code = Code::out_of_range,
-                .compact_revision = message.compact_revision()});
+std::vector<Event> WatchState::accept(MessageLite& message, TimePoint now) {
+  if (const auto oldest = cursor_.compaction(message); oldest > 0) {
+    end({.kind = ErrorKind::compacted,
+         .call = watch_call,
+         .endpoint = member_->name(),
+         .cause = "revision " + std::to_string(revision()) + " has been compacted",
+         .next_step = "read the keys, then watch from the revision after the read",
+         .code = Code::out_of_range,
+         .compact_revision = oldest,
+         .name = "COMPACTED"});
+    return {};
   }
-  if (message.canceled()) {
-    return disconnected({.code = Code::cancelled, .text = message.cancel_reason(), .answered = true});
+  if (const auto status = cursor_.cancellation(message)) {
+    disconnected(*status);
+    return {};
   }
-  interrupt(std::nullopt);
+  const bool first = !registered_;
+  const auto mark = cursor_.mark(message, first ? stream_->history() : std::string());
+  if (first && !known_.continues_in(mark)) {
+    doubted_ = true;
+    disconnected({.code = Code::unavailable, .text = "the member lags, or has another history", .answered = true});
+    return {};
+  }
+  known_.add(mark);
+  registered_ = true;
+  created_ = true;
   refused_tokens_ = 0;
-  if (message.created()) {
-    registered_ = true;
-    created_ = true;
-    if (position_ == 0) {
-      position_ = message.header().revision() + 1;
+  active_ = now;
+  auto events = cursor_.advance(message);
+  if (first || !events.empty()) {
+    if (!unserved_) {
+      interrupt(std::nullopt);
+      search_.reset();
+      search_at_ = now + check_after;
+    } else if (!first && !search_) {
+      search(now);  // events suggest a leader
     }
-    return std::nullopt;
   }
-  if (message.events().empty()) {
-    position_ = std::max<std::int64_t>(position_, message.header().revision() + 1);
-    return std::nullopt;
+  if (search_ && !events.empty()) {
+    step_search(now);  // the events of a busy range must not keep the search from its end
   }
-  Events events;
-  events.reserve(static_cast<std::size_t>(message.events_size()));
-  for (auto& each : *message.mutable_events()) {
-    Event event{.type = each.type() == mvccpb::Event::DELETE ? Event::Type::remove : Event::Type::put};
-    event.kv = to_key_value(std::move(*each.mutable_kv()));
-    if (each.has_prev_kv()) {
-      event.previous = to_key_value(std::move(*each.mutable_prev_kv()));
-    }
-    events.push_back(std::move(event));
-  }
-  position_ = std::max<std::int64_t>(position_, events.back().kv.mod_revision + 1);
   return events;
 }
 
-std::optional<Result<std::vector<Event>>> WatchState::disconnected(const Status& status) {
-  stream_.reset();
-  Error reason = rejected(watch_method.name(), *member_, status);
-  if (refused_tokens_ < Login::max_logins && core_->login().renews(token_, status.text)) {
-    refused_tokens_++;
-    core_->prefer(*member_);  // the login must reach its cluster
-    return std::nullopt;
-  }
-  if (says_wrong_member(status)) {
-    wrong_.push_back(member_);
-    if (wrong_.size() < core_->members().size()) {
-      return std::nullopt;
-    }
-    return end(std::move(reason));
-  }
-  const bool lost = !status.answered || status.code == Code::ok || status.code == Code::unavailable ||
-                    status.code == Code::internal || status.code == Code::unknown;
-  if (!lost) {
-    return end(std::move(reason));
-  }
-  core_->move_on_from(*member_);
-  interrupt(std::move(reason));
-  return std::nullopt;
-}
-
-unexpected<Error> WatchState::end(Error reason) {
+void WatchState::disconnected(const Status& status) {
   stream_.reset();
   search_.reset();
-  ended_ = reason;
-  return unexpected(std::move(reason));
+  search_at_ = Clock::now() + connect_pause;
+  Error reason = rejected(watch_call, *member_, status);
+  if (refused_tokens_ < Login::max_logins && core_->login().renews(token_, status.name)) {
+    refused_tokens_++;
+    core_->prefer(*member_);  // the login must reach its cluster
+    return;
+  }
+  if (says_wrong_member(status)) {
+    wrong_.insert(member_->name());
+    const auto all = core_->members();
+    if (std::all_of(all.begin(), all.end(), [this](const auto& each) { return wrong_.contains(each->name()); })) {
+      end(std::move(reason));
+    }
+    return;
+  }
+  const bool lost = !status.answered || status.code == Code::ok || status.code == Code::unavailable ||
+                    status.code == Code::internal || status.code == Code::unknown || says_ask_another(status);
+  // A member with another history may refuse the position.
+  const bool suspicious = created_ && !registered_ && reason.kind == ErrorKind::rejected;
+  if (lost) {
+    core_->move_on_from(*member_);
+  } else if (suspicious) {
+    doubted_ = true;
+    refusal_ = reason;
+  } else {
+    end(std::move(reason));
+    return;
+  }
+  interrupt(std::move(reason));
+}
+
+void WatchState::check_history() {
+  begin_call([this, known = known_](const Limit& limit) -> Result<void> {
+    std::string history;
+    const auto answer = core_->call<etcdserverpb::RangeResponse>(
+        range_method, to_message(KeyRange(cursor_.range().key()), RangeOptions{.count_only = true}), limit, &history);
+    if (!answer) {
+      return unexpected(answer.error());
+    }
+    return known.continues_in(cursor_.mark(answer->header(), history)) ? Result<void>() : unexpected(other_history());
+  });
+}
+
+void WatchState::begin_call(std::function<Result<void>(const Limit&)> call) {
+  call_done_ = false;
+  call_ = std::jthread([this, run = std::move(call)](const std::stop_token& stop) {
+    call_result_ = run(Limit::of(core_->options().call_timeout, stop));
+    call_done_ = true;
+    signal_->notify();
+  });
+}
+
+void WatchState::finish_call() {
+  call_.join();
+  if (ended_) {
+    return;
+  }
+  if (call_result_) {
+    doubted_ = false;
+    search_at_ = Clock::now();
+    if (refusal_) {
+      end(*refusal_);
+    }
+  } else if (is_lasting(call_result_.error())) {
+    end(call_result_.error());
+  } else {
+    interrupt(call_result_.error());
+    search_at_ = Clock::now() + connect_pause;
+  }
+}
+
+void WatchState::end(Error reason) {
+  stream_.reset();
+  search_.reset();
+  call_.request_stop();
+  ended_ = std::move(reason);
 }
 
 void WatchState::interrupt(std::optional<Error> reason) {

@@ -1,79 +1,101 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
+#include <thread>
 #include <vector>
 
 #include "concordkv/watch.hpp"
 #include "core.hpp"
-#include "etcd/rpc.pb.h"
 #include "member_search.hpp"
+#include "watch_cursor.hpp"
 
 namespace concordkv::detail {
 
 /// A watch that its reader thread drives. When the member closes the connection, stops answering or loses
-/// its leader, the watch continues at another member from the first revision that it has not delivered.
+/// its leader, the watch continues at another member, behind the last event that it has delivered.
 ///
-/// Servers send all events of a revision in one message, so the revision is an exact position. While no
-/// event arrives, the watch asks for the present revision: otherwise a compaction could pass its position.
+/// A position has a meaning in one history only. So the first answer of each connection must continue the
+/// `HistoryMark` of the earlier ones. Otherwise the watch drops the connection, and a linearizable read tells another
+/// history from a member that lags. This read and a login run in a thread of their own, so the reader keeps its limit.
 class WatchState {
  public:
   /// Waits until a member has registered the watch.
+  /// @param reported a revision that a member has reported to the caller; 0: none
   static Result<std::shared_ptr<WatchState>> open(std::shared_ptr<Core> core, const KeyRange& range,
-                                                  const WatchOptions& options, TimePoint deadline);
+                                                  const WatchOptions& options, const Limit& limit,
+                                                  std::int64_t reported = 0);
 
-  WatchState(std::shared_ptr<Core> core, const KeyRange& range, const WatchOptions& options);
+  WatchState(std::shared_ptr<Core> core, const KeyRange& range, const WatchOptions& options, bool sharded);
 
-  /// Returns no events after the deadline.
-  Result<std::vector<Event>> next(TimePoint deadline);
-  [[nodiscard]] std::int64_t revision() const noexcept { return position_.load(std::memory_order_relaxed); }
+  /// Returns no events after the deadline. A stop ends the watch.
+  Result<std::vector<Event>> next(const Limit& limit);
+  /// Notes a revision that a member has reported to the reader. Not for a sharded keyspace.
+  void note_revision(std::int64_t reported) { known_.add({.revision = reported}); }
+  [[nodiscard]] std::int64_t revision() const noexcept { return cursor_.revision(); }
   [[nodiscard]] std::optional<Error> interruption() const;
   void cancel() noexcept;
 
  private:
-  using Events = std::vector<Event>;
-
-  /// Handles what has happened. Returns events or the end of the watch, if there is one.
-  std::optional<Result<Events>> step(TimePoint now);
-  std::optional<Result<Events>> accept(etcdserverpb::WatchResponse&& message);
-  /// Returns the end of the watch, if the failure is final.
-  std::optional<Result<Events>> disconnected(const Status& status);
-  std::optional<Result<Events>> step_search(TimePoint now);
-  std::optional<Result<Events>> connect(Member& member);
-  void wait(TimePoint deadline);
-  void search(TimePoint now);
+  /// Handles what has happened. Returns the events of at most one message.
+  std::vector<Event> step(TimePoint now);
+  std::vector<Event> accept(MessageLite& message, TimePoint now);
+  void disconnected(const Status& status);
   void check_silence(TimePoint now);
+  void search(TimePoint now);
+  void step_search(TimePoint now);
+  void connect(Member& member);
+  /// Starts the linearizable read that decides about the history.
+  void check_history();
+  /// Runs `call` in the background. Its error is the result.
+  void begin_call(std::function<Result<void>(const Limit&)> call);
+  void finish_call();
+  void wait(TimePoint deadline);
   void interrupt(std::optional<Error> reason);
-  unexpected<Error> end(Error reason);
+  void end(Error reason);
 
   std::shared_ptr<Core> core_;
-  etcdserverpb::WatchCreateRequest request_;
+  WatchCursor cursor_;
+  HistoryMark known_;
   std::shared_ptr<Signal> signal_ = std::make_shared<Signal>();
   std::atomic<bool> cancelled_ = false;
-  /// The first revision that is not delivered; 0 until a member has reported the start.
-  std::atomic<std::int64_t> position_;
   /// Whether a member has registered the watch: any, or the present one.
   bool created_ = false;
   bool registered_ = false;
+  /// Whether the history must be checked before the next connection.
+  bool doubted_ = false;
+  /// The refusal that ends the watch if the history is the same.
+  std::optional<Error> refusal_;
   std::optional<Error> ended_;
 
-  Member* member_ = nullptr;
+  std::shared_ptr<Member> member_;
   std::unique_ptr<MessageStream> stream_;
   std::string token_;
   int refused_tokens_ = 0;
-  TimePoint heard_;
-  TimePoint asked_;
+  /// The time of the last message, or of the last request for one.
+  TimePoint active_;
+  /// Whether the last search found no member with a leader.
+  bool unserved_ = false;
 
+  /// Keeps the members of the search alive.
+  Members searched_;
   std::optional<MemberSearch> search_;
   TimePoint search_at_;
   TimePoint search_limit_;
-  /// Members with a role that excludes watches, such as learners.
-  std::vector<Member*> wrong_;
+  /// The names of members with a role that excludes watches, such as learners.
+  std::set<std::string> wrong_;
 
   mutable std::mutex mutex_;
   std::optional<Error> interruption_;
+
+  Result<void> call_result_;
+  std::atomic<bool> call_done_ = false;
+  /// The last member, since it uses the others.
+  std::jthread call_;
 };
 
 }  // namespace concordkv::detail

@@ -2,9 +2,11 @@ find_package(GTest REQUIRED)
 include(GoogleTest)
 
 include(../cmake/readme.cmake)
-write_readme_example(2 "${CMAKE_CURRENT_BINARY_DIR}/readme_transaction.inc")
-write_readme_example(3 "${CMAKE_CURRENT_BINARY_DIR}/readme_lock_and_watch.inc")
-write_readme_example(4 "${CMAKE_CURRENT_BINARY_DIR}/readme_keyspaces.inc")
+set(number 1)
+foreach(name ttl transaction options lock_and_watch guard copy keyspaces)
+  math(EXPR number "${number} + 1")
+  write_readme_example(${number} "${CMAKE_CURRENT_BINARY_DIR}/readme_${name}.inc")
+endforeach()
 
 add_executable(concordkv_tests
   cluster.cpp
@@ -12,9 +14,13 @@ add_executable(concordkv_tests
   failure_test.cpp
   keyspace_test.cpp
   kv_test.cpp
+  local_copy_test.cpp
   options_test.cpp
   readme_test.cpp
   standby_test.cpp)
 target_include_directories(concordkv_tests PRIVATE ../src)
 target_include_directories(concordkv_tests SYSTEM PRIVATE "${proto_out}" "${CMAKE_CURRENT_BINARY_DIR}")
 target_link_libraries(concordkv_tests PRIVATE concordkv::concordkv protobuf::libprotobuf GTest::gtest_main)
+
+add_executable(concordkv_driver driver.cpp)
+target_link_libraries(concordkv_driver PRIVATE concordkv::concordkv)

@@ -14,6 +14,7 @@
 
 #include "core.hpp"
 #include "etcd/rpc.pb.h"
+#include "messages.hpp"
 #include "tls_files.hpp"
 
 extern char** environ;
@@ -60,14 +61,15 @@ pid_t spawn(const std::vector<std::string>& command, const std::string& log) {
 /// A connection without a user.
 std::shared_ptr<detail::Core> connect(const std::vector<std::string>& endpoints, const std::optional<Tls>& tls,
                                       seconds dial_timeout) {
-  const auto files = tls ? detail::read_tls_files(*tls).value() : detail::TlsFiles();
-  std::vector<std::unique_ptr<detail::Member>> members;
+  std::vector<detail::Endpoint> parsed;
+  parsed.reserve(endpoints.size());
   for (const auto& text : endpoints) {
-    const auto endpoint = detail::Endpoint::parse(text, tls.has_value()).value();
-    members.push_back(std::make_unique<detail::Member>(
-        endpoint, detail::Connections::open(endpoint, tls ? &files : nullptr, detail::start_pollers(1), dial_timeout)));
+    parsed.push_back(detail::Endpoint::parse(text, tls.has_value()).value());
   }
-  return std::make_shared<detail::Core>(Options{.dial_timeout = dial_timeout}, std::move(members));
+  return std::make_shared<detail::Core>(
+      Options{.dial_timeout = dial_timeout}, parsed,
+      detail::Dialing{detail::start_pollers(1), dial_timeout,
+                      tls ? detail::read_tls_files(*tls).value() : detail::TlsFiles()});
 }
 
 }  // namespace
@@ -221,10 +223,25 @@ void compact(const Cluster& cluster, std::int64_t revision) {
   call<etcdserverpb::CompactionResponse>(cluster, "/etcdserverpb.KV/Compact", request);
 }
 
-void revoke_lease(const Cluster& cluster, std::int64_t id) {
-  etcdserverpb::LeaseRevokeRequest request;
-  request.set_id(id);
-  call<etcdserverpb::LeaseRevokeResponse>(cluster, "/etcdserverpb.Lease/LeaseRevoke", request);
+std::vector<std::int64_t> granted_ttls(const Cluster& cluster) {
+  const auto core = connect(cluster.endpoints(), {}, start_time);
+  const auto limit = detail::Limit::of(start_time);
+  // A member lists its own state, which this read brings up to date.
+  (void)detail::read(*core, "any", {}, limit).value();
+  const auto all =
+      core->call<etcdserverpb::LeaseLeasesResponse>({"/etcdserverpb.Lease/LeaseLeases", detail::repeatable_call},
+                                                    etcdserverpb::LeaseLeasesRequest(), limit)
+          .value();
+  std::vector<std::int64_t> ttls;
+  for (const auto& lease : all.leases()) {
+    etcdserverpb::LeaseTimeToLiveRequest request;
+    request.set_id(lease.id());
+    ttls.push_back(core->call<etcdserverpb::LeaseTimeToLiveResponse>(
+                           {"/etcdserverpb.Lease/LeaseTimeToLive", detail::repeatable_call}, request, limit)
+                       .value()
+                       .grantedttl());
+  }
+  return ttls;
 }
 
 void enable_users(const Cluster& cluster, const Tls& tls, const std::string& password, const std::string& user,

@@ -86,7 +86,8 @@ bool patiently(Duration limit, const Attempt& attempt) {
 
 /// Calls that the client does not offer.
 void compact(const Cluster& cluster, std::int64_t revision);
-void revoke_lease(const Cluster& cluster, std::int64_t id);
+/// Returns the time to live of each lease, in seconds.
+std::vector<std::int64_t> granted_ttls(const Cluster& cluster);
 /// Adds the user `root` and one with access to the keys below `prefix`, then turns authentication on.
 void enable_users(const Cluster& cluster, const Tls& tls, const std::string& password, const std::string& user,
                   const std::string& prefix);

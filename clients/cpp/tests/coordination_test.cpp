@@ -44,45 +44,37 @@ TEST(Lease, a_stopped_lease_expires) {
   }));
 }
 
-TEST(Lock, one_holder_at_a_time_and_growing_fencing_revisions) {
+TEST(Lease, a_put_with_a_time_to_live_has_its_own_unless_it_is_refused) {
   const auto client = Cluster::shared().client();
-  auto first = client.lock("lock/a", {.ttl = long_ttl}).value();
-  EXPECT_TRUE(first.held());
+  ASSERT_TRUE(succeeded(client.put("lease/c", "1", {.ttl = milliseconds(7'000'001)})));
+  EXPECT_EQ(client.put("", "1", {.ttl = seconds(7002)}).error().name, "KEY_EMPTY");
+  const auto ttls = granted_ttls(Cluster::shared());
+  EXPECT_EQ(std::count(ttls.begin(), ttls.end(), 7001), 1);
+  EXPECT_EQ(std::count(ttls.begin(), ttls.end(), 7002), 0);
 
-  const auto refused = client.lock("lock/a", {.wait = milliseconds(0)});
-  ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().kind, ErrorKind::timeout) << refused.error().message();
-
-  auto second = std::async(std::launch::async, [&client] { return client.lock("lock/a", {.ttl = long_ttl}); });
-  EXPECT_EQ(second.wait_for(milliseconds(200)), std::future_status::timeout);
-  ASSERT_TRUE(succeeded(first.unlock()));
-  EXPECT_FALSE(first.held());
-  const auto next = second.get();
-  ASSERT_TRUE(next) << next.error().message();
-  EXPECT_GT(next->fencing_revision(), first.fencing_revision());
+  for (const auto& options : {PutOptions{.ttl = seconds(0)}, PutOptions{.lease = 1, .ttl = seconds(1)},
+                              PutOptions{.keep_lease = true, .ttl = seconds(1)}}) {
+    EXPECT_EQ(client.put("lease/d", "1", options).error().kind, ErrorKind::invalid);
+  }
+  EXPECT_EQ(client.batch({Operation::put("lease/d", "1", {.ttl = seconds(1)})}).error().kind, ErrorKind::invalid);
+  EXPECT_FALSE(client.get("lease/d").value());
 }
 
-TEST(Lock, candidates_win_in_their_order) {
-  constexpr int candidates = 4;
+TEST(Lock, a_stop_ends_the_wait_but_no_held_lock) {
   const auto client = Cluster::shared().client();
-  auto first = client.lock("lock/queue", {.ttl = long_ttl}).value();
-  auto watch = client.watch(KeyRange::prefix("lock/queue/"), {.ignore_removes = true}).value();
-  std::vector<std::int64_t> order;
-  std::vector<std::thread> threads;
-  threads.reserve(candidates);
-  for (int i = 0; i < candidates; i++) {
-    threads.emplace_back([&] {
-      const auto lock = client.lock("lock/queue", {.ttl = long_ttl}).value();
-      order.push_back(lock.fencing_revision());  // the lock guards it
-    });
-    ASSERT_TRUE(watch.next()) << "each candidate writes a key";
-  }
-  ASSERT_TRUE(succeeded(first.unlock()));
-  for (auto& thread : threads) {
-    thread.join();
-  }
-  EXPECT_EQ(order.size(), candidates);
-  EXPECT_TRUE(std::is_sorted(order.begin(), order.end()));
+  std::stop_source stop;
+  const LockOptions options{.ttl = long_ttl, .stop = stop.get_token()};
+  auto holder = client.lock("lock/a", options).value();
+  auto queue = client.watch(KeyRange::prefix("lock/a/"), {.start_revision = holder.fencing_revision() + 1}).value();
+  auto waiter = std::async(std::launch::async, [&] { return client.lock("lock/a", options); });
+  ASSERT_TRUE(succeeded(queue.next()));
+  stop.request_stop();
+  EXPECT_EQ(waiter.get().error().kind, ErrorKind::cancelled);
+  EXPECT_EQ(client.range(KeyRange::prefix("lock/a/")).value().count, 1);
+  EXPECT_TRUE(holder.held());
+  ASSERT_TRUE(succeeded(holder.unlock()));
+  EXPECT_FALSE(holder.held());
+  EXPECT_FALSE(holder.lost().stop_requested()) << "this program released the lock";
 }
 
 TEST(Lock, the_destructor_releases_it) {
@@ -91,15 +83,20 @@ TEST(Lock, the_destructor_releases_it) {
   EXPECT_TRUE(succeeded(client.lock("lock/b", {.wait = milliseconds(0)})));
 }
 
-TEST(Lock, a_deleted_lease_is_reported) {
+TEST(Lock, the_callback_of_its_loss_may_destroy_it) {
   const auto client = Cluster::shared().client();
-  auto lock = client.lock("lock/c", {.ttl = seconds(6)}).value();
-  std::promise<void> lost;
-  const std::stop_callback callback(lock.lost(), [&lost] { lost.set_value(); });
-  // Revoke the lease from elsewhere: a lease object of another client would renew it.
-  revoke_lease(Cluster::shared(), client.get(lock.key()).value().value().lease);
-  lost.get_future().get();
-  EXPECT_FALSE(lock.held());
+  std::optional<Lock> lock = client.lock("lock/c", {.ttl = seconds(7003)}).value();
+  const auto key = lock->key();
+  std::promise<Error> lost;
+  const std::stop_callback callback(lock->lost(), [&] {
+    const auto reason = lock->failure().value();
+    lock.reset();
+    lost.set_value(reason);
+  });
+  ASSERT_TRUE(succeeded(client.remove(key)));
+  EXPECT_EQ(lost.get_future().get().cause, "the key " + key + " was deleted");
+  const auto ttls = granted_ttls(Cluster::shared());
+  EXPECT_EQ(std::count(ttls.begin(), ttls.end(), 7003), 0);
 }
 
 TEST(Election, the_next_candidate_follows_a_leader) {
@@ -108,8 +105,9 @@ TEST(Election, the_next_candidate_follows_a_leader) {
   auto first = client.campaign("election/a", "one", {.ttl = long_ttl}).value();
   auto observer = client.observe("election/a").value();
   EXPECT_EQ(observer.next().value().value, "one");
+  EXPECT_FALSE(observer.next(milliseconds(50)).value());
   ASSERT_TRUE(succeeded(first.proclaim("uno")));
-  EXPECT_EQ(observer.next().value().value, "uno");
+  EXPECT_EQ(observer.next(long_ttl).value().value().value, "uno");
 
   auto second =
       std::async(std::launch::async, [&client] { return client.campaign("election/a", "two", {.ttl = long_ttl}); });

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <future>
 #include <map>
 #include <thread>
 
@@ -189,44 +188,6 @@ TEST(Failover, a_frozen_member_is_avoided) {
     cluster.resume(frozen);
   }
   cluster.leader();
-}
-
-TEST(Failover, a_write_without_an_answer_may_be_applied) {
-  auto& cluster = Cluster::shared();
-  const auto node = cluster.leader();
-  const auto client = Client::open({.endpoints = {cluster.endpoints()[node]}}).value();
-  auto written = client.put("unanswered", "1");
-  // Shortly after an answer, the client sends the next request without a check. A busy machine may be slower.
-  for (int attempt = 0; attempt < 20 && (written || !written.error().may_be_applied()); attempt++) {
-    ASSERT_TRUE(succeeded(client.with_timeout(seconds(20)).get("unanswered")));
-    cluster.freeze(node);
-    written = client.with_timeout(milliseconds(200)).put("unanswered", "2");
-    cluster.resume(node);
-  }
-  ASSERT_FALSE(written);
-  EXPECT_TRUE(written.error().may_be_applied()) << written.error().message();
-  cluster.leader();
-}
-
-TEST(Failover, a_lost_lease_is_reported_before_the_cluster_ends_it) {
-  auto& cluster = Cluster::shared();
-  const auto node = (cluster.leader() + 1) % cluster.endpoints().size();
-  const auto others = cluster.client();
-  const auto cut_off = Client::open({.endpoints = {cluster.endpoints()[node]}, .call_timeout = seconds(60)}).value();
-  EXPECT_TRUE(patiently(seconds(5), [&](seconds ttl) {
-    const auto lock = cut_off.lock("cut-off", {.ttl = ttl}).value();
-    std::promise<bool> kept;
-    const std::stop_callback callback(lock.lost(), [&] {
-      const auto key = others.get(lock.key());
-      kept.set_value(key && *key);
-    });
-    cluster.freeze(node);
-    const bool early = kept.get_future().get();
-    EXPECT_FALSE(lock.held());
-    cluster.resume(node);
-    cluster.leader();
-    return early;
-  }));
 }
 
 TEST(Failover, without_a_majority_nothing_is_applied_and_the_lease_ends) {

@@ -60,6 +60,7 @@ TEST_F(Keyspace, pages_watches_and_transactions_span_shards) {
   const auto client = Cluster::shared().client({.keyspace = "wide"});
   auto watch = client.watch(KeyRange::all());
   ASSERT_TRUE(succeeded(watch));
+  auto removals = client.watch(KeyRange::all(), {.previous = true, .ignore_puts = true}).value();
   const auto lease = client.grant_lease(long_ttl);
   ASSERT_TRUE(succeeded(lease));
   constexpr std::size_t count = 20;
@@ -79,6 +80,10 @@ TEST_F(Keyspace, pages_watches_and_transactions_span_shards) {
   auto pages = client.pages(KeyRange::all(), count - 1);
   EXPECT_EQ(pages.next().value().size(), count - 1);
   EXPECT_EQ(pages.next().value().at(0).key, *seen.rbegin());
+
+  ASSERT_TRUE(succeeded(client.remove("7")));
+  EXPECT_EQ(removals.next().value().at(0).previous.value().key, "7");
+  EXPECT_EQ(client.lock("jobs").error().cause, "a sharded keyspace has no locks and elections");
 }
 
 }  // namespace

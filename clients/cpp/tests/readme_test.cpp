@@ -32,6 +32,37 @@ TEST(Readme, the_transaction_counts_down) {
   EXPECT_EQ(*left, 9);
 }
 
+TEST(Readme, the_key_has_a_lease) {
+  const auto client = Cluster::shared().client();
+#include "readme_ttl.inc"
+  ASSERT_TRUE(succeeded(stored));
+  EXPECT_NE(client.get("sessions/17").value().value().lease, 0);
+}
+
+TEST(Readme, the_client_with_options_reads) {
+  const auto endpoint = Cluster::shared().endpoints().front();
+#include "readme_options.inc"
+  ASSERT_TRUE(succeeded(client));
+  EXPECT_TRUE(succeeded(client->with_timeout(1min).get("a")));
+}
+
+TEST(Readme, the_guard_admits_the_holder) {
+  const auto client = Cluster::shared().client();
+  const auto lock = client.lock("locks/guard", {.ttl = long_ttl});
+  ASSERT_TRUE(succeeded(lock));
+#include "readme_guard.inc"
+  EXPECT_TRUE(written.value().succeeded);
+}
+
+TEST(Readme, the_copy_has_the_route) {
+  const auto client = Cluster::shared().client();
+  ASSERT_TRUE(succeeded(client.put("routes/shop", "east")));
+  std::string route;
+  const auto use = [&route](const std::string& value) { route = value; };
+#include "readme_copy.inc"
+  EXPECT_EQ(route, "east");
+}
+
 /// Ends an example at its first output.
 class FirstOutput : public std::streambuf {
  public:

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -13,6 +14,7 @@
 #include "concordkv/error.hpp"
 #include "concordkv/key_value.hpp"
 #include "concordkv/lease.hpp"
+#include "concordkv/local_copy.hpp"
 #include "concordkv/options.hpp"
 #include "concordkv/transaction.hpp"
 #include "concordkv/watch.hpp"
@@ -40,7 +42,7 @@ class Pages {
 };
 
 /// The connection to a cluster. All threads may use one client at the same time. Leases, watches and
-/// locks stay valid after the client that made them.
+/// locks stay valid after the client that made them. Local copies end with the client and those of its `with_timeout`.
 ///
 /// A call goes to a member that answers and knows a leader. The client repeats reads at other members. It
 /// repeats a change only if no member can have executed it; otherwise `Error::may_be_applied` is true.
@@ -90,6 +92,9 @@ class Client {
   /// Returns when a member has registered the watch, so that it sees each later change.
   [[nodiscard]] Result<Watch> watch(const KeyRange& range, const WatchOptions& options = {}) const;
 
+  /// Returns when all pairs of the prefix are loaded.
+  [[nodiscard]] Result<LocalCopy> local_copy(std::string_view prefix, const LocalCopyOptions& options = {}) const;
+
   /// Waits for the lock `name`.
   [[nodiscard]] Result<Lock> lock(std::string_view name, const LockOptions& options = {}) const;
 
@@ -101,10 +106,13 @@ class Client {
   [[nodiscard]] Result<LeaderObserver> observe(std::string_view name) const;
 
  private:
-  Client(std::shared_ptr<detail::Core> core, std::chrono::milliseconds timeout);
+  Client(std::shared_ptr<detail::Core> core, std::chrono::milliseconds timeout,
+         std::shared_ptr<std::stop_source> closed);
 
   std::shared_ptr<detail::Core> core_;
   std::chrono::milliseconds timeout_;
+  /// Stops when the last client with these connections is destroyed.
+  std::shared_ptr<std::stop_source> closed_;
 };
 
 }  // namespace concordkv

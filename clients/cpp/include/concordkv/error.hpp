@@ -18,13 +18,13 @@ enum class ErrorKind {
   outcome_unknown,
   /// A read or a wait got no answer in time.
   timeout,
-  /// The requested revision no longer exists. `Error::compact_revision` is the oldest one that does.
+  /// The requested revision no longer exists, or belongs to another history.
   compacted,
-  /// The lease ended, and with it the lock or the leadership.
+  /// The lease ended, or the key of the lock or the leadership is gone.
   lease_lost,
   /// Other clients changed the keys of a `transact` block in each of its attempts.
   conflict,
-  /// This program cancelled the watch or closed the lease.
+  /// This program cancelled the watch or the wait, or closed the copy.
   cancelled,
 };
 
@@ -40,7 +40,10 @@ struct [[nodiscard]] Error {
   std::string next_step = {};
   /// The status code of gRPC; 0 if there is none.
   int code = 0;
+  /// The oldest revision that exists, if a compaction has ended a watch; otherwise 0.
   std::int64_t compact_revision = 0;
+  /// The name of the error of a member, such as `NO_SPACE`; empty if there is none. Compare it instead of the cause.
+  std::string name = {};
 
   /// Whether the cluster may have executed a change. If not, the change can be repeated safely.
   [[nodiscard]] bool may_be_applied() const noexcept { return kind == ErrorKind::outcome_unknown; }

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -58,6 +60,8 @@ struct PutOptions {
   bool previous = false;
   /// Keep the lease that the key has. The key must exist.
   bool keep_lease = false;
+  /// The cluster deletes the key after this time, rounded up to seconds. Only for `Client::put`, without a lease.
+  std::optional<std::chrono::milliseconds> ttl = {};
 };
 
 struct RemoveOptions {

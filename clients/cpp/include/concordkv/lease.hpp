@@ -33,8 +33,8 @@ class Lease {
 
   /// Whether the cluster is certain to keep the lease. Once false, it stays false.
   [[nodiscard]] bool alive() const noexcept;
-  /// Stops when the lease is lost, but not when this program ends it. A callback runs in the thread that
-  /// renews the lease: keep it short, and let no exception leave it.
+  /// Stops when the lease is lost, but not when this program ends it. A callback runs in a thread of
+  /// the client: keep it short, and let no exception leave it.
   [[nodiscard]] std::stop_token lost() const noexcept;
   /// The reason for the loss, or of the last failed renewal.
   [[nodiscard]] std::optional<Error> failure() const;

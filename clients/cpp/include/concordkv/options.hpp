@@ -47,8 +47,14 @@ struct Options {
   std::string keyspace = {};
   /// The user for each other keyspace of `transact_across`.
   std::map<std::string, User> keyspace_users = {};
-  /// Replaces `password`, and is called for each login, by any thread of the client.
+  /// Replaces `password`, and is called for each login, in a thread of its own. The login waits for it within its
+  /// time limit. A function that takes longer runs on, even after the end of the client.
   std::function<std::string()> password_supplier = {};
+  /// The period in which the client adds the client URLs of the members to its endpoints; 0: never.
+  std::chrono::milliseconds follow_members{0};
+  /// An HTTP proxy for all connections, as `http://host:port` or `http://user:password@host:port`, or `none`.
+  /// Empty: the variable `CONCORD_PROXY`.
+  std::string proxy = {};
 };
 
 }  // namespace concordkv

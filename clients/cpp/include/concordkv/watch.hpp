@@ -46,14 +46,16 @@ class Watch {
   ~Watch();
 
   /// Waits for the next events, as long as it takes. Fails with `ErrorKind::compacted` if the next revision
-  /// no longer exists, and with `ErrorKind::cancelled` after `cancel`. After an error, the watch has ended.
+  /// no longer exists or the keyspace has another history, and with `ErrorKind::cancelled` after `cancel`. After an
+  /// error, the watch has ended.
   Result<std::vector<Event>> next();
   /// As `next`, but returns no events after `timeout`.
   Result<std::vector<Event>> next(std::chrono::milliseconds timeout);
 
   /// The first revision that `next` has not completely returned. A later watch can start there.
+  /// It is 0 for a range of a sharded keyspace, whose shards have no common revision.
   [[nodiscard]] std::int64_t revision() const noexcept;
-  /// Why no member serves the watch at the moment; empty in normal operation.
+  /// Why no member with a leader serves the watch; empty in normal operation. Calls of `next` keep it up to date.
   [[nodiscard]] std::optional<Error> interruption() const;
   /// Ends the watch and wakes its reader.
   void cancel() noexcept;

@@ -1,0 +1,51 @@
+#include "channels.hpp"
+
+#include <grpcpp/create_channel.h>
+#include <grpcpp/security/credentials.h>
+
+namespace concordkv::detail {
+
+std::vector<std::shared_ptr<grpc::Channel>> open_channels(const Endpoint& endpoint, const Dialing& dialing,
+                                                          std::size_t count) {
+  constexpr int first_pause_millis = 100;
+  constexpr int max_pause_millis = 1000;
+  constexpr int ping_millis = 10000;  // servers refuse pings in less than 5 s
+  constexpr int ping_timeout_millis = 5000;
+  grpc::ChannelArguments arguments;
+  arguments.SetInt(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, -1);
+  arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, first_pause_millis);
+  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, max_pause_millis);
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, static_cast<int>(dialing.timeout.count()));
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, ping_millis);
+  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, ping_timeout_millis);
+  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  // Otherwise, equal channels of a process share one connection.
+  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+  const auto& tls = dialing.tls;
+  const bool other_name = endpoint.secure && !tls.server_name.empty();
+  if (other_name) {
+    arguments.SetSslTargetNameOverride(tls.server_name);
+  }
+  std::string target = endpoint.address();
+  if (const auto& proxy = dialing.proxy) {
+    // gRPC derives these arguments from GRPC_ARG_HTTP_PROXY, too, but then obeys the variable no_proxy.
+    arguments.SetString("grpc.http_connect_server", target);
+    if (!proxy->authorization.empty()) {
+      arguments.SetString("grpc.http_connect_headers", "Proxy-Authorization:" + proxy->authorization);
+    }
+    arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, other_name ? tls.server_name : target);
+    target = proxy->address;
+  }
+  const auto identity =
+      endpoint.secure
+          ? grpc::SslCredentials(
+                {.pem_root_certs = tls.authorities, .pem_private_key = tls.key, .pem_cert_chain = tls.certificate})
+          : grpc::InsecureChannelCredentials();
+  std::vector<std::shared_ptr<grpc::Channel>> channels;
+  for (std::size_t i = 0; i < count; i++) {
+    channels.push_back(grpc::CreateCustomChannel("dns:///" + target, identity, arguments));
+  }
+  return channels;
+}
+
+}  // namespace concordkv::detail

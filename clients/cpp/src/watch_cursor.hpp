@@ -1,0 +1,58 @@
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "concord/store.pb.h"
+#include "concordkv/watch.hpp"
+#include "core.hpp"
+#include "etcd/rpc.pb.h"
+#include "history_mark.hpp"
+
+namespace concordkv::detail {
+
+/// The position of a watch, and the messages that use and move it.
+///
+/// Servers send all events of a revision in one message, so a revision is an exact position. Several shards have no
+/// common revision. So a range of a sharded keyspace uses `Store/Watch`, with a position for each shard.
+class WatchCursor {
+ public:
+  WatchCursor(KeyRange range, const WatchOptions& options, bool sharded);
+
+  [[nodiscard]] const KeyRange& range() const noexcept { return range_; }
+  /// The first revision that is not delivered; 0 until a member has reported it, and over shards. Thread safe.
+  [[nodiscard]] std::int64_t revision() const noexcept { return revision_.load(std::memory_order_relaxed); }
+
+  /// Begins a stream at this position. The functions below take its messages.
+  std::unique_ptr<MessageStream> open(Member& member, const Headers& headers, std::shared_ptr<Signal> signal) const;
+  /// Asks for the present revision: without it, a compaction could pass the position of a quiet watch.
+  void ask_for_progress(MessageStream& stream) const;
+
+  /// Returns the oldest revision if the message ends the watch because of a compaction; otherwise 0.
+  [[nodiscard]] std::int64_t compaction(const MessageLite& message) const;
+  /// Returns the reason if the member has cancelled the watch.
+  [[nodiscard]] std::optional<Status> cancellation(const MessageLite& message) const;
+  [[nodiscard]] HistoryMark mark(const MessageLite& message, std::string history) const;
+  [[nodiscard]] HistoryMark mark(const etcdserverpb::ResponseHeader& header, std::string history) const;
+  /// Moves behind the message, and takes its events.
+  std::vector<Event> advance(MessageLite& message);
+
+ private:
+  std::vector<Event> take_events(google::protobuf::RepeatedPtrField<mvccpb::Event>& messages) const;
+  /// The message in the form of etcd; an empty one over shards.
+  [[nodiscard]] const etcdserverpb::WatchResponse& of_etcd(const MessageLite& message) const;
+
+  KeyRange range_;
+  WatchOptions options_;
+  bool sharded_;
+  bool over_shards_;
+  std::atomic<std::int64_t> revision_;
+  /// By the first bucket or key of the shard.
+  std::map<std::string, v1::WatchPosition> positions_;
+};
+
+}  // namespace concordkv::detail

@@ -1,0 +1,337 @@
+/// The driver of the contract of all clients: see `clients/contract/README.md`.
+
+#include <algorithm>
+#include <atomic>
+#include <concordkv/concordkv.hpp>
+#include <condition_variable>
+#include <future>
+#include <iostream>
+#include <iterator>
+#include <mutex>
+#include <random>
+#include <sstream>
+#include <thread>
+
+namespace {
+
+using concordkv::Client;
+using concordkv::Error;
+using concordkv::ErrorKind;
+using concordkv::Lock;
+using concordkv::LockOptions;
+using concordkv::Result;
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+using Words = std::vector<std::string>;
+
+std::string kind_of(const Error& error) {
+  switch (error.kind) {
+    case ErrorKind::invalid:
+      return "invalid";
+    case ErrorKind::rejected:
+      return "refused";
+    case ErrorKind::unreachable:
+      return "unreachable";
+    case ErrorKind::outcome_unknown:
+      return "unknown";
+    case ErrorKind::timeout:
+      return "timeout";
+    case ErrorKind::compacted:
+      return "compacted";
+    case ErrorKind::lease_lost:
+      return "lost";
+    case ErrorKind::conflict:
+    case ErrorKind::cancelled:
+      break;
+  }
+  return "other";
+}
+
+Words split(const std::string& text, char separator) {
+  Words words;
+  std::istringstream stream(text);
+  for (std::string word; std::getline(stream, word, separator);) {
+    words.push_back(word);
+  }
+  return words;
+}
+
+milliseconds millis(const std::string& word) { return milliseconds(std::stoll(word)); }
+seconds ttl_of(const std::string& word) { return seconds(std::stoll(word)); }
+Words truth(bool value) { return {value ? "true" : "false"}; }
+Words value_if_any(const std::optional<concordkv::KeyValue>& pair) { return pair ? Words{pair->value} : Words(); }
+
+/// Returns whether the token stops within the limit.
+bool stops(const std::stop_token& token, std::chrono::nanoseconds limit) {
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any().wait_for(lock, token, limit, [] { return false; });
+  return token.stop_requested();
+}
+
+concordkv::Options options_of(const Words& words) {
+  concordkv::Options options{.endpoints = split(words.at(2), ','), .call_timeout = seconds(30)};
+  const std::map<std::string, std::string*> texts{{"keyspace", &options.keyspace},
+                                                  {"user", &options.user},
+                                                  {"password", &options.password},
+                                                  {"proxy", &options.proxy}};
+  bool hang = false;
+  for (std::size_t i = 3; i < words.size(); i++) {
+    const auto name = words[i].substr(0, words[i].find('='));
+    const auto value = words[i].substr(name.size() + 1);
+    if (name == "timeout") {
+      options.call_timeout = millis(value);
+    } else if (name == "follow") {
+      options.follow_members = millis(value);
+    } else if (name == "hang") {
+      hang = value == "true";
+    } else {
+      *texts.at(name) = value;
+    }
+  }
+  if (hang) {
+    options.password_supplier = [password = options.password, called = std::make_shared<std::atomic<bool>>()] {
+      if (!called->exchange(true)) {
+        std::this_thread::sleep_for(std::chrono::hours(24));
+      }
+      return password;
+    };
+  }
+  return options;
+}
+
+Words contend(const Client& client, const Words& words) {
+  std::atomic<int> holders = 0;
+  std::atomic<int> successes = 0;
+  const auto work = [&] {
+    for (int round = std::stoi(words.at(4)); round > 0; round--) {
+      auto lock = client.lock(words.at(2), {.ttl = seconds(120), .wait = millis(words.at(5))});
+      if (!lock && lock.error().kind == ErrorKind::timeout) {
+        continue;
+      }
+      auto& held = lock.value();
+      if (++holders != 1) {
+        throw std::runtime_error("the lock has two holders");
+      }
+      std::this_thread::sleep_for(milliseconds(1));
+      holders--;
+      successes++;
+      held.unlock().value();
+    }
+  };
+  std::vector<std::future<void>> workers(std::stoul(words.at(3)));
+  std::generate(workers.begin(), workers.end(), [&work] { return std::async(std::launch::async, work); });
+  for (auto& worker : workers) {
+    worker.get();
+  }
+  return {std::to_string(successes)};
+}
+
+void interrupt(const Client& client, const Words& words) {
+  const auto ttl = ttl_of(words.at(3));
+  client.lock(words.at(2), {.ttl = ttl}).value().unlock().value();  // opens the connection
+  const auto begin = std::chrono::steady_clock::now();
+  auto first = client.lock(words.at(2), {.ttl = ttl}).value();
+  const auto usual = std::chrono::steady_clock::now() - begin;
+  first.unlock().value();
+  std::minstd_rand random(std::random_device{}());
+  for (int round = std::stoi(words.at(4)); round > 0; round--) {
+    const std::jthread caller(
+        [&](const std::stop_token& stop) { (void)client.lock(words.at(2), {.ttl = ttl, .stop = stop}); });
+    std::this_thread::sleep_for(usual * std::uniform_real_distribution(0.0, 2.0)(random));
+  }
+}
+
+/// A wait for a lock in the background. The destructor cancels it.
+struct Waiter {
+  std::future<Result<Lock>> result;
+  std::jthread thread;
+};
+
+struct CountedCopy {
+  concordkv::LocalCopy copy;
+  std::shared_ptr<std::atomic<int>> changes = std::make_shared<std::atomic<int>>();
+};
+
+class Driver {
+ public:
+  /// Returns the results of a command, or throws its error.
+  Words run(const Words& words) {
+    const auto& command = words.at(0);
+    const auto& handle = words.at(1);
+    if (command == "open") {
+      clients_.insert_or_assign(handle, Client::open(options_of(words)).value());
+      return {};
+    }
+    if (command == "close") {
+      close(handle);
+      return {};
+    }
+    if (clients_.contains(handle)) {
+      return ask_client(clients_.at(handle), words);
+    }
+    if (command == "next") {
+      return next(watches_.at(handle), millis(words.at(2)));
+    }
+    if (command == "granted") {
+      granted(handle, millis(words.at(2)));
+      return {};
+    }
+    if (copies_.contains(handle)) {
+      return ask_copy(copies_.at(handle), command);
+    }
+    return locks_.contains(handle) ? ask_holder(locks_.at(handle), words) : ask_holder(leaders_.at(handle), words);
+  }
+
+ private:
+  void close(const std::string& handle) {
+    waiters_.erase(handle);
+    watches_.erase(handle);
+    copies_.erase(handle);
+    clients_.erase(handle);
+    if (auto lock = locks_.extract(handle)) {
+      lock.mapped().unlock().value();
+    }
+    if (auto leader = leaders_.extract(handle)) {
+      leader.mapped().resign().value();
+    }
+  }
+
+  Words ask_client(const Client& client, const Words& words) {
+    const auto& command = words.at(0);
+    const auto& subject = words.at(2);
+    if (command == "get") {
+      return value_if_any(client.get(subject).value());
+    }
+    if (command == "leader") {
+      return value_if_any(client.leader(subject).value());
+    }
+    if (command == "contend") {
+      return contend(client, words);
+    }
+    if (command == "guarded") {
+      const auto guard = locks_.contains(subject) ? locks_.at(subject).guard() : leaders_.at(subject).guard();
+      const auto put = concordkv::Operation::put(words.at(3), words.at(4));
+      return truth(client.commit({.when = {guard}, .then = {put}}).value().succeeded);
+    }
+    if (command == "put") {
+      concordkv::PutOptions options;
+      if (words.size() > 4) {
+        options.ttl = ttl_of(words[4]);
+      }
+      (void)client.put(subject, words.at(3), options).value();
+    } else if (command == "interrupt") {
+      interrupt(client, words);
+    } else {
+      create(client, words);
+    }
+    return {};
+  }
+
+  void create(const Client& client, const Words& words) {
+    const auto& command = words.at(0);
+    const auto& handle = words.at(2);
+    const auto& name = words.at(3);
+    if (command == "watch") {
+      const concordkv::WatchOptions options{.start_revision = words.size() > 4 ? std::stoll(words[4]) : 0};
+      watches_.insert_or_assign(handle, client.watch(concordkv::KeyRange::prefix(name), options).value());
+    } else if (command == "lock") {
+      locks_.insert_or_assign(handle,
+                              client.lock(name, {.ttl = ttl_of(words.at(4)), .wait = millis(words.at(5))}).value());
+    } else if (command == "campaign") {
+      const LockOptions options{.ttl = ttl_of(words.at(5)), .wait = millis(words.at(6))};
+      leaders_.insert_or_assign(handle, client.campaign(name, words.at(4), options).value());
+    } else if (command == "queue") {
+      // The scenario may close its client first.
+      std::packaged_task<Result<Lock>(std::stop_token)> wait(
+          [own = client.with_timeout(seconds(30)), name, ttl = ttl_of(words.at(4))](std::stop_token stop) {
+            return own.lock(name, {.ttl = ttl, .stop = std::move(stop)});
+          });
+      auto& waiter = waiters_[handle];
+      waiter.result = wait.get_future();
+      waiter.thread = std::jthread(std::move(wait));
+    } else if (command == "copy") {
+      concordkv::LocalCopyOptions options;
+      options.max_bytes = words.size() > 4 ? std::stoul(words[4]) : options.max_bytes;
+      CountedCopy counted{client.local_copy(name, options).value()};
+      counted.copy.on_change([changes = counted.changes](const concordkv::LocalCopy::Change& change) {
+        *changes += change.reloaded || !change.events.empty() ? 1 : 0;
+      });
+      copies_.insert_or_assign(handle, std::move(counted));
+    } else {
+      throw std::invalid_argument("unknown command " + command);
+    }
+  }
+
+  void granted(const std::string& handle, milliseconds limit) {
+    if (waiters_.at(handle).result.wait_for(limit) == std::future_status::timeout) {
+      throw concordkv::bad_expected_access(Error{.kind = ErrorKind::timeout, .call = "granted", .cause = "not yet"});
+    }
+    locks_.insert_or_assign(handle, waiters_.extract(handle).mapped().result.get().value());
+  }
+
+  static Words next(concordkv::Watch& watch, milliseconds limit) {
+    Words results;
+    const auto events = watch.next(limit).value();
+    for (const auto& event : events) {
+      const bool put = event.type == concordkv::Event::Type::put;
+      results.push_back(put ? "put:" + event.kv.key + "=" + event.kv.value : "delete:" + event.kv.key);
+    }
+    return results;
+  }
+
+  static Words ask_copy(const CountedCopy& counted, const std::string& command) {
+    if (command == "stale") {
+      return truth(counted.copy.stale().has_value());
+    }
+    if (command == "changes") {
+      return {std::to_string(*counted.changes)};
+    }
+    Words results;
+    for (const auto& pair : counted.copy.pairs()) {
+      results.push_back(pair.key + "=" + pair.value);
+    }
+    return results;
+  }
+
+  template <class Holder>
+  static Words ask_holder(const Holder& holder, const Words& words) {
+    if (words.at(0) == "token") {
+      return {std::to_string(holder.fencing_revision())};
+    }
+    return truth(words.at(0) == "held" ? holder.held() : stops(holder.lost(), millis(words.at(2))));
+  }
+
+  std::map<std::string, Client> clients_;
+  std::map<std::string, concordkv::Watch> watches_;
+  std::map<std::string, CountedCopy> copies_;
+  std::map<std::string, Lock> locks_;
+  std::map<std::string, concordkv::Leadership> leaders_;
+  std::map<std::string, Waiter> waiters_;
+};
+
+std::string answer(Driver& driver, const std::string& line) {
+  try {
+    std::string text = "ok";
+    for (const auto& result : driver.run(split(line, ' '))) {
+      text += " " + result;
+    }
+    return text;
+  } catch (const concordkv::bad_expected_access<Error>& failure) {
+    const auto& error = failure.error();
+    return "error " + kind_of(error) + " " + (error.name.empty() ? "-" : error.name) + " " + error.message();
+  } catch (const std::exception& failure) {
+    return std::string("error other - ") + failure.what();
+  }
+}
+
+}  // namespace
+
+int main() {
+  Driver driver;
+  for (std::string line; std::getline(std::cin, line);) {
+    auto text = answer(driver, line);
+    std::replace(text.begin(), text.end(), '\n', ' ');
+    std::cout << text << std::endl;
+  }
+}
