@@ -17,8 +17,13 @@ concordkv::Result<std::string> increment(const concordkv::Client& client) {
     return concordkv::unexpected(last.error());
   }
   auto next = std::to_string((*last ? std::stoll((*last)->value) : 0) + 1);
-  if (const auto done = client.put("counter", next); !done) {
+  const auto done = client.commit({.when = {lock->guard()}, .then = {concordkv::Operation::put("counter", next)}});
+  if (!done) {
     return concordkv::unexpected(done.error());
+  }
+  if (!done->succeeded) {
+    return concordkv::unexpected(concordkv::Error{
+        .kind = concordkv::ErrorKind::lease_lost, .call = "increment", .cause = "another program has the lock"});
   }
   return next;
 }
