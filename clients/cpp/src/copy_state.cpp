@@ -49,8 +49,9 @@ Result<std::shared_ptr<CopyState>> CopyState::open(std::shared_ptr<Core> core, s
   if (!loaded) {
     return unexpected(std::move(loaded).error());
   }
+  state->client_closed_ = client_closed;
   // The thread shares the state, since a listener may destroy the copy.
-  state->thread_ = std::thread([state, client_closed] { state->run(client_closed); });
+  state->thread_ = std::thread([state] { state->run(); });
   return state;
 }
 
@@ -105,8 +106,8 @@ Result<CopyState::Content> CopyState::scan() {
   }
 }
 
-void CopyState::run(const std::stop_token& client_closed) {
-  const std::stop_callback end(client_closed, [this] { stop_.request_stop(); });
+void CopyState::run() {
+  const std::stop_callback end(client_closed_, [this] { stop_.request_stop(); });
   auto delay = first_reload_pause;
   for (Error reason = follow(); !stop_.stop_requested();) {
     watch_.reset();
@@ -225,7 +226,7 @@ std::vector<KeyValue> CopyState::pairs() const {
 
 std::optional<Error> CopyState::stale() const {
   const std::lock_guard lock(mutex_);
-  return stop_.stop_requested() ? copy_closed() : stale_;
+  return stop_.stop_requested() || client_closed_.stop_requested() ? copy_closed() : stale_;
 }
 
 void CopyState::on_change(Listener listener) {

@@ -44,7 +44,7 @@ class CopyState {
 
   Result<void> load();
   Result<Content> scan();
-  void run(const std::stop_token& client_closed);
+  void run();
   /// Applies the events of the watch. Returns the reason for the next load.
   Error follow();
   Result<void> apply(std::vector<Event> events);
@@ -57,6 +57,7 @@ class CopyState {
   std::size_t max_bytes_;
   std::chrono::milliseconds timeout_;
   std::stop_source stop_;
+  std::stop_token client_closed_;
   std::shared_ptr<WatchState> watch_;
 
   /// Only the thread of the copy changes `content_`, so it reads without the mutex.

@@ -110,7 +110,7 @@ std::vector<Event> WatchState::step(TimePoint now) {
     } else if (stream_->ended()) {
       disconnected(stream_->status());
     } else {
-      check_silence(now);
+      keep_up(now);
       break;
     }
   }
@@ -130,13 +130,15 @@ std::vector<Event> WatchState::step(TimePoint now) {
   return {};
 }
 
-void WatchState::check_silence(TimePoint now) {
+void WatchState::keep_up(TimePoint now) {
   // Before the registration, the answer would not cover this watch.
   if (registered_ && now - active_ >= ask_after) {
     active_ = now;
     cursor_.ask_for_progress(*stream_);
   }
 }
+
+std::chrono::milliseconds WatchState::check_period() const { return unserved_ ? check_patience : check_after; }
 
 void WatchState::search(TimePoint now) {
   searched_ = core_->members();
@@ -173,7 +175,7 @@ void WatchState::step_search(TimePoint now) {
     member = stream_ ? nullptr : search_->leaderless();
   }
   search_.reset();
-  search_at_ = now + (stream_ && !unserved_ ? check_after : connect_pause);
+  search_at_ = now + (stream_ ? check_period() : connect_pause);
   if (stream_ && member == member_.get()) {
     if (registered_) {
       interrupt(std::nullopt);
@@ -197,7 +199,7 @@ void WatchState::connect(Member& member) {
   member_ = member.shared_from_this();
   stream_ = cursor_.open(member, {.token = token_, .keyspace = core_->options().keyspace}, signal_);
   registered_ = false;
-  search_at_ = Clock::now() + (unserved_ ? check_patience : check_after);
+  search_at_ = Clock::now() + check_period();
 }
 
 std::vector<Event> WatchState::accept(MessageLite& message, TimePoint now) {

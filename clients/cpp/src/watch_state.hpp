@@ -45,7 +45,10 @@ class WatchState {
   std::vector<Event> step(TimePoint now);
   std::vector<Event> accept(MessageLite& message, TimePoint now);
   void disconnected(const Status& status);
-  void check_silence(TimePoint now);
+  /// Asks a quiet member for its revision.
+  void keep_up(TimePoint now);
+  /// The time until the member of the stream is checked again.
+  [[nodiscard]] std::chrono::milliseconds check_period() const;
   void search(TimePoint now);
   void step_search(TimePoint now);
   void connect(Member& member);
