@@ -66,6 +66,10 @@ std::string error_name(std::string_view trailer, std::string_view text) {
     const bool failed = verb != std::string_view::npos && text.substr(verb).starts_with(" failed");
     return failed ? "VALIDATOR_FAILED" : "VALUE_REFUSED";
   }
+  // Older members append this to the error of one shard.
+  if (text.ends_with("may have deleted their keys: repeat the call)")) {
+    return "PARTLY_DELETED";
+  }
   for (const auto& each : named_texts) {
     if (text.starts_with(each.begin)) {
       return std::string(each.name);

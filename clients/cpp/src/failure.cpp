@@ -123,7 +123,7 @@ bool says_not_executed(const Status& status) {
                                      "VALIDATOR_FAILED"});
     default:
       // A full etcd applies a put that has passed its first check.
-      return status.name != "NO_SPACE" || status.named;
+      return status.name != "PARTLY_DELETED" && (status.name != "NO_SPACE" || status.named);
   }
 }
 
