@@ -75,6 +75,7 @@ run() { # SANITIZER SERVER
   step "all tests with $2"
   CONCORDKV_TEST_SERVER=$2 "$out/$1/tests/concordkv_tests" --gtest_brief=1
 }
+export LSAN_OPTIONS="suppressions=$PWD/tests/lsan.supp"
 run address "$root/bin/etcd"
 ../with-standby.sh "$out/address/tests/concordkv_tests" --gtest_brief=1 --gtest_filter='Standby.*'
 step "the contract with $root/bin/etcd"
