@@ -5,7 +5,10 @@ import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.thread.ClientThreads;
 import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.spring.cache.ConcordCacheAutoConfiguration.CacheProperties;
 import io.concordkv.spring.support.KeyNames;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -13,6 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.support.SimpleValueWrapper;
@@ -20,22 +25,31 @@ import org.springframework.cache.support.SimpleValueWrapper;
 /// A cache without a local copy: each read sees all earlier writes and evictions of all instances.
 
 final class ConcordCache implements Cache {
+  private static final Log LOG = LogFactory.getLog(ConcordCache.class);
+
   private final ConcordClient client;
   private final String name;
   private final String prefix;
-  private final CacheCodec codec;
+  private final ConcordCacheCodec codec;
   private final SharedExpiry expiry;
+  private final ReleaseMarkers markers;
 
-  /// The running loaders of this process, by their keys.
-  private final Map<Object, CompletableFuture<ValueWrapper>> loading = new ConcurrentHashMap<>();
+  /// The running loaders of this process, by the keys of their entries.
+  private final Map<ByteString, CompletableFuture<ValueWrapper>> loading =
+      new ConcurrentHashMap<>();
 
   ConcordCache(
-      ConcordClient client, String folder, String name, CacheCodec codec, Duration timeToLive) {
+      ConcordClient client,
+      CacheProperties properties,
+      String name,
+      ConcordCacheCodec codec,
+      Duration timeToLive) {
     this.client = client;
     this.name = name;
-    this.prefix = KeyNames.folder(folder) + KeyNames.escape(name) + "/";
+    this.prefix = KeyNames.folder(properties.prefix()) + KeyNames.escape(name) + "/";
     this.codec = codec;
     this.expiry = new SharedExpiry(client, timeToLive);
+    this.markers = new ReleaseMarkers(client.kv(), prefix, properties.mixedReleases());
   }
 
   @Override
@@ -50,7 +64,44 @@ final class ConcordCache implements Cache {
 
   @Override
   public @Nullable ValueWrapper get(Object key) {
-    return client.kv().get(stored(key)).map(codec::decode).orElse(null);
+    return client.kv().get(stored(key)).map(this::decode).orElse(null);
+  }
+
+  /// An unreadable value, such as one of another version of the application, is a miss.
+  private @Nullable ValueWrapper decode(KeyValue pair) {
+    var entry = StoredEntry.parse(pair.getValue());
+    if (entry == null
+        || !entry.header().format().equals(codec.format())
+        || !markers.isIntact(entry.header().marker())) {
+      return null;
+    }
+    try {
+      return new SimpleValueWrapper(
+          entry.header().isNull() ? null : codec.decode(entry.value().toByteArray()));
+    } catch (IOException | RuntimeException e) {
+      LOG.warn("the key " + pair.getKey().toStringUtf8() + " is a miss: " + e);
+      return null;
+    }
+  }
+
+  private @Nullable ByteString encode(@Nullable Object value) {
+    if (value == null) {
+      return null;
+    }
+    try {
+      return ByteString.copyFrom(codec.encode(value));
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot cache a value of " + value.getClass() + ": " + e, e);
+    }
+  }
+
+  /// Writes an entry if the conditions hold.
+  private boolean write(Object key, @Nullable ByteString value, Supplier<KvBatch> conditions) {
+    var place = stored(key);
+    return expiry.with(lease -> {
+      var entry = StoredEntry.of(codec.format(), markers.place(key, lease), value);
+      return client.kv().txn(conditions.get().put(place, entry.bytes(), lease)).getSucceeded();
+    });
   }
 
   @Override
@@ -72,7 +123,8 @@ final class ConcordCache implements Cache {
       return (T) found.get();
     }
     var own = new CompletableFuture<ValueWrapper>();
-    var other = loading.putIfAbsent(key, own);
+    var place = stored(key);
+    var other = loading.putIfAbsent(place, own);
     try {
       return (T)
           (other != null ? other : own.completeAsync(() -> load(key, loader), Runnable::run))
@@ -81,7 +133,7 @@ final class ConcordCache implements Cache {
     } catch (CompletionException e) {
       throw e.getCause() instanceof RuntimeException cause ? cause : e;
     } finally {
-      loading.remove(key, own);
+      loading.remove(place, own);
     }
   }
 
@@ -120,25 +172,18 @@ final class ConcordCache implements Cache {
 
   @Override
   public void put(Object key, @Nullable Object value) {
-    var json = codec.encode(value);
-    expiry.with(lease -> client.kv().txn(new KvBatch().put(stored(key), json, lease)));
+    write(key, encode(value), KvBatch::new);
   }
 
   @Override
   public @Nullable ValueWrapper putIfAbsent(Object key, @Nullable Object value) {
-    var json = codec.encode(value);
+    var bytes = encode(value);
     var place = stored(key);
     while (true) {
       var pair = client.kv().get(place);
-      var found = pair.map(codec::decode).orElse(null);
+      var found = pair.map(this::decode).orElse(null);
       long revision = pair.map(KeyValue::getModRevision).orElse(0L);
-      if (found != null
-          || expiry
-              .with(lease ->
-                  client
-                      .kv()
-                      .txn(new KvBatch().ifRevision(place, revision).put(place, json, lease)))
-              .getSucceeded()) {
+      if (found != null || write(key, bytes, () -> new KvBatch().ifRevision(place, revision))) {
         return found;
       }
     }
@@ -151,7 +196,8 @@ final class ConcordCache implements Cache {
 
   @Override
   public boolean evictIfPresent(Object key) {
-    return client.kv().delete(stored(key)).getDeleted() > 0;
+    boolean deleted = client.kv().delete(stored(key)).getDeleted() > 0;
+    return markers.evictOlderEntry(key) || deleted;
   }
 
   @Override
@@ -164,7 +210,8 @@ final class ConcordCache implements Cache {
     return client.kv().deletePrefix(prefix).getDeleted() > 0;
   }
 
+  /// No key of [ReleaseMarkers] begins with `#`.
   private ByteString stored(Object key) {
-    return ByteString.copyFromUtf8(prefix + CacheCodec.key(key));
+    return ByteString.copyFromUtf8(prefix + "#" + KeyDigest.of(key));
   }
 }

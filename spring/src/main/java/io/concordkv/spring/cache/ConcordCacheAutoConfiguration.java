@@ -8,8 +8,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
-import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -36,34 +38,37 @@ public final class ConcordCacheAutoConfiguration {
   /// @param ttl the life of an entry; 0: no end
   /// @param ttls the same for single caches
   /// @param trustedPackages the packages of values, beside that of the application
+  /// @param mixedReleases whether instances with the first format of entries may share the caches
   @ConfigurationProperties("concord.cache")
   record CacheProperties(
       @DefaultValue("cache/") String prefix,
       @DefaultValue("10m") @DurationUnit(ChronoUnit.SECONDS) Duration ttl,
       @DefaultValue Map<String, String> ttls,
-      @DefaultValue List<String> trustedPackages) {}
+      @DefaultValue List<String> trustedPackages,
+      @DefaultValue("true") boolean mixedReleases) {}
 
   @Bean
   @ConditionalOnMissingBean
-  CacheManager cacheManager(ConcordClient client, CacheProperties properties, BeanFactory beans) {
+  CacheManager cacheManager(ConcordClient client, CacheProperties properties, ObjectProvider<ConcordCacheCodec> codecs, ConfigurableListableBeanFactory beans) {
     var trusted = new ArrayList<>(properties.trustedPackages());
     if (AutoConfigurationPackages.has(beans)) {
       trusted.addAll(AutoConfigurationPackages.get(beans));
     }
-    var codec = new CacheCodec(trusted);
+    var loader = Objects.requireNonNull(beans.getBeanClassLoader());
+    var codec = codecs.getIfAvailable(() -> new FieldCodec(trusted, loader));
     var caches = new ConcurrentHashMap<String, Cache>();
     properties
         .ttls()
         .forEach((name, text) -> {
           var ttl = DurationStyle.detectAndParse(text.strip(), ChronoUnit.SECONDS);
-          caches.put(name, new ConcordCache(client, properties.prefix(), name, codec, ttl));
+          caches.put(name, new ConcordCache(client, properties, name, codec, ttl));
         });
     return new CacheManager() {
       @Override
       public Cache getCache(String name) {
         return caches.computeIfAbsent(
             name,
-            absent -> new ConcordCache(client, properties.prefix(), name, codec, properties.ttl()));
+            absent -> new ConcordCache(client, properties, name, codec, properties.ttl()));
       }
 
       @Override
