@@ -12,8 +12,10 @@ import io.concordkv.junit.ConcordTest;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.spring.coordination.ConcordLeaders;
 import io.concordkv.spring.coordination.ConcordLockRegistry;
+import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,6 +33,7 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.cache.CacheManager;
@@ -77,6 +80,30 @@ class StarterIT {
       assertThat(values.get()).containsExactly("a", "b", "1", "-", "second");
       kv.deletePrefix("shop/");
       eventually(() -> assertThat(values.get()).containsOnly("-"));
+    }
+  }
+
+  @Test
+  void a_nested_import_is_followed_and_ends_with_its_document(
+      ClientOptions options, ConcordClient client, @TempDir Path directory) throws IOException {
+    var file = Files.writeString(directory.resolve("more.properties"), "tax=7");
+    var document = "spring.config.import: concord:common, file:" + file;
+    client.kv().put("common/greeting", "first");
+    client.kv().put("shop/all.yaml", document);
+    try (var application = start(options, "spring.config.import=concord:shop")) {
+      var environment = application.getEnvironment();
+      Supplier<String> values = () -> environment.resolvePlaceholders("${greeting:-} ${tax:-}");
+      assertThat(values.get()).isEqualTo("first 7");
+      client.kv().delete("shop/all.yaml");
+      eventually(() ->
+          assertThat(application.getBean(TestApplication.class).refreshes)
+              .contains(Set.of("greeting", "tax")));
+      assertThat(values.get()).isEqualTo("- -");
+
+      client.kv().put("shop/all.yaml", document);
+      eventually(() -> assertThat(values.get()).isEqualTo("first 7"));
+      client.kv().put("common/greeting", "second");
+      eventually(() -> assertThat(values.get()).isEqualTo("second 7"));
     }
   }
 
@@ -161,6 +188,7 @@ class StarterIT {
               5L,
               "x",
               price,
+              price.shops(),
               List.of(price),
               Stream.of(1L).toList(),
               Set.of(UUID.randomUUID()),
@@ -182,11 +210,13 @@ class StarterIT {
       assertThat(cache.get(new SimpleKey("a", "b, c"), () -> 2)).isEqualTo(2);
       assertThat(cache.evictIfPresent(new SimpleKey("a", "b, c"))).isTrue();
 
-      client.kv().put("cache/prices/1", "{\"value\": [\"java.io.File\", \"a\"]}");
-      assertThat(cache.get(1)).isNull();
+      for (var pair : client.kv().scanPrefix("cache/prices/#")) {
+        var header = pair.getValue().toStringUtf8().lines().findFirst().orElseThrow();
+        client.kv().put(pair.getKey().toStringUtf8(), header + "\n[\"java.io.File\", \"a\"]");
+      }
+      assertThat(cache.get(new SimpleKey("a, b", "c"))).isNull();
       assertThatThrownBy(() -> cache.put(1, Path.of("a").toFile()))
           .hasMessageContaining("trusted-packages");
-      assertThatThrownBy(() -> cache.put(1, price.shops())).hasMessageContaining("text keys");
       cache.clear();
       assertThat(client.kv().scanPrefix("cache/")).isEmpty();
     }

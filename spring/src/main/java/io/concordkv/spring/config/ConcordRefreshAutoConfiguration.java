@@ -10,6 +10,7 @@ import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.cloud.endpoint.event.RefreshEventListener;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 
@@ -25,6 +26,11 @@ public final class ConcordRefreshAutoConfiguration {
 
   ConcordRefreshAutoConfiguration(ConfigurableApplicationContext context) {
     this.context = context;
+  }
+
+  @Bean
+  AbandonedImports concordAbandonedImports() {
+    return new AbandonedImports(context);
   }
 
   /// Spring Cloud ignores refreshes until the application is ready.

@@ -8,13 +8,11 @@ import java.io.StringReader;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.springframework.boot.env.YamlPropertySourceLoader;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.Profiles;
 import org.springframework.core.env.PropertiesPropertySource;
@@ -23,10 +21,11 @@ import org.springframework.util.StringUtils;
 
 /// The properties below a prefix.
 ///
-/// All keys and profiles are merged into one source. A refresh replaces sources by their names and
-/// removes none, so the source of a deleted document would stay.
+/// All keys and profiles are merged into one source. So a refresh replaces them in one step.
 final class ImportedProperties extends MapPropertySource {
   private static final String ACTIVATION = "spring.config.activate.";
+  private static final Pattern ON_PROFILE =
+      Pattern.compile("(?i)" + Pattern.quote(ACTIVATION) + "on[-_]?profile(\\[\\d+])?");
   private static final Pattern DOCUMENT = Pattern.compile("(?i).*\\.(ya?ml|properties)");
 
   final ImportedPrefix origin;
@@ -38,6 +37,18 @@ final class ImportedProperties extends MapPropertySource {
     this.pairs = pairs;
     addFolder(origin.prefix);
     origin.profiles.forEach(profile -> addFolder(origin.prefix + "@" + profile + "/"));
+  }
+
+  static List<ImportedProperties> in(ConfigurableEnvironment environment) {
+    return environment.getPropertySources().stream()
+        .filter(ImportedProperties.class::isInstance)
+        .map(ImportedProperties.class::cast)
+        .toList();
+  }
+
+  /// Whether this is the empty substitute for an optional import that could not be read.
+  boolean isUnavailable() {
+    return !getName().equals(origin.toString());
   }
 
   private void addFolder(String folder) {
@@ -56,7 +67,7 @@ final class ImportedProperties extends MapPropertySource {
             key.substring(folder.length()).replace('/', '.'), text.replaceFirst("\\r?\\n\\z", ""));
       }
     }
-    override(singles);
+    PropertyOverrides.apply(singles, source);
   }
 
   private void addDocuments(String key, String text) {
@@ -82,7 +93,7 @@ final class ImportedProperties extends MapPropertySource {
     var profiles = new ArrayList<String>();
     for (var property : document.getPropertyNames()) {
       var value = Objects.requireNonNullElse(document.getProperty(property), "");
-      if (root(property).equals(root(ACTIVATION + "on-profile"))) {
+      if (ON_PROFILE.matcher(property).matches()) {
         profiles.addAll(List.of(StringUtils.tokenizeToStringArray(value.toString(), ",")));
       } else if (property.startsWith(ACTIVATION)) {
         throw new IllegalArgumentException("only on-profile activates a document, not " + property);
@@ -92,18 +103,7 @@ final class ImportedProperties extends MapPropertySource {
     }
     if (profiles.isEmpty()
         || Profiles.of(profiles.toArray(String[]::new)).matches(origin.profiles::contains)) {
-      override(values);
+      PropertyOverrides.apply(values, source);
     }
-  }
-
-  /// As between two sources, a list replaces a whole list, and spellings of a name are equal.
-  private void override(Map<String, Object> values) {
-    var roots = values.keySet().stream().map(ImportedProperties::root).collect(Collectors.toSet());
-    source.keySet().removeIf(property -> roots.contains(root(property)));
-    source.putAll(values);
-  }
-
-  private static String root(String property) {
-    return property.replaceFirst("\\[\\d+].*", "").replaceAll("[-_]", "").toLowerCase(Locale.ROOT);
   }
 }
