@@ -2,6 +2,7 @@ package io.concordkv.spring.coordination;
 
 import io.concordkv.client.coordination.Leadership;
 import io.concordkv.spring.support.RepeatedTask;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,7 @@ final class GrantedLeadership implements Context {
   private final CountDownLatch ended = new CountDownLatch(1);
   private final CountDownLatch announced = new CountDownLatch(1);
   private final CountDownLatch returned = new CountDownLatch(1);
-  private volatile @Nullable RuntimeException failure;
+  private volatile @Nullable Throwable failure;
 
   GrantedLeadership(Candidate candidate, Leadership leadership, LeaderEventPublisher events) {
     this.candidate = candidate;
@@ -48,6 +49,7 @@ final class GrantedLeadership implements Context {
   void run() throws InterruptedException {
     var unused = leadership.lost().thenRun(ended::countDown);
     var work = new Thread(this::grant, "concord leader " + getRole());
+    work.setUncaughtExceptionHandler((thread, thrown) -> fail(thrown));
     work.start();
     try {
       ended.await();
@@ -61,7 +63,7 @@ final class GrantedLeadership implements Context {
     }
     var thrown = failure;
     if (thrown != null) {
-      throw thrown;
+      throw new IllegalStateException("the leader has resigned after " + thrown, thrown);
     }
   }
 
@@ -72,12 +74,15 @@ final class GrantedLeadership implements Context {
       candidate.onGranted(this);
     } catch (InterruptedException revoked) {
       ended.countDown();
-    } catch (RuntimeException e) {
-      failure = isLeader() ? e : null;
-      ended.countDown();
     } finally {
       returned.countDown();
     }
+  }
+
+  /// After the end, a failure is the usual result of the interrupt.
+  private void fail(Throwable thrown) {
+    failure = isLeader() ? thrown : null;
+    ended.countDown();
   }
 
   private void revoke(Thread work) throws InterruptedException {
@@ -87,12 +92,19 @@ final class GrantedLeadership implements Context {
       var unused =
           (leadership.held() ? returned : announced).await(GRACE_MILLIS, TimeUnit.MILLISECONDS);
     } finally {
-      try {
-        candidate.onRevoked(this);
-      } finally {
-        events.publishOnRevoked(this, this, getRole());
-      }
+      call(() -> candidate.onRevoked(this));
+      call(() -> events.publishOnRevoked(this, this, getRole()));
     }
     work.join();
+  }
+
+  /// No failure of the application may end the campaigns, or let them go on beside `onGranted`.
+  private void call(Runnable callback) {
+    var unused =
+        CompletableFuture.runAsync(callback, Runnable::run)
+            .exceptionally(thrown -> {
+              failure = thrown.getCause();
+              return null;
+            });
   }
 }

@@ -40,7 +40,9 @@ public final class RepeatedTask implements AutoCloseable {
         pauseMillis = Math.min(MAX_PAUSE_MILLIS, Math.max(FIRST_PAUSE_MILLIS, 2 * pauseMillis));
         if (!closed && !logged.equals(failure.toString())) {
           logged = failure.toString();
-          LOG.warn("the " + name + " has failed and is repeated: " + failure);
+          LOG.warn(
+              "the " + name + " has failed and is repeated: " + failure,
+              failure.getCause() instanceof Error error ? error : null);
         }
       }
     }
