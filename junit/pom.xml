@@ -19,5 +19,7 @@
     <dependency><groupId>io.concordkv</groupId><artifactId>client</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>cli</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><version>${junit.version}</version><scope>provided</scope></dependency>
+    <dependency><groupId>org.springframework</groupId><artifactId>spring-test</artifactId><version>7.1.0</version><scope>provided</scope></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot</artifactId><version>4.2.0</version><scope>provided</scope></dependency>
   </dependencies>
 </project>

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.util.StringUtils;
@@ -37,6 +38,21 @@ public final class ClientConnector {
                 endpoints, properties.timeout(), properties.timeout(), credentials(properties))
             .withKeyspace(properties.keyspace().strip())
             .withTls(tls == null ? null : TlsSettings.DEFAULT);
+  }
+
+  /// As the constructor, but the server of a `@ConcordTest` replaces the configured cluster. It has
+  /// properties of its own, since no order of the sources holds for beans, imports and refreshes.
+  public static ClientConnector of(
+      ConcordProperties properties, Supplier<SslBundles> bundles, Binder binder) {
+    var endpoint = binder.bind("concord.test.endpoint", String.class);
+    if (!endpoint.isBound()) {
+      return new ClientConnector(properties, bundles);
+    }
+    var keyspace = binder.bind("concord.test.keyspace", String.class).get();
+    var test =
+        new ConcordProperties(
+            List.of(endpoint.get()), keyspace, "", "", "", "", properties.timeout());
+    return new ClientConnector(test, bundles);
   }
 
   public ConcordClient open(List<ConcordChannelCustomizer> customizers) {

@@ -8,12 +8,14 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProp
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
 
 /// The client, with its health and metrics.
 
@@ -25,9 +27,10 @@ public final class ConcordAutoConfiguration {
   @ConditionalOnMissingBean
   ConcordClient concordClient(
       ConcordProperties properties,
+      Environment environment,
       ObjectProvider<SslBundles> bundles,
       ObjectProvider<ConcordChannelCustomizer> customizers) {
-    return new ClientConnector(properties, bundles::getObject)
+    return ClientConnector.of(properties, bundles::getObject, Binder.get(environment))
         .open(customizers.orderedStream().toList());
   }
 

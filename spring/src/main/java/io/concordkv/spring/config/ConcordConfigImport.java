@@ -50,7 +50,7 @@ final class ConcordConfigImport
       return List.of();
     }
     var properties = binder.bindOrCreate("concord", ConcordProperties.class);
-    var connector = new ClientConnector(properties, () -> bundles(binder));
+    var connector = ClientConnector.of(properties, () -> bundles(binder), binder);
     return List.of(new ImportedPrefix(location, profiles.getAccepted(), connector));
   }
 
