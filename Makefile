@@ -69,10 +69,16 @@ $(cache): $(jar) $(cache).key
 # The cache that the tests make has no key.
 $(cache).key:
 
-dist: $(jar) ## pack the programs into target/concordkv-VERSION.tar.gz, which runs without this checkout
+# `make build` leaves the starter out. Its jar has the version in its name, so this file stands for it.
+starter := spring/target/packaged
+$(starter): $(jar)
+	@$(maven) -q -Dmaven.test.skip=true -pl spring -am package
+	@touch $@
+
+dist: $(starter) ## pack the programs into target/concordkv-VERSION.tar.gz, which runs without this checkout
 	@packaging/dist.sh
 
-deb: $(jar) ## make a Debian package with a systemd service
+deb: $(starter) ## make a Debian package with a systemd service
 	@packaging/deb.sh
 
 install: ## install the Java modules in the local Maven repository, with sources and Javadoc

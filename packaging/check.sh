@@ -97,6 +97,7 @@ with_archive() {
     plugin=$(basename "${plugin%/src}")
     grep -qw "$plugin" build.out || fail "the archive lacks the plugin $plugin"
   done
+  quietly "$root/packaging/spring/check.sh" "$home"
   install_python "$home/clients/python"
   build_typescript
   quietly go -C go mod edit -replace="$module=$home/clients/go"

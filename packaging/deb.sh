@@ -24,6 +24,7 @@ mkdir -p "$package/DEBIAN" "$program" "$documents" "$package/usr/bin" "$package/
   "$package/usr/lib/systemd/system" "$package/usr/share/lintian/overrides" \
   "$package/etc/concordkv" "$package/etc/default"
 mv "$tree/bin" "$tree/lib" "$tree/plugins" "$tree/concord.jar" "$tree/clients" "$tree/proto" "$program/"
+packaging/maven.sh "$program/maven"
 ln -s ../share/concordkv/bin/concord "$package/usr/bin/concord"
 ln -s /etc/concordkv "$program/conf"
 ln -s /var/cache/concordkv/concord.aot "$program/concord.aot"
@@ -35,6 +36,9 @@ cp packaging/debian/lintian-overrides "$package/usr/share/lintian/overrides/conc
 gzip -9n <packaging/debian/concord.1 >"$package/usr/share/man/man1/concord.1.gz"
 
 mv "$tree/docs" "$tree/deploy" "$tree/licences" "$documents/"
+# The pages of both folders link to each other.
+ln -s ../../concordkv/clients ../../concordkv/proto "$documents/"
+ln -s ../doc/concordkv/docs "$program/"
 rm -f "$documents/licences/Apache-2.0.txt" # Debian has it in /usr/share/common-licenses
 sed -i 's#(Apache-2.0.txt)#(/usr/share/common-licenses/Apache-2.0)#g' "$documents/licences/README.md"
 gzip -9n <"$tree/CHANGELOG.md" >"$documents/changelog.gz"
@@ -51,6 +55,13 @@ END
   echo "The licences of the libraries are in /usr/share/doc/concordkv/licences. The text of the Apache"
   echo "License 2.0 is in /usr/share/common-licenses/Apache-2.0."
 } >"$documents/copyright"
+
+dead=$(cd "$package" && find usr -name '*.md' -type f | while read -r page; do
+  sed '/^ *```/,/^ *```/d' "$page" | grep -o ']([^)#]*' | cut -c 3- | grep -v '^http\|^/\|^$' | while read -r link; do
+    [ -e "${page%/*}/$link" ] || echo "/$page: $link"
+  done
+done)
+[ -z "$dead" ] || { printf 'the package lacks the targets of these links:\n%s\n' "$dead" >&2; exit 1; }
 
 size=$(du -sk --apparent-size "$package" | cut -f1)
 sed "s/@VERSION@/$version/; s/@SIZE@/$size/" packaging/debian/control >"$package/DEBIAN/control"

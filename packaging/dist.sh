@@ -1,6 +1,7 @@
 #!/bin/sh
 # Packs the built programs into target/concordkv-VERSION.tar.gz. With the argument `tree DIR` it only makes the
-# new directory DIR with the same content.
+# new directory DIR with the same content, except for the Maven repository, whose modules are built
+# after the programs.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P)
 cd "$root"
@@ -93,6 +94,8 @@ if [ "${1:-}" = tree ]; then
   cp -R "$tree/." "$2/"
   exit 0
 fi
+
+packaging/maven.sh "$tree/maven"
 
 # Equal input gives an equal archive: sorted names, the time of the commit, no user names.
 time=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s)}

@@ -1,0 +1,23 @@
+#!/bin/sh
+# Makes the new directory $1: a Maven repository with the Java client, the starter, the module for JUnit, and their parts.
+set -eu
+root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P)
+version=$(sed -n 's#^  <version>\(.*\)</version>#\1#p' "$root/pom.xml")
+mkdir "$1"
+
+publish() { # FILE ARTIFACT EXTENSION
+  [ -r "$1" ] || { echo "$1 is not built yet: run  make dist  in $root" >&2; exit 1; }
+  folder=$repository/io/concordkv/$2/$version
+  mkdir -p "$folder"
+  cp "$1" "$folder/$2-$version.$3"
+  sha1sum <"$1" | cut -d ' ' -f 1 >"$folder/$2-$version.$3.sha1"
+}
+
+repository=$1
+publish "$root/pom.xml" concordkv pom
+for module in proto tls client junit spring; do
+  artifact=$(sed -n 's#^  <artifactId>\(.*\)</artifactId>#\1#p' "$root/$module/pom.xml")
+  publish "$root/$module/pom.xml" "$artifact" pom
+  publish "$root/$module/target/$artifact-$version.jar" "$artifact" jar
+done
+chmod -R u=rwX,go=rX "$repository"
