@@ -1,9 +1,11 @@
 package io.concordkv.junit;
 
+import java.util.HashMap;
+import java.util.stream.Stream;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
 import org.springframework.context.ApplicationListener;
 import org.springframework.core.Ordered;
-import org.springframework.core.env.CompositePropertySource;
+import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.MapPropertySource;
 
 /// Names the keyspace of a [ConcordTest] before Spring Boot reads its imports, which precede the
@@ -25,14 +27,12 @@ final class BootTestProperties
     var options = keyspace.get().options();
     SpringTestRedirection.addProperties(event.getEnvironment(), options);
     var sources = event.getEnvironment().getPropertySources();
-    var kept = new CompositePropertySource(KEPT);
-    kept.addPropertySource(
-        new MapPropertySource("@ConcordTest", SpringTestRedirection.starterProperties(options)));
-    var defaults = sources.remove(KEPT);
-    if (defaults != null) {
-      kept.addPropertySource(defaults);
+    var kept = new HashMap<String, Object>();
+    if (sources.remove(KEPT) instanceof EnumerablePropertySource<?> defaults) {
+      Stream.of(defaults.getPropertyNames()).forEach(name -> kept.put(name, defaults.getProperty(name)));
     }
-    sources.addLast(kept);
+    kept.putAll(SpringTestRedirection.starterProperties(options));
+    sources.addLast(new MapPropertySource(KEPT, kept));
   }
 
   @Override

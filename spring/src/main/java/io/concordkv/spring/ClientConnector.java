@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
@@ -37,6 +38,8 @@ public final class ClientConnector {
         new ClientOptions(
                 endpoints, properties.timeout(), properties.timeout(), credentials(properties))
             .withKeyspace(properties.keyspace().strip())
+            .withProxy(properties.proxy().strip())
+            .withMemberRefresh(properties.memberRefresh())
             .withTls(tls == null ? null : TlsSettings.DEFAULT);
   }
 
@@ -51,7 +54,7 @@ public final class ClientConnector {
     var keyspace = binder.bind("concord.test.keyspace", String.class).get();
     var test =
         new ConcordProperties(
-            List.of(endpoint.get()), keyspace, "", "", "", "", properties.timeout());
+            List.of(endpoint.get()), keyspace, "", "", "", "", properties.timeout(), "none", Duration.ZERO);
     return new ClientConnector(test, bundles);
   }
 

@@ -1,6 +1,7 @@
 package io.concordkv.spring;
 
 import io.concordkv.client.ConcordClient;
+import io.concordkv.spring.support.FollowedKeys;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -10,7 +11,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
-import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
@@ -40,18 +40,9 @@ public final class ConcordAutoConfiguration {
   static final class WithHealth {
     @Bean
     @ConditionalOnMissingBean(name = "concordHealthIndicator")
-    HealthIndicator concordHealthIndicator(ConcordClient client) {
-      return () -> {
-        try {
-          var unused = client.kv().get("health");
-        } catch (RuntimeException failure) {
-          // A member checks the permission against the state that it reads, so it has a quorum.
-          if (!"etcdserver: permission denied".equals(failure.getMessage())) {
-            return Health.down(failure).build();
-          }
-        }
-        return Health.up().build();
-      };
+    HealthIndicator concordHealthIndicator(
+        ConcordClient client, ObjectProvider<FollowedKeys> followers) {
+      return new ConcordHealthIndicator(client, followers);
     }
   }
 

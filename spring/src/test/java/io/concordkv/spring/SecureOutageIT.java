@@ -90,7 +90,7 @@ class SecureOutageIT {
         eventually(() ->
             assertThat(application.getEnvironment().getProperty("greeting")).isEqualTo("hello"));
         eventually(() -> assertThat(discovery.getServices()).hasSize(1));
-        assertThat(health.health()).returns(Status.UP, Health::getStatus);
+        eventually(() -> assertThat(health.health()).returns(Status.UP, Health::getStatus));
         assertThat(
                 meters
                     .timer("concord.client.requests", "method", "KV/Range", "outcome", "OK")

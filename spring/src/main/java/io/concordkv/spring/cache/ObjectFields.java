@@ -2,18 +2,22 @@ package io.concordkv.spring.cache;
 
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
+import java.net.URL;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.springframework.core.ResolvableType;
 
 /// The fields of a class outside the JDK, with the inherited ones.
 ///
 /// @param byName a hidden field has `super.` before its name
+/// @param types the data classes in the type of each field, also those of its type arguments
 /// @param base the nearest superclass of the JDK, whose fields cannot be read
-record ObjectFields(Map<String, Field> byName, Class<?> base) {
+record ObjectFields(Map<String, Field> byName, Map<Field, Set<Class<?>>> types, Class<?> base) {
   private static final ClassValue<ObjectFields> KNOWN =
       new ClassValue<>() {
         @Override
@@ -48,7 +52,14 @@ record ObjectFields(Map<String, Field> byName, Class<?> base) {
         }
       }
     }
-    return new ObjectFields(Collections.unmodifiableMap(fields), level);
+    var types = new HashMap<Field, Set<Class<?>>>();
+    for (var field : fields.values()) {
+      var named = new HashSet<Class<?>>();
+      addClasses(ResolvableType.forField(field, type), named, new HashSet<>());
+      named.removeIf(each -> !isData(each));
+      types.put(field, named);
+    }
+    return new ObjectFields(Collections.unmodifiableMap(fields), types, level);
   }
 
   /// Whether the fields are the whole state.
@@ -59,11 +70,26 @@ record ObjectFields(Map<String, Field> byName, Class<?> base) {
         || base.getName().matches("java\\.util\\.Abstract[A-Za-z]+");
   }
 
-  /// Returns `outer` with the classes in the type of a field.
-  static Set<Class<?>> declared(Set<Class<?>> outer, Field field, Class<?> owner) {
+  /// Returns `outer` with the data classes in the type of a field.
+  Set<Class<?>> declared(Set<Class<?>> outer, Field field) {
+    var own = types.getOrDefault(field, Set.of());
+    if (outer.containsAll(own)) {
+      return outer;
+    }
     var all = new HashSet<>(outer);
-    addClasses(ResolvableType.forField(field, owner), all, new HashSet<>());
+    all.addAll(own);
     return all;
+  }
+
+  /// Only a trusted class is created without a constructor.
+  private static boolean isData(Class<?> type) {
+    return type.isEnum()
+        || type == URL.class
+        || (!isOfJdk(type)
+            && Modifier.isFinal(type.getModifiers())
+            && (type.isRecord()
+                || Stream.of(type.getDeclaredConstructors())
+                    .anyMatch(each -> each.getParameterCount() == 0)));
   }
 
   private static void addClasses(ResolvableType type, Set<Class<?>> all, Set<Object> visited) {

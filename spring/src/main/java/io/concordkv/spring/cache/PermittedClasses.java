@@ -1,20 +1,17 @@
 package io.concordkv.spring.cache;
 
-import java.lang.reflect.Modifier;
-import java.net.URL;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /// The classes that a tree may name.
 sealed interface PermittedClasses {
   /// Returns the name of a class, or refuses it.
   ///
-  /// @param declared the classes in the types of the fields around the object
+  /// @param declared the data classes in the types of the fields around the object
   String name(Class<?> type, Set<Class<?>> declared);
 
   /// Returns the class of a name, or refuses it. It runs no code of the class.
@@ -73,21 +70,10 @@ sealed interface PermittedClasses {
       if (!(isArray && ELEMENTS.contains(element))
           && !PLAIN.matcher(element).matches()
           && packages.stream().noneMatch(each -> element.startsWith(each + "."))
-          && declared.stream().noneMatch(each -> each.getName().equals(element) && isData(each))) {
+          && declared.stream().noneMatch(each -> each.getName().equals(element))) {
         throw new IllegalArgumentException(
             element + " is no plain class of the JDK, and not in concord.cache.trusted-packages");
       }
-    }
-
-    /// Only a trusted class is created without a constructor.
-    private static boolean isData(Class<?> type) {
-      return type.isEnum()
-          || type == URL.class
-          || (!ObjectFields.isOfJdk(type)
-              && Modifier.isFinal(type.getModifiers())
-              && (type.isRecord()
-                  || Stream.of(type.getDeclaredConstructors())
-                      .anyMatch(each -> each.getParameterCount() == 0)));
     }
   }
 }

@@ -96,7 +96,7 @@ final class StateReader {
     for (var entry : layout.byName().entrySet()) {
       var field = entry.getValue();
       if (stored.containsKey(entry.getKey())) {
-        var value = read(stored.get(entry.getKey()), ObjectFields.declared(declared, field, type));
+        var value = read(stored.get(entry.getKey()), layout.declared(declared, field));
         if (object == null) {
           values.put(entry.getKey(), value);
         } else {

@@ -150,7 +150,7 @@ final class StateWriter {
       return;
     }
     try {
-      var inner = ObjectFields.declared(declared, field, owner.getClass());
+      var inner = ObjectFields.of(owner.getClass()).declared(declared, field);
       state.put(key, write(ReflectionUtils.getField(field, owner), inner));
     } catch (RuntimeException e) {
       if (!optional) {

@@ -51,7 +51,8 @@ final class AbandonedImports implements ApplicationListener<EnvironmentChangeEve
       for (var source : sources) {
         if (known.contains(source)
             && source instanceof EnumerablePropertySource<?> old
-            && (old instanceof ImportedProperties || (isFile(old) && !nested.containsAll(before)))) {
+            && (old instanceof ImportedProperties imported
+? imported.origin.fromDocument : isFile(old) && !nested.containsAll(before))) {
           sources.remove(old.getName());
           removed.addAll(List.of(old.getPropertyNames()));
         }

@@ -1,50 +1,53 @@
 package io.concordkv.spring.config;
 
 import io.concordkv.client.ConcordClient;
+import io.concordkv.client.watch.LocalCopy;
 import io.concordkv.proto.mvccpb.KeyValue;
-import io.concordkv.spring.support.RepeatedTask;
 import java.util.List;
-import org.springframework.cloud.endpoint.event.RefreshEvent;
-import org.springframework.context.ConfigurableApplicationContext;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
-/// Refreshes the application when the keys of an import differ from its properties. It compares
-/// states, so deletions, compactions and outages need no further care.
-
+/// The local copy of one import, with a client of its own. Only [#staleness] is thread-safe.
 final class ImportFollower implements AutoCloseable {
-  private final ConfigurableApplicationContext context;
-  private final ImportedPrefix origin;
+  private final String prefix;
   private final ConcordClient client;
-  private final RepeatedTask task;
+  private final Runnable listener;
+  private volatile @Nullable LocalCopy copy;
+  private volatile @Nullable RuntimeException openingFailure;
 
-  ImportFollower(ConfigurableApplicationContext context, ImportedPrefix origin) {
-    this.context = context;
-    this.origin = origin;
+  ImportFollower(ImportedPrefix origin, Runnable listener) {
+    this.prefix = origin.prefix;
     this.client = origin.connector.open(List.of());
-    this.task = new RepeatedTask("refresh of " + origin, this::follow);
+    this.listener = listener;
   }
 
-  private void follow() throws InterruptedException {
-    var before = imported();
-    var scan = client.kv().scanPrefix(origin.prefix);
-    if (!scan.stream().toList().equals(before)) {
-      context.publishEvent(new RefreshEvent(this, origin.prefix, "changed keys in " + origin));
-      if (imported().equals(before)) {
-        throw new IllegalStateException("the application has not read the new keys");
+  /// Returns the present pairs, or nothing while the copy is stale. The first call opens the copy.
+  Optional<List<KeyValue>> pairs() {
+    var open = copy;
+    if (open == null) {
+      try {
+        open = client.watch().copy(prefix);
+      } catch (RuntimeException e) {
+        openingFailure = e;
+        throw e;
       }
+      open.onChange(listener);
+      copy = open;
     }
-    try (var watcher = client.watch().after(scan)) {
-      var unused = watcher.next();
-    }
+    return open.stale() ? Optional.empty() : Optional.of(open.pairs());
   }
 
-  private List<KeyValue> imported() {
-    var source = context.getEnvironment().getPropertySources().get(origin.toString());
-    return source instanceof ImportedProperties properties ? properties.pairs : List.of();
+  Optional<RuntimeException> staleness() {
+    var open = copy;
+    return open == null ? Optional.ofNullable(openingFailure) : open.staleness();
   }
 
   @Override
   public void close() {
-    task.close();
+    var open = copy;
+    if (open != null) {
+      open.close();
+    }
     client.close();
   }
 }

@@ -14,16 +14,21 @@ final class ImportedPrefix extends ConfigDataResource {
 
   final String prefix;
   final boolean mayBeUnavailable;
+
+  /// Whether a document names it. Only such an import can end while the application runs.
+  final boolean fromDocument;
+
   final List<String> profiles;
   final ClientConnector connector;
 
-  ImportedPrefix(ConfigDataLocation location, List<String> profiles, ClientConnector connector) {
+  ImportedPrefix(ConfigDataLocation location, boolean fromDocument, List<String> profiles, ClientConnector connector) {
     var name = location.getNonPrefixedValue(SCHEME);
     if (name.isBlank()) {
       throw new IllegalArgumentException("an import needs a prefix, such as concord:config/shop/");
     }
     this.prefix = KeyNames.folder(name);
     this.mayBeUnavailable = location.isOptional();
+    this.fromDocument = fromDocument;
     this.profiles = profiles;
     this.connector = connector;
   }

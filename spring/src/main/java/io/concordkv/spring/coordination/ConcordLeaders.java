@@ -3,16 +3,19 @@ package io.concordkv.spring.coordination;
 import com.google.protobuf.ByteString;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.coordination.Elections;
+import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.spring.support.KeyNames;
 import io.concordkv.spring.support.RepeatedTask;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.integration.leader.Candidate;
+import org.springframework.integration.leader.Context;
 import org.springframework.integration.leader.event.DefaultLeaderEventPublisher;
 import org.springframework.integration.leader.event.LeaderEventPublisher;
 
@@ -43,6 +46,23 @@ public final class ConcordLeaders implements SmartLifecycle {
   /// Whether this instance certainly leads. It becomes false before the lease can expire.
   public boolean isLeader(String role) {
     return terms.stream().anyMatch(term -> term.getRole().equals(role) && term.isLeader());
+  }
+
+  /// A condition for a batch, which holds only during the present leadership of this instance. It
+  /// is empty unless this instance leads.
+  public Optional<Compare> guard(String role) {
+    return terms.stream()
+        .filter(term -> term.getRole().equals(role) && term.isLeader())
+        .findFirst()
+        .map(GrantedLeadership::guard);
+  }
+
+  /// The same for the leadership of an event or of `onGranted`.
+  public static Compare guard(Context context) {
+    if (context instanceof GrantedLeadership term) {
+      return term.guard();
+    }
+    throw new IllegalArgumentException("the context is not that of an election in ConcordKV");
   }
 
   @Override

@@ -1,8 +1,11 @@
 package io.concordkv.spring.coordination;
 
 import io.concordkv.client.ConcordClient;
+import io.concordkv.client.KvClient;
 import io.concordkv.client.coordination.HeldLock;
 import io.concordkv.client.coordination.Locks;
+import io.concordkv.client.kv.KvBatch;
+import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.spring.support.KeyNames;
 import io.concordkv.spring.support.RepeatedTask;
 import java.time.Duration;
@@ -20,6 +23,7 @@ import org.springframework.integration.support.locks.LockRegistry;
 /// Each holder has a lease of its own. So a lock whose release fails ends with this lease.
 
 public final class ConcordLockRegistry implements LockRegistry<ConcordLockRegistry.FencedLock> {
+  private final KvClient kv;
   private final Locks locks;
   private final String prefix;
   private final Duration timeToLive;
@@ -32,6 +36,7 @@ public final class ConcordLockRegistry implements LockRegistry<ConcordLockRegist
   private record Hold(HeldLock lock, int count) {}
 
   public ConcordLockRegistry(ConcordClient client, String prefix, Duration timeToLive) {
+    this.kv = client.kv();
     this.locks = new Locks(client);
     this.prefix = KeyNames.folder(prefix);
     this.timeToLive = timeToLive;
@@ -60,6 +65,11 @@ public final class ConcordLockRegistry implements LockRegistry<ConcordLockRegist
     /// A number that is greater than that of each earlier holder.
     public long fencingToken() {
       return ownHold().lock().fencingToken();
+    }
+
+    /// A condition for a batch, which holds only while the cluster has this holder.
+    public Compare guard() {
+      return ownHold().lock().guard();
     }
 
     @Override
@@ -122,9 +132,25 @@ public final class ConcordLockRegistry implements LockRegistry<ConcordLockRegist
         holds.put(holder(), new Hold(hold.lock(), hold.count() - 1));
       } else {
         holds.remove(holder());
+        held = held && keyExists(hold.lock());
         RepeatedTask.release(hold.lock()::close);
       }
       requireHeld(held);
+    }
+
+    /// The watch of a holder reports a deletion late, and a short hold has none. Without an answer,
+    /// the lease decides.
+    private boolean keyExists(HeldLock lock) {
+      boolean interrupted = Thread.interrupted();
+      try {
+        return kv.txn(new KvBatch().when(lock.guard())).getSucceeded();
+      } catch (RuntimeException noAnswer) {
+        return true;
+      } finally {
+        if (interrupted) {
+          Thread.currentThread().interrupt();
+        }
+      }
     }
 
     @Override

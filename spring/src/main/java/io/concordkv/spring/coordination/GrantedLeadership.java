@@ -1,6 +1,7 @@
 package io.concordkv.spring.coordination;
 
 import io.concordkv.client.coordination.Leadership;
+import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.spring.support.RepeatedTask;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -43,6 +44,10 @@ final class GrantedLeadership implements Context {
   @Override
   public String getRole() {
     return candidate.getRole();
+  }
+
+  Compare guard() {
+    return leadership.guard();
   }
 
   /// Leads until a loss, a yield or an interrupt. It resigns after the application has stopped.

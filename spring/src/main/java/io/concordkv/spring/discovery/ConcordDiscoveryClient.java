@@ -1,45 +1,46 @@
 package io.concordkv.spring.discovery;
 
 import io.concordkv.client.ConcordClient;
-import io.concordkv.client.Watcher;
-import io.concordkv.client.kv.KeyScan;
+import io.concordkv.client.watch.LocalCopy;
 import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.spring.support.FollowedKeys;
 import io.concordkv.spring.support.KeyNames;
 import io.concordkv.spring.support.RepeatedTask;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Function;
-import java.util.function.Supplier;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 
-/// Answers from a local list that a watch updates. During an outage, the list stays as it is. It
-/// never returns to an older state.
+/// Answers from a local copy. During an outage, its instances stay as they are.
 
-final class ConcordDiscoveryClient implements DiscoveryClient, AutoCloseable {
-  private final Supplier<KeyScan> scans;
-  private final Function<KeyScan, Watcher> watches;
-  private final RepeatedTask follower;
+final class ConcordDiscoveryClient implements DiscoveryClient, FollowedKeys, AutoCloseable {
+  private final ConcordClient client;
+  private final String prefix;
+  private final RepeatedTask opening;
 
   /// Null until the first read.
-  private final AtomicReference<@Nullable Listing> known = new AtomicReference<>();
+  private volatile @Nullable LocalCopy copy;
 
-  /// The instances by their keys, and the scan that they began with.
-  private record Listing(KeyScan scan, Map<String, ServiceInstance> instances) {}
+  /// The pairs of the copy in their order. Each one is decoded once.
+  private volatile Map<KeyValue, Optional<ServiceInstance>> decoded = Map.of();
+
+  private boolean closed;
 
   ConcordDiscoveryClient(ConcordClient client, String prefix) {
-    this(() -> client.kv().scanPrefix(KeyNames.folder(prefix)), client.watch()::after);
-  }
-
-  ConcordDiscoveryClient(Supplier<KeyScan> scans, Function<KeyScan, Watcher> watches) {
-    this.scans = scans;
-    this.watches = watches;
-    this.follower = new RepeatedTask("discovery", this::follow);
+    this.client = client;
+    this.prefix = KeyNames.folder(prefix);
+    this.opening =
+        new RepeatedTask(
+            "discovery",
+            () -> {
+              open();
+              new CountDownLatch(1).await();
+            });
   }
 
   @Override
@@ -58,36 +59,58 @@ final class ConcordDiscoveryClient implements DiscoveryClient, AutoCloseable {
   }
 
   private Stream<ServiceInstance> instances() {
-    var now = known.get();
-    return (now == null ? renew(null) : now).instances().values().stream();
+    open();
+    return decoded.values().stream().flatMap(Optional::stream);
   }
 
-  private void follow() throws InterruptedException {
-    var listing = renew(known.get());
-    try (var watcher = watches.apply(listing.scan())) {
-      while (true) {
-        watcher.next().getEventsList().forEach(event -> apply(listing.instances(), event.getKv()));
+  /// Concurrent callers may each open a copy. With a lock, their timeouts in an outage would add up.
+  private void open() {
+    if (copy == null) {
+      var opened = client.watch().copy(prefix);
+      if (!adopt(opened)) {
+        opened.close();
       }
     }
   }
 
-  /// Replaces `old` by a new scan. If another thread has replaced it in the meantime, its listing
-  /// stays: callers have seen it, and it may be the newer one.
-  private Listing renew(@Nullable Listing old) {
-    var read = new Listing(scans.get(), new ConcurrentSkipListMap<>());
-    read.scan().forEach(pair -> apply(read.instances(), pair));
-    return known.compareAndSet(old, read) ? read : Objects.requireNonNull(known.get());
+  /// The first copy stays: callers have seen it, and it may be the newer one.
+  private synchronized boolean adopt(LocalCopy opened) {
+    if (copy != null || closed) {
+      return false;
+    }
+    opened.onChange(() -> decode(opened));
+    decode(opened);
+    copy = opened;
+    return true;
   }
 
-  /// The pair of a deletion has no value.
-  private static void apply(Map<String, ServiceInstance> instances, KeyValue pair) {
-    instances.compute(
-        pair.getKey().toStringUtf8(),
-        (key, old) -> pair.getValue().isEmpty() ? null : StoredInstance.decode(pair));
+  private synchronized void decode(LocalCopy from) {
+    var next = new LinkedHashMap<KeyValue, Optional<ServiceInstance>>();
+    for (var pair : from.pairs()) {
+      next.put(
+          pair,
+          decoded.containsKey(pair)
+              ? decoded.get(pair)
+              : Optional.ofNullable(pair.getValue().isEmpty() ? null : StoredInstance.decode(pair)));
+    }
+    decoded = next;
+  }
+
+  /// Before the first read, lookups fail instead.
+  @Override
+  public Map<String, RuntimeException> staleCopies() {
+    return Optional.ofNullable(copy)
+        .flatMap(LocalCopy::staleness)
+        .map(reason -> Map.of("discovery", reason))
+        .orElse(Map.of());
   }
 
   @Override
   public void close() {
-    follower.close();
+    synchronized (this) {
+      closed = true;
+    }
+    opening.close();
+    Optional.ofNullable(copy).ifPresent(LocalCopy::close);
   }
 }
