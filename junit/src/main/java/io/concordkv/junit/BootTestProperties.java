@@ -12,8 +12,8 @@ import org.springframework.core.env.MapPropertySource;
 /// context. Only Spring Boot loads this class.
 final class BootTestProperties
     implements ApplicationListener<ApplicationEnvironmentPreparedEvent>, Ordered {
-  /// A refresh of Spring Cloud reads the imports again, without the sources of a test. It keeps
-  /// the source with this name.
+  /// A refresh of Spring Cloud reads the imports again, without the sources of a test. It keeps the
+  /// source with this name.
   private static final String KEPT = "defaultProperties";
 
   @Override
@@ -29,7 +29,8 @@ final class BootTestProperties
     var sources = event.getEnvironment().getPropertySources();
     var kept = new HashMap<String, Object>();
     if (sources.remove(KEPT) instanceof EnumerablePropertySource<?> defaults) {
-      Stream.of(defaults.getPropertyNames()).forEach(name -> kept.put(name, defaults.getProperty(name)));
+      Stream.of(defaults.getPropertyNames())
+          .forEach(name -> kept.put(name, defaults.getProperty(name)));
     }
     kept.putAll(SpringTestRedirection.starterProperties(options));
     sources.addLast(new MapPropertySource(KEPT, kept));

@@ -87,7 +87,8 @@ final class ConcordExtension implements ExecutionCondition, ParameterResolver {
 
   private static TemporaryServer.OwnKeyspace newKeyspace(ExtensionContext context) {
     var command = context.getConfigurationParameter("concord.command").orElse("");
-    var server = (TemporaryServer) held(context.getRoot(), "server", () -> new TemporaryServer(command));
+    var server =
+        (TemporaryServer) held(context.getRoot(), "server", () -> new TemporaryServer(command));
     return server.newKeyspace(shards(context));
   }
 

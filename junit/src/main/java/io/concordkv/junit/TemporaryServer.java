@@ -55,7 +55,8 @@ final class TemporaryServer implements AutoCloseable {
               : new LaunchedMember(
                       command.isEmpty() ? "concord" : command, flags, directory.resolve("log"))
                   .awaitPort(HOST, ports.get(0), PATIENCE);
-      options = new ClientOptions(List.of(Endpoint.parse(url)), PATIENCE, PATIENCE).withProxy("none");
+      options =
+          new ClientOptions(List.of(Endpoint.parse(url)), PATIENCE, PATIENCE).withProxy("none");
       admin = ConcordClient.open(options);
     } catch (IOException e) {
       throw new UncheckedIOException(e.getMessage(), e);

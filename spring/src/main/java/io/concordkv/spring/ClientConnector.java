@@ -54,7 +54,15 @@ public final class ClientConnector {
     var keyspace = binder.bind("concord.test.keyspace", String.class).get();
     var test =
         new ConcordProperties(
-            List.of(endpoint.get()), keyspace, "", "", "", "", properties.timeout(), "none", Duration.ZERO);
+            List.of(endpoint.get()),
+            keyspace,
+            "",
+            "",
+            "",
+            "",
+            properties.timeout(),
+            "none",
+            Duration.ZERO);
     return new ClientConnector(test, bundles);
   }
 

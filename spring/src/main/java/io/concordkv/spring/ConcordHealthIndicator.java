@@ -31,8 +31,8 @@ final class ConcordHealthIndicator implements HealthIndicator {
       }
     }
     var stale = new TreeMap<String, String>();
-    followers.forEach(each ->
-        each.staleCopies().forEach((name, reason) -> stale.put(name, reason.toString())));
+    followers.forEach(
+        each -> each.staleCopies().forEach((name, reason) -> stale.put(name, reason.toString())));
     return (stale.isEmpty() ? health : health.down().withDetail("stale", stale)).build();
   }
 }

@@ -94,7 +94,10 @@ class ConcordTestWithSpringIT {
   class WithOwnClient {
     @Test
     void an_own_client_bean_is_replaced(
-        @Autowired ConcordClient bean, ConcordClient client, ClientOptions options, @Autowired Environment environment) {
+        @Autowired ConcordClient bean,
+        ConcordClient client,
+        ClientOptions options,
+        @Autowired Environment environment) {
       bean.kv().put("order", "1");
       assertThat(client.kv().get("order")).isPresent();
       assertThat(environment.getProperty("concord.keyspace")).isEqualTo(options.keyspace());

@@ -30,7 +30,7 @@ import org.springframework.integration.leader.event.OnRevokedEvent;
 @Timeout(180)
 class CoordinationIT {
   private static boolean writes(ConcordClient client, Compare guard) {
-    return client.kv().txn(new KvBatch().when(guard).put("guarded", "1")).getSucceeded();
+    return client.kv().txn(new KvBatch().ifTrue(guard).put("guarded", "1")).getSucceeded();
   }
 
   @Test
@@ -107,7 +107,8 @@ class CoordinationIT {
   @Test
   void a_leader_resigns_after_an_error_and_campaigns_again(ClientOptions options)
       throws InterruptedException {
-    try (var application = start(options, "spring.main.sources=" + BrokenCandidate.class.getName())) {
+    try (var application =
+        start(options, "spring.main.sources=" + BrokenCandidate.class.getName())) {
       var calls = application.getBean(BrokenCandidate.class).calls;
       assertThat(calls.take() + " " + calls.take() + " " + calls.take())
           .isEqualTo("granted revoked granted");

@@ -49,7 +49,11 @@ public final class ConcordCacheAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean
-  CacheManager cacheManager(ConcordClient client, CacheProperties properties, ObjectProvider<ConcordCacheCodec> codecs, ConfigurableListableBeanFactory beans) {
+  CacheManager cacheManager(
+      ConcordClient client,
+      CacheProperties properties,
+      ObjectProvider<ConcordCacheCodec> codecs,
+      ConfigurableListableBeanFactory beans) {
     var trusted = new ArrayList<>(properties.trustedPackages());
     if (AutoConfigurationPackages.has(beans)) {
       trusted.addAll(AutoConfigurationPackages.get(beans));
@@ -67,8 +71,7 @@ public final class ConcordCacheAutoConfiguration {
       @Override
       public Cache getCache(String name) {
         return caches.computeIfAbsent(
-            name,
-            absent -> new ConcordCache(client, properties, name, codec, properties.ttl()));
+            name, absent -> new ConcordCache(client, properties, name, codec, properties.ttl()));
       }
 
       @Override

@@ -77,7 +77,8 @@ final class StateReader {
       return fromFields(type, (Map<?, ?>) body, declared);
     } catch (ReflectiveOperationException e) {
       throw new IllegalArgumentException(
-          "cannot create " + type.getName() + ": " + Objects.requireNonNullElse(e.getCause(), e), e);
+          "cannot create " + type.getName() + ": " + Objects.requireNonNullElse(e.getCause(), e),
+          e);
     }
   }
 

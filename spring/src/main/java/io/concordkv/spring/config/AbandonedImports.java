@@ -52,7 +52,8 @@ final class AbandonedImports implements ApplicationListener<EnvironmentChangeEve
         if (known.contains(source)
             && source instanceof EnumerablePropertySource<?> old
             && (old instanceof ImportedProperties imported
-? imported.origin.fromDocument : isFile(old) && !nested.containsAll(before))) {
+                ? imported.origin.fromDocument
+                : isFile(old) && !nested.containsAll(before))) {
           sources.remove(old.getName());
           removed.addAll(List.of(old.getPropertyNames()));
         }

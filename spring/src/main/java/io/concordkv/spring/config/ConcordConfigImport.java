@@ -51,7 +51,9 @@ final class ConcordConfigImport
     }
     var properties = binder.bindOrCreate("concord", ConcordProperties.class);
     var connector = ClientConnector.of(properties, () -> bundles(binder), binder);
-    return List.of(new ImportedPrefix(location, context.getParent() != null, profiles.getAccepted(), connector));
+    return List.of(
+        new ImportedPrefix(
+            location, context.getParent() != null, profiles.getAccepted(), connector));
   }
 
   /// The bean with the bundles does not exist yet.

@@ -1,7 +1,7 @@
 package io.concordkv.spring.config;
 
 import io.concordkv.client.ConcordClient;
-import io.concordkv.client.watch.LocalCopy;
+import io.concordkv.client.LocalCopy;
 import io.concordkv.proto.mvccpb.KeyValue;
 import java.util.List;
 import java.util.Optional;

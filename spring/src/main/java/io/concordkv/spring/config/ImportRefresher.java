@@ -37,7 +37,9 @@ final class ImportRefresher implements FollowedKeys {
   /// Spring Cloud ignores refreshes until the application is ready.
   @EventListener
   synchronized void start(AvailabilityChangeEvent<ReadinessState> event) {
-    if (event.getState() == ReadinessState.ACCEPTING_TRAFFIC && task == null && !origins().isEmpty()) {
+    if (event.getState() == ReadinessState.ACCEPTING_TRAFFIC
+        && task == null
+        && !origins().isEmpty()) {
       task = new RepeatedTask("refresh of the imports", this::follow);
     }
   }
@@ -70,7 +72,8 @@ final class ImportRefresher implements FollowedKeys {
   }
 
   private void refreshIfChanged(ImportedPrefix origin) {
-    var follower = followers.computeIfAbsent(origin, same -> new ImportFollower(origin, this::wake));
+    var follower =
+        followers.computeIfAbsent(origin, same -> new ImportFollower(origin, this::wake));
     if (differs(follower, origin)) {
       var before = imported(origin);
       context.publishEvent(new RefreshEvent(this, origin.prefix, "changed keys in " + origin));

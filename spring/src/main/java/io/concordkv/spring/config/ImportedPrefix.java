@@ -21,7 +21,11 @@ final class ImportedPrefix extends ConfigDataResource {
   final List<String> profiles;
   final ClientConnector connector;
 
-  ImportedPrefix(ConfigDataLocation location, boolean fromDocument, List<String> profiles, ClientConnector connector) {
+  ImportedPrefix(
+      ConfigDataLocation location,
+      boolean fromDocument,
+      List<String> profiles,
+      ClientConnector connector) {
     var name = location.getNonPrefixedValue(SCHEME);
     if (name.isBlank()) {
       throw new IllegalArgumentException("an import needs a prefix, such as concord:config/shop/");

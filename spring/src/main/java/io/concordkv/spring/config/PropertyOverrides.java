@@ -76,7 +76,10 @@ final class PropertyOverrides {
     var elements = new ArrayList<String>();
     for (int index = 0; index < size; index++) {
       var text = properties.getOrDefault(list + "[" + index + "]", "").toString();
-      if (text.isEmpty() || text.contains(",") || text.contains("${") || !text.equals(text.strip())) {
+      if (text.isEmpty()
+          || text.contains(",")
+          || text.contains("${")
+          || !text.equals(text.strip())) {
         return null;
       }
       elements.add(text);

@@ -143,7 +143,7 @@ public final class ConcordLockRegistry implements LockRegistry<ConcordLockRegist
     private boolean keyExists(HeldLock lock) {
       boolean interrupted = Thread.interrupted();
       try {
-        return kv.txn(new KvBatch().when(lock.guard())).getSucceeded();
+        return kv.txn(new KvBatch().ifTrue(lock.guard())).getSucceeded();
       } catch (RuntimeException noAnswer) {
         return true;
       } finally {

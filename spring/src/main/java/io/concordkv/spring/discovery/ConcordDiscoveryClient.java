@@ -1,7 +1,7 @@
 package io.concordkv.spring.discovery;
 
 import io.concordkv.client.ConcordClient;
-import io.concordkv.client.watch.LocalCopy;
+import io.concordkv.client.LocalCopy;
 import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.spring.support.FollowedKeys;
 import io.concordkv.spring.support.KeyNames;
@@ -63,7 +63,8 @@ final class ConcordDiscoveryClient implements DiscoveryClient, FollowedKeys, Aut
     return decoded.values().stream().flatMap(Optional::stream);
   }
 
-  /// Concurrent callers may each open a copy. With a lock, their timeouts in an outage would add up.
+  /// Concurrent callers may each open a copy. With a lock, their timeouts in an outage would add
+  /// up.
   private void open() {
     if (copy == null) {
       var opened = client.watch().copy(prefix);
@@ -91,7 +92,8 @@ final class ConcordDiscoveryClient implements DiscoveryClient, FollowedKeys, Aut
           pair,
           decoded.containsKey(pair)
               ? decoded.get(pair)
-              : Optional.ofNullable(pair.getValue().isEmpty() ? null : StoredInstance.decode(pair)));
+              : Optional.ofNullable(
+                  pair.getValue().isEmpty() ? null : StoredInstance.decode(pair)));
     }
     decoded = next;
   }

@@ -114,18 +114,48 @@ class FieldCodecTest {
     var map = new LinkedHashMap<>(Map.of(1L, "a"));
     for (var value :
         List.of(
-            "x\ud800", 1, 5L, (byte) 1, 'c', 0.1f, -0.0, Double.NaN, true,
-            new BigDecimal("1.50"), new BigDecimal("1E+3"), BigInteger.TEN.pow(30), UUID.randomUUID(), URI.create("a:b"),
-            Locale.CANADA_FRENCH, Currency.getInstance("EUR"), new Date(5), new java.sql.Date(5),
-            Timestamp.from(Instant.ofEpochSecond(-5, 123_456_789)), Instant.ofEpochSecond(5, 1),
-            Duration.ofNanos(-1), LocalDate.EPOCH, ZoneId.of("Europe/Paris"), ZoneOffset.UTC, DayOfWeek.MONDAY,
+            "x\ud800",
+            1,
+            5L,
+            (byte) 1,
+            'c',
+            0.1f,
+            -0.0,
+            Double.NaN,
+            true,
+            new BigDecimal("1.50"),
+            new BigDecimal("1E+3"),
+            BigInteger.TEN.pow(30),
+            UUID.randomUUID(),
+            URI.create("a:b"),
+            Locale.CANADA_FRENCH,
+            Currency.getInstance("EUR"),
+            new Date(5),
+            new java.sql.Date(5),
+            Timestamp.from(Instant.ofEpochSecond(-5, 123_456_789)),
+            Instant.ofEpochSecond(5, 1),
+            Duration.ofNanos(-1),
+            LocalDate.EPOCH,
+            ZoneId.of("Europe/Paris"),
+            ZoneOffset.UTC,
+            DayOfWeek.MONDAY,
             OffsetDateTime.parse("2024-01-05T10:00+01:00"),
             ZonedDateTime.parse("2024-01-05T10:00+01:00[Europe/Paris]"),
-            Optional.of(5L), Optional.empty(), OptionalLong.of(5),
-            new ArrayList<>(List.of(1, 2, 3)).subList(1, 2), List.of(1, 2, 3).subList(1, 2),
-            Arrays.asList("#set", null), map, map.keySet(), map.entrySet(), Map.of(new Box<>(1L), map),
-            new ConcurrentHashMap<>(map), new ConcurrentHashMap<>(map).keySet(), Collections.synchronizedMap(map),
-            EnumSet.noneOf(DayOfWeek.class), new EnumMap<DayOfWeek, Long>(DayOfWeek.class),
+            Optional.of(5L),
+            Optional.empty(),
+            OptionalLong.of(5),
+            new ArrayList<>(List.of(1, 2, 3)).subList(1, 2),
+            List.of(1, 2, 3).subList(1, 2),
+            Arrays.asList("#set", null),
+            map,
+            map.keySet(),
+            map.entrySet(),
+            Map.of(new Box<>(1L), map),
+            new ConcurrentHashMap<>(map),
+            new ConcurrentHashMap<>(map).keySet(),
+            Collections.synchronizedMap(map),
+            EnumSet.noneOf(DayOfWeek.class),
+            new EnumMap<DayOfWeek, Long>(DayOfWeek.class),
             new EnumMap<>(Map.of(DayOfWeek.MONDAY, map)),
             new Limits(List.of(TimeUnit.DAYS), Set.of("a", "b", "c", "d", "e", "f")))) {
       assertThat(copy(value)).isEqualTo(value);
@@ -210,7 +240,11 @@ class FieldCodecTest {
 
   @Test
   void the_format_is_stable_and_other_fields_are_refused() {
-    assertThat(decode("['" + OWN + "$Box',{'content':['#list',[['java.lang.Long','5'],1],'ArrayList',null,true]}]"))
+    assertThat(
+            decode(
+                "['"
+                    + OWN
+                    + "$Box',{'content':['#list',[['java.lang.Long','5'],1],'ArrayList',null,true]}]"))
         .isEqualTo(new Box<>(List.of(5L, 1)));
     for (var fields : List.of("{}", "{'content':1,'more':2}")) {
       assertThatThrownBy(() -> decode("['" + OWN + "$Box'," + fields + "]"))

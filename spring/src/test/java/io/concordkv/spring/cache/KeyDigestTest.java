@@ -64,21 +64,62 @@ class KeyDigestTest {
     var uuid = UUID.randomUUID();
     var parts =
         List.of(
-            1, 1L, (short) 1, 1.0, 1f, "1", '1', true, "true", "null", 0.0, -0.0,
-            new BigDecimal("1.0"), new BigDecimal("1.00"), uuid, uuid.toString(),
-            DayOfWeek.MONDAY, "MONDAY", "\ud800", "\ud801", "?",
-            new UserId(7), new TeamId(7), new Query("a", "x"), new Query("b", "x"),
-            new Label("a", "x"), new Label("b", "x"), new Hidden("a"), new Hidden("b"),
-            List.of(), Set.of(), Map.of(), List.of(1), Set.of(1), Optional.of(1), Optional.empty(),
-            List.of("a, b"), List.of("a", "b"), List.of("b", "a"), Arrays.asList("a", null),
-            Map.of(1, "a"), Map.of("1", "a"), Map.of(new UserId(7), 1), Map.of(new TeamId(7), 1),
-            Timestamp.from(Instant.ofEpochSecond(0, 1)), Timestamp.from(Instant.ofEpochSecond(0, 2)),
+            1,
+            1L,
+            (short) 1,
+            1.0,
+            1f,
+            "1",
+            '1',
+            true,
+            "true",
+            "null",
+            0.0,
+            -0.0,
+            new BigDecimal("1.0"),
+            new BigDecimal("1.00"),
+            uuid,
+            uuid.toString(),
+            DayOfWeek.MONDAY,
+            "MONDAY",
+            "\ud800",
+            "\ud801",
+            "?",
+            new UserId(7),
+            new TeamId(7),
+            new Query("a", "x"),
+            new Query("b", "x"),
+            new Label("a", "x"),
+            new Label("b", "x"),
+            new Hidden("a"),
+            new Hidden("b"),
+            List.of(),
+            Set.of(),
+            Map.of(),
+            List.of(1),
+            Set.of(1),
+            Optional.of(1),
+            Optional.empty(),
+            List.of("a, b"),
+            List.of("a", "b"),
+            List.of("b", "a"),
+            Arrays.asList("a", null),
+            Map.of(1, "a"),
+            Map.of("1", "a"),
+            Map.of(new UserId(7), 1),
+            Map.of(new TeamId(7), 1),
+            Timestamp.from(Instant.ofEpochSecond(0, 1)),
+            Timestamp.from(Instant.ofEpochSecond(0, 2)),
             ZonedDateTime.parse("2024-01-05T10:00+01:00[Europe/Paris]"),
             ZonedDateTime.parse("2024-01-05T10:00+01:00[Europe/Rome]"),
-            String.class, Long.class, Path.of("/a"), new File("/a"));
+            String.class,
+            Long.class,
+            Path.of("/a"),
+            new File("/a"));
     var keys = new ArrayList<Object>(parts);
     parts.forEach(part -> keys.addAll(List.of(new SimpleKey(part, 1), new Wrapper(part))));
-    keys.addAll(List.of(SimpleKey.EMPTY, new SimpleKey(new byte[] {1}), new SimpleKey(new int[] {1})));
+    keys.addAll(
+        List.of(SimpleKey.EMPTY, new SimpleKey(new byte[] {1}), new SimpleKey(new int[] {1})));
     assertThat(keys.stream().map(KeyDigest::of)).doesNotHaveDuplicates();
   }
 
@@ -96,14 +137,21 @@ class KeyDigestTest {
   /// The hash in a `SimpleKey` with a constant differs between processes.
   @Test
   void a_name_is_the_same_in_each_process_and_release() {
-    assertThat(KeyDigest.of(new SimpleKey(DayOfWeek.MONDAY, "a", 5L))).isEqualTo("c919c6b40bc262ef221a9014590f72e43f1a2ea7c56c530bdaf10504e07e1533");
+    assertThat(KeyDigest.of(new SimpleKey(DayOfWeek.MONDAY, "a", 5L)))
+        .isEqualTo("c919c6b40bc262ef221a9014590f72e43f1a2ea7c56c530bdaf10504e07e1533");
   }
 
   @Test
   void a_key_that_depends_on_an_identity_is_refused() {
     Runnable lambda = () -> {};
     for (var part :
-        List.of(new Object(), new WithoutEquals(), lambda, new StringBuilder("a"), new AtomicLong(), new Wrapper(new int[1]))) {
+        List.of(
+            new Object(),
+            new WithoutEquals(),
+            lambda,
+            new StringBuilder("a"),
+            new AtomicLong(),
+            new Wrapper(new int[1]))) {
       for (var key : List.of(part, new SimpleKey(part, 1), List.of(part))) {
         assertThatThrownBy(() -> KeyDigest.of(key)).hasMessageContaining("cannot tell a cache key");
       }
