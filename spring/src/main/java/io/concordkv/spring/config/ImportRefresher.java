@@ -52,11 +52,12 @@ final class ImportRefresher implements FollowedKeys {
 
   private void follow() throws InterruptedException {
     var origins = origins();
-    for (var origin : followers.keySet()) {
+    followers.forEach((origin, follower) -> {
       if (!origins.contains(origin)) {
-        followers.remove(origin).close();
+        followers.remove(origin);
+        follower.close();
       }
-    }
+    });
     var failures = new ArrayList<RuntimeException>();
     for (var origin : origins) {
       try {
