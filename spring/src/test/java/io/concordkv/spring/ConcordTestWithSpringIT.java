@@ -120,6 +120,7 @@ class ConcordTestWithSpringIT {
   @SpringBootTest(classes = TestApplication.class)
   abstract static class OnlyOnNestedClass {
     @ConcordTest
+    @Nested
     abstract class Inner {}
   }
 
