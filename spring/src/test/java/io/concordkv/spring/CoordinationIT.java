@@ -36,7 +36,7 @@ class CoordinationIT {
   @Test
   void a_lock_ends_with_its_key(ConcordClient client) {
     var lock = new ConcordLockRegistry(client, "locks", Duration.ofHours(1)).obtain("a");
-    lock.lock();
+    assertThat(lock.tryLock()).isTrue();
     assertThat(writes(client, lock.guard())).isTrue();
     client.kv().deletePrefix("locks/");
     assertThat(writes(client, lock.guard())).isFalse();
@@ -51,7 +51,7 @@ class CoordinationIT {
   @Test
   void a_failed_try_writes_no_key(ConcordClient client) {
     var lock = new ConcordLockRegistry(client, "locks", Duration.ofHours(1)).obtain("a");
-    lock.lock();
+    assertThat(lock.tryLock()).isTrue();
     long revision = client.kv().scanPrefix("locks/").revision();
     assertThat(CompletableFuture.supplyAsync(lock::tryLock).join()).isFalse();
     assertThat(client.kv().scanPrefix("locks/").revision()).isEqualTo(revision);
