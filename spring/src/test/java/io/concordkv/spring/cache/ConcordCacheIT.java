@@ -20,6 +20,7 @@ import org.springframework.cache.interceptor.SimpleKey;
 
 @ConcordTest
 @Timeout(180)
+@SuppressWarnings("UnnecessaryStringBuilder") // a value that the codec of the starter refuses
 class ConcordCacheIT {
   record UserId(long id) {}
 

@@ -12,6 +12,7 @@ import java.sql.Timestamp;
 import java.time.DayOfWeek;
 import java.time.Instant;
 import java.time.ZonedDateTime;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
@@ -149,7 +150,7 @@ class KeyDigestTest {
             new Object(),
             new WithoutEquals(),
             lambda,
-            new StringBuilder("a"),
+            new ArrayDeque<>(),
             new AtomicLong(),
             new Wrapper(new int[1]))) {
       for (var key : List.of(part, new SimpleKey(part, 1), List.of(part))) {
