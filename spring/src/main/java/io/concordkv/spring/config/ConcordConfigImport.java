@@ -50,8 +50,10 @@ final class ConcordConfigImport
       return List.of();
     }
     var properties = binder.bindOrCreate("concord", ConcordProperties.class);
-    var connector = new ClientConnector(properties, () -> bundles(binder));
-    return List.of(new ImportedPrefix(location, profiles.getAccepted(), connector));
+    var connector = ClientConnector.of(properties, () -> bundles(binder), binder);
+    return List.of(
+        new ImportedPrefix(
+            location, context.getParent() != null, profiles.getAccepted(), connector));
   }
 
   /// The bean with the bundles does not exist yet.
