@@ -10,11 +10,15 @@ if ! cmp -s package-lock.json node_modules/installed-lock.json; then
   cp package-lock.json node_modules/installed-lock.json
 fi
 PATH=$PWD/node_modules/.bin:$PATH
-rm -rf dist build
+rm -rf build
 npm run --silent prepack
 tsc -p test
 biome ci --error-on-warnings --colors=off
 publint --strict
 CONCORD_TEST_SERVER='' node --test-reporter=spec build/all.js
 ../with-standby.sh node --test-reporter=spec build/standby.js
-[ -z "$etcd" ] || CONCORD_TEST_SERVER=$etcd node --test-reporter=spec build/all.js
+CONCORD_TEST_SERVER='' ../contract/check.sh "node '$PWD/build/driver.js'"
+[ -n "$etcd" ] || exit 0
+export CONCORD_TEST_SERVER="$etcd"
+node --test-reporter=spec build/all.js
+../contract/check.sh "node '$PWD/build/driver.js'"

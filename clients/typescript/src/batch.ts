@@ -1,7 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import type { Calls, Input } from "./calls.js";
-import { type Data, type Keys, KeyValue, toBuffer, toRange } from "./keys.js";
-import type { CallOptions } from "./options.js";
+import { type Data, type KeyRange, type Keys, KeyValue, toBuffer, toRange, ZERO } from "./keys.js";
+import { type CallOptions, checkNames } from "./options.js";
 import {
   type Compare,
   CompareSchema,
@@ -39,6 +39,18 @@ export interface Page {
   /** The present revision of the keyspace; 0 for pairs of several shards. */
   revision: bigint;
 }
+
+export interface ReadOptions extends CallOptions {
+  revision?: bigint;
+  keysOnly?: boolean;
+  /** Such a read needs no leader, and may be stale. */
+  serializable?: boolean;
+}
+
+// The pages of a scan without a page size aim at a number of bytes.
+const FIRST_PAGE_KEYS = 32;
+const MAX_PAGE_KEYS = 2000;
+const PAGE_BYTES = 2 ** 20;
 
 const RELATIONS = { "=": Result.EQUAL, "!=": Result.NOT_EQUAL, "<": Result.LESS, ">": Result.GREATER };
 const TARGETS = {
@@ -87,13 +99,39 @@ export async function readPage(
   return { pairs: kvs.map((kv) => new KeyValue(kv)), count: Number(count), more, revision: header?.revision ?? 0n };
 }
 
+/** Yields a range as of one revision. In a sharded keyspace, each page shows the latest state. */
+export async function* readPages(
+  calls: Calls,
+  keys: KeyRange,
+  options: ReadOptions,
+  pageSize?: number,
+): AsyncGenerator<Page> {
+  const { revision, keysOnly, serializable } = options;
+  const request = { ...keys, revision, keysOnly, serializable, limit: BigInt(pageSize ?? FIRST_PAGE_KEYS) };
+  for (;;) {
+    const page = await readPage(calls, request, options);
+    yield page;
+    const last = page.pairs.at(-1);
+    if (!page.more || !last) return;
+    request.key = Buffer.concat([last.key, ZERO]);
+    if (!request.revision && !(await calls.sharded(options))) request.revision = page.revision;
+    if (pageSize === undefined) {
+      const bytes = page.pairs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+      request.limit = BigInt(Math.min(MAX_PAGE_KEYS, Math.ceil((PAGE_BYTES * page.pairs.length) / bytes)));
+    }
+  }
+}
+
+/** @param repeatable whether several executions are as good as one */
 export async function execute(
   calls: Calls,
   operations: readonly Operation[],
   options: BatchOptions,
+  repeatable = false,
 ): Promise<BatchResult> {
   const [success, failure] = [operations.map(toRequest), options.otherwise?.map(toRequest) ?? []];
-  const kind = [...success, ...failure].every((each) => each.request.case === "requestRange") ? "read" : "write";
+  const reads = [...success, ...failure].every((each) => each.request.case === "requestRange");
+  const kind = repeatable || reads ? "read" : "write";
   const answer = await calls.send(kind, KV.method.txn, { compare: options.when?.slice(), success, failure }, options);
   const result: BatchResult = {
     succeeded: answer.succeeded,
@@ -110,10 +148,15 @@ export async function execute(
 
 function toRequest(operation: Operation): RequestOp {
   if ("put" in operation) {
+    checkNames(operation, "put", "value", "lease");
     const value = { key: toBuffer(operation.put), value: toBuffer(operation.value), lease: operation.lease };
     return create(RequestOpSchema, { request: { case: "requestPut", value } });
   }
-  return "delete" in operation
-    ? create(RequestOpSchema, { request: { case: "requestDeleteRange", value: toRange(operation.delete) } })
-    : create(RequestOpSchema, { request: { case: "requestRange", value: toRange(operation.get) } });
+  if ("delete" in operation) {
+    checkNames(operation, "delete");
+    return create(RequestOpSchema, { request: { case: "requestDeleteRange", value: toRange(operation.delete) } });
+  }
+  if (!("get" in operation)) throw new TypeError("an operation is { put, value }, { delete } or { get }");
+  checkNames(operation, "get");
+  return create(RequestOpSchema, { request: { case: "requestRange", value: toRange(operation.get) } });
 }

@@ -6,13 +6,17 @@ import {
   type MessageShape,
   toBinary,
 } from "@bufbuild/protobuf";
-import { OverdueError, RejectedError, says } from "./errors.js";
+import { type Endpoint, parseEndpoints } from "./endpoints.js";
+import { ignoreFailure, isNamed, OverdueError, type RejectedError } from "./errors.js";
+import { followMembers } from "./following.js";
 import { toBuffer } from "./keys.js";
-import { Generations, type Headers, Member, NEEDS_LEADER, type Request, type Stream } from "./member.js";
-import { type CallOptions, type ClientOptions, checkOptions, loadTls, parseEndpoints, type User } from "./options.js";
+import { Generations, type Headers, historyOf, Member, NEEDS_LEADER, type Request, type Stream } from "./member.js";
+import { type CallOptions, type ClientOptions, checkOptions, loadTls, type User } from "./options.js";
 import { Store } from "./proto/concord/store_pb.js";
-import { Auth } from "./proto/etcd/rpc_pb.js";
+import { Auth, Watch } from "./proto/etcd/rpc_pb.js";
+import { selectProxies } from "./proxy.js";
 import { type CallKind, type Limits, Router } from "./router.js";
+import { keyspaceOf } from "./texts.js";
 import { positive, Scope, settles } from "./waiting.js";
 
 const MAX_LOGINS = 3;
@@ -25,7 +29,14 @@ interface Login extends User {
   header: string;
   /** Empty while the keyspace has no authentication. */
   token?: string;
-  pending?: Promise<string>;
+  /** The running login, with the deadline of the call that began it. */
+  pending?: { token: Promise<string>; deadline: number };
+}
+
+interface Exchange<A> {
+  answer: A;
+  /** The header `concord-history`; empty if the member names none. */
+  history: string;
 }
 
 /** Adds the keyspace, the tokens and the time limit to calls. */
@@ -47,9 +58,12 @@ export class Calls {
     this.keyspace = keyspace;
     this.#timeoutMillis = positive("timeoutMillis", options.timeoutMillis ?? 5000);
     const generations = new Generations();
-    this.router = new Router(
-      parseEndpoints(options).map((each) => new Member(each, tls, selection, this.life.signal, generations)),
-    );
+    const proxyOf = selectProxies(options.proxy);
+    const { followMembersMillis } = options;
+    if (followMembersMillis !== undefined) positive("followMembersMillis", followMembersMillis);
+    const connect = (endpoint: Endpoint) =>
+      new Member(endpoint, tls, proxyOf(endpoint), selection, this.life.signal, generations);
+    this.router = new Router(parseEndpoints(options.endpoints, Boolean(options.tls)).map(connect));
     this.#headers = { ...selection, token: token.trim() };
     this.#own = user && password ? [{ keyspace, header: "token", user, password }] : [];
     this.#others = Object.entries(keyspaceUsers).map(([name, each]) => ({
@@ -57,6 +71,7 @@ export class Calls {
       keyspace: name,
       header: `concord-token-${name}`,
     }));
+    if (followMembersMillis) followMembers(this, followMembersMillis, connect).catch(ignoreFailure);
   }
 
   /** Returns a scope that ends with the client and with the signal of the caller. */
@@ -70,6 +85,16 @@ export class Calls {
     input: Input<M>,
     options: CallOptions,
   ): Promise<Output<M>> {
+    return (await this.exchange(kind, method, input, options)).answer;
+  }
+
+  /** As `send`, with the history of the answer. */
+  async exchange<M extends DescMethod>(
+    kind: CallKind,
+    method: M,
+    input: Input<M>,
+    options: CallOptions,
+  ): Promise<Exchange<Output<M>>> {
     using scope = this.scope(options);
     const limits = this.#limits(options, scope.signal);
     const request = encode(method, input); // at once, since the caller may reuse its buffers
@@ -127,9 +152,16 @@ export class Calls {
     return { deadline: performance.now() + positive("timeoutMillis", timeoutMillis), signal };
   }
 
-  #unary<A>(kind: CallKind, name: string, request: Request<A>, limits: Limits): Promise<A> {
+  #unary<A>(kind: CallKind, name: string, request: Request<A>, limits: Limits): Promise<Exchange<A>> {
     const sent = kind === "local read" ? request : { ...request, headers: { ...request.headers, ...NEEDS_LEADER } };
-    return this.router.hedge({ ...limits, name, kind, send: (member, ...rest) => member.unary(sent, ...rest) });
+    const send = async (member: Member, millis: number, signal: AbortSignal) => {
+      let history = "";
+      const answer = await member.unary(sent, millis, signal, (headers) => {
+        history = historyOf(headers);
+      });
+      return { answer, history };
+    };
+    return this.router.hedge({ ...limits, name, kind, send });
   }
 
   /** A member that refuses a token has not executed the call. So even a write is repeated after a login. */
@@ -141,32 +173,45 @@ export class Calls {
       try {
         return await call(headers);
       } catch (error) {
-        if (attempt >= MAX_LOGINS * logins.length || !refusesToken(error)) throw error;
-        const login = logins.find((each) => says(error, `keyspace ${each.keyspace}: `)) ?? this.#own[0];
+        // To a watch, etcd 3.4 reports an expired token as a missing permission.
+        const doubtful = attempt === 1 && method === Watch.method.watch && isNamed(error, "PERMISSION_DENIED");
+        if (attempt >= MAX_LOGINS * logins.length || !(doubtful || refusesToken(error))) throw error;
+        const login =
+          logins.find((each) => each.keyspace === keyspaceOf((error as RejectedError).reason)) ?? this.#own[0];
         if (login && login.token === headers[login.header]) login.token = undefined;
       }
     }
   }
 
-  /** Concurrent calls share one login, so the signal of none of them ends it. */
-  async #awaitLogin(login: Login, limits: Limits): Promise<string> {
-    login.pending ??= this.#logIn(login).finally(() => {
-      login.pending = undefined;
-    });
-    const { pending } = login;
-    if (await settles(pending, limits.deadline - performance.now(), limits.signal)) return pending;
-    throw new OverdueError(`the login of ${login.user} was not answered in time`);
+  /**
+   * Concurrent calls share one login, so the signal of none of them ends it. A password function may never return, so
+   * a new login begins after the deadline of the first call.
+   */
+  async #awaitLogin(login: Login, { deadline, signal }: Limits): Promise<string> {
+    do {
+      if (!login.pending || performance.now() >= login.pending.deadline) {
+        const token: Promise<string> = this.#logIn(login).finally(() => {
+          if (login.pending?.token === token) login.pending = undefined;
+        });
+        login.pending = { token, deadline };
+      }
+      const { token, deadline: end } = login.pending;
+      if (await settles(token, Math.min(end, deadline) - performance.now(), signal)) return token;
+    } while (performance.now() < deadline);
+    throw new OverdueError(
+      `the login of ${login.user} did not end in time: check the members and the password function`,
+    );
   }
 
   async #logIn(login: Login): Promise<string> {
-    using scope = this.scope({});
     const password = typeof login.password === "string" ? login.password : await login.password();
+    using scope = this.scope({});
     const headers = { "concord-keyspace": login.keyspace };
     const request = { ...encode(Auth.method.authenticate, { name: login.user, password }), headers };
     try {
-      login.token = (await this.#unary("read", "Authenticate", request, this.#limits({}, scope.signal))).token;
+      login.token = (await this.#unary("read", "Authenticate", request, this.#limits({}, scope.signal))).answer.token;
     } catch (error) {
-      if (!says(error, "etcdserver: authentication is not enabled")) throw error;
+      if (!isNamed(error, "AUTH_NOT_ENABLED")) throw error;
       login.token = "";
     }
     return login.token;
@@ -174,8 +219,7 @@ export class Calls {
 }
 
 export function refusesToken(error: unknown): boolean {
-  const texts = /etcdserver: (invalid auth token|revision of auth store is old|user name is empty)$/;
-  return error instanceof RejectedError && texts.test(error.reason);
+  return isNamed(error, "INVALID_AUTH_TOKEN", "AUTH_REVISION_OLD", "USER_EMPTY");
 }
 
 function encode<M extends DescMethod>(method: M, input: Input<M>): Omit<Request<Output<M>>, "headers"> {

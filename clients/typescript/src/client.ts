@@ -1,11 +1,21 @@
 import type { DescMethod } from "@bufbuild/protobuf";
-import { type BatchOptions, type BatchResult, execute, type Operation, type Page, readPage } from "./batch.js";
+import {
+  type BatchOptions,
+  type BatchResult,
+  execute,
+  type Operation,
+  type Page,
+  type ReadOptions,
+  readPage,
+  readPages,
+} from "./batch.js";
 import { Calls, type Input, type Output } from "./calls.js";
-import { acquire, BUSY, type Lock, observe, readQueue } from "./coordination.js";
-import { ClosedError } from "./errors.js";
-import { type Data, type KeyRange, type Keys, type KeyValue, toBuffer, toRange, ZERO } from "./keys.js";
-import { grant, type Lease, type LeaseOptions } from "./lease.js";
-import type { CallOptions, ClientOptions } from "./options.js";
+import { acquire, type Lock, observe, readQueue, tryAcquire } from "./coordination.js";
+import { LocalCopy, type LocalCopyOptions } from "./copy.js";
+import { ClosedError, RejectedError } from "./errors.js";
+import { type Data, type KeyRange, type Keys, type KeyValue, toBuffer, toRange } from "./keys.js";
+import { grant, grantOnce, type Lease, type LeaseOptions, revoke } from "./lease.js";
+import { type CallOptions, type ClientOptions, checkCall } from "./options.js";
 import { type Keyspace, Keyspaces } from "./proto/concord/keyspaces_pb.js";
 import { Series as SeriesService } from "./proto/concord/series_pb.js";
 import { KV, RangeRequest_SortOrder as Order } from "./proto/etcd/rpc_pb.js";
@@ -13,14 +23,16 @@ import { Index } from "./search.js";
 import { Series } from "./series.js";
 import { StoreProtocol, type TransactOptions } from "./store.js";
 import { type InKeyspace, RevisionProtocol, type Transaction, transact } from "./transaction.js";
+import { positive } from "./waiting.js";
 import { Watch, type WatchOptions } from "./watch.js";
 
-export interface ReadOptions extends CallOptions {
-  revision?: bigint;
-  keysOnly?: boolean;
-  /** Such a read needs no leader, and may be stale. */
-  serializable?: boolean;
+export interface PutOptions extends CallOptions {
+  lease?: bigint;
+  /** The time after which the cluster deletes the key, instead of a lease. It is rounded up. */
+  ttlSeconds?: number;
 }
+
+const READ = ["revision", "keysOnly", "serializable"] as const;
 
 /** Calls one keyspace of a cluster. It connects with the first call. */
 export class Client implements Disposable {
@@ -32,7 +44,7 @@ export class Client implements Disposable {
     this.series = new Series(this.#calls);
   }
 
-  /** Ends all calls and watches. Open leases are no longer renewed. */
+  /** Ends all calls, watches and local copies. Open leases are no longer renewed. */
   close(): void {
     this.#calls.life.abort(new ClosedError("the client is closed"));
   }
@@ -42,26 +54,41 @@ export class Client implements Disposable {
   }
 
   async get(key: Data, options: ReadOptions = {}): Promise<KeyValue | undefined> {
+    checkCall(options, ...READ);
     return (await this.range(toBuffer(key), options)).pairs[0];
   }
 
   /** Sets a key, and returns the revision of the change. */
-  async put(key: Data, value: Data, options: CallOptions & { lease?: bigint } = {}): Promise<bigint> {
+  async put(key: Data, value: Data, options: PutOptions = {}): Promise<bigint> {
+    checkCall(options, "lease", "ttlSeconds");
     const request = { key: toBuffer(key), value: toBuffer(value), lease: options.lease };
-    return (await this.#calls.send("write", KV.method.put, request, options)).header?.revision ?? 0n;
+    const send = async () => (await this.#calls.send("write", KV.method.put, request, options)).header?.revision ?? 0n;
+    if (options.ttlSeconds === undefined) return send();
+    if (options.lease) throw new TypeError("give either a lease or ttlSeconds");
+    // The caller may reuse its buffers during the grant.
+    [request.key, request.value] = [Buffer.from(request.key), Buffer.from(request.value)];
+    const { ID } = await grantOnce(this.#calls, { ...options, ttlSeconds: positive("ttlSeconds", options.ttlSeconds) });
+    request.lease = ID;
+    return send().catch(async (error) => {
+      if (error instanceof RejectedError) await revoke(this.#calls, ID, { timeoutMillis: options.timeoutMillis });
+      throw error;
+    });
   }
 
   /** Deletes a key or a range, and returns the number of keys. */
   async delete(keys: Keys, options: CallOptions = {}): Promise<number> {
+    checkCall(options);
     return Number((await this.#calls.send("write", KV.method.deleteRange, toRange(keys), options)).deleted);
   }
 
   async count(keys: Keys, options: CallOptions = {}): Promise<number> {
+    checkCall(options);
     return (await readPage(this.#calls, { ...toRange(keys), countOnly: true }, options)).count;
   }
 
   /** Reads a range in one request. */
   async range(keys: Keys, options: ReadOptions & { limit?: number; descending?: boolean } = {}): Promise<Page> {
+    checkCall(options, ...READ, "limit", "descending");
     const { revision, keysOnly, serializable, limit = 0 } = options;
     const sortOrder = options.descending ? Order.DESCEND : Order.NONE;
     const request = { ...toRange(keys), revision, keysOnly, serializable, sortOrder, limit: BigInt(limit) };
@@ -70,65 +97,75 @@ export class Client implements Disposable {
 
   /** Yields a range page by page, as of one revision. In a sharded keyspace, each page shows the latest state. */
   async *scan(keys: KeyRange, options: ReadOptions & { pageSize?: number } = {}): AsyncGenerator<KeyValue> {
-    const read = { ...options, limit: options.pageSize ?? 1000, descending: false };
-    for (let rest = keys; ; ) {
-      const page = await this.range(rest, read);
+    checkCall(options, ...READ, "pageSize");
+    for await (const page of readPages(this.#calls, toRange(keys), options, options.pageSize ?? 1000))
       yield* page.pairs;
-      const last = page.pairs.at(-1);
-      if (!page.more || !last) return;
-      rest = { ...keys, key: Buffer.concat([last.key, ZERO]) };
-      if (!read.revision && !(await this.#calls.sharded(options))) read.revision = page.revision;
-    }
   }
 
   /** Executes all operations at once, if all conditions hold. */
-  batch(operations: readonly Operation[], options: BatchOptions = {}): Promise<BatchResult> {
+  async batch(operations: readonly Operation[], options: BatchOptions = {}): Promise<BatchResult> {
+    checkCall(options, "when", "otherwise");
     return execute(this.#calls, operations, options);
   }
 
   /** Runs `block` and commits its writes. It runs again if its reads have changed: give it no other effects. */
   async transact<T>(block: (tx: Transaction) => T | Promise<T>, options: CallOptions = {}): Promise<T> {
+    checkCall(options);
     const Protocol = (await this.#calls.sharded(options)) ? StoreProtocol : RevisionProtocol;
     return transact(this.#calls, new Protocol(this.#calls, options), (keyspace) => block(keyspace("")));
   }
 
   /** As {@link transact}, over all keyspaces that permit transactions. */
   async transactAcross<T>(block: (keyspace: InKeyspace) => T | Promise<T>, options: TransactOptions = {}): Promise<T> {
+    checkCall(options, "priority");
     return transact(this.#calls, new StoreProtocol(this.#calls, options), block);
   }
 
   /** Resolves when a member has registered the watch. The signal ends the whole watch. */
   async watch(keys: Keys, options: WatchOptions = {}): Promise<Watch> {
+    checkCall(options, "after", "previous");
     return Watch.open(this.#calls, toRange(keys), options);
   }
 
+  /** Loads a range into memory, and follows its changes. The signal limits only the opening. */
+  async localCopy(keys: KeyRange, options: LocalCopyOptions = {}): Promise<LocalCopy> {
+    checkCall(options, "maxBytes");
+    if (!keys?.rangeEnd) throw new TypeError('a local copy needs a range, such as prefix("config/")');
+    return LocalCopy.open(this.#calls, keys, options);
+  }
+
   /** Grants a lease, and renews it. */
-  lease(options: LeaseOptions = {}): Promise<Lease> {
+  async lease(options: LeaseOptions = {}): Promise<Lease> {
+    checkCall(options, "ttlSeconds");
     return grant(this.#calls, options);
   }
 
-  /** Waits for a lock, which is not reentrant. The signal limits only the wait. */
+  /**
+   * Waits for a lock, which is not reentrant. The signal and `timeoutMillis` limit only the wait, which has no limit
+   * without them. After `timeoutMillis`, the call fails with an `OverdueError`; 0 is a try.
+   */
   lock(name: string, options: LeaseOptions = {}): Promise<Lock> {
     return this.campaign(name, "", options);
   }
 
   /** Takes a lock if it is free. */
-  tryLock(name: string, options: LeaseOptions = {}): Promise<Lock | undefined> {
-    return acquire(this.#calls, name, "", false, options).catch((error) =>
-      error === BUSY ? undefined : Promise.reject(error),
-    );
+  async tryLock(name: string, options: LeaseOptions = {}): Promise<Lock | undefined> {
+    checkCall(options, "ttlSeconds");
+    return tryAcquire(this.#calls, name, "", options);
   }
 
-  /** Waits until this candidate leads the election. Observers see `value`. */
-  campaign(name: string, value: Data, options: LeaseOptions = {}): Promise<Lock> {
-    return acquire(this.#calls, name, value, true, options);
+  /** Waits until this candidate leads the election, with the limits of {@link lock}. Observers see `value`. */
+  async campaign(name: string, value: Data, options: LeaseOptions = {}): Promise<Lock> {
+    checkCall(options, "ttlSeconds");
+    return acquire(this.#calls, name, value, options);
   }
 
   async leader(name: string, options: CallOptions = {}): Promise<KeyValue | undefined> {
+    checkCall(options);
     return (await readQueue(this.#calls, name, options)).pairs[0];
   }
 
-  /** Yields the leader, and then each new leader or value. It omits those that were replaced meanwhile. */
+  /** Yields the leader and each new leader or value, until the signal ends it. It omits those replaced meanwhile. */
   observe(name: string, options: CallOptions = {}): AsyncGenerator<KeyValue> {
     return observe(this.#calls, name, options);
   }
@@ -142,37 +179,47 @@ export class Client implements Disposable {
     name: string,
     options: CallOptions & { shards?: number; transactions?: boolean } = {},
   ): Promise<void> {
+    checkCall(options, "shards", "transactions");
     const { shards, transactions } = options;
-    await this.call(Keyspaces.method.create, { name, shards, settings: { transactions } }, options);
+    await this.#calls.send("write", Keyspaces.method.create, { name, shards, settings: { transactions } }, options);
   }
 
   async createSeriesKeyspace(
     name: string,
     options: CallOptions & { shards?: number; retentionMillis?: number } = {},
   ): Promise<void> {
+    checkCall(options, "shards", "retentionMillis");
     const settings = { retentionMillis: BigInt(Math.ceil(options.retentionMillis ?? 0)) };
-    await this.call(SeriesService.method.create, { name, shards: options.shards, settings }, options);
+    await this.#calls.send("write", SeriesService.method.create, { name, shards: options.shards, settings }, options);
   }
 
   async keyspaces(options: CallOptions = {}): Promise<Keyspace[]> {
+    checkCall(options);
     return (await this.#calls.send("read", Keyspaces.method.list, {}, options)).keyspaces;
   }
 
   async dropKeyspace(name: string, options: CallOptions = {}): Promise<void> {
-    await this.call(Keyspaces.method.drop, { name }, options);
+    checkCall(options);
+    await this.#calls.send("write", Keyspaces.method.drop, { name }, options);
   }
 
   /** Calls any method of `@concordkv/client/proto/*`. It counts as a write unless it is `repeatable`. */
-  call<M extends DescMethod>(
+  async call<M extends DescMethod>(
     method: M,
     request: Input<M>,
     options: CallOptions & { repeatable?: boolean } = {},
   ): Promise<Output<M>> {
+    checkCall(options, "repeatable");
     return this.#calls.send(options.repeatable ? "read" : "write", method, request, options);
   }
 
   /** Calls a method that only reads and has several answers. The timeout applies to each of them. */
-  stream<M extends DescMethod>(method: M, request: Input<M>, options: CallOptions = {}): AsyncGenerator<Output<M>> {
-    return this.#calls.stream(method, request, options);
+  async *stream<M extends DescMethod>(
+    method: M,
+    request: Input<M>,
+    options: CallOptions = {},
+  ): AsyncGenerator<Output<M>> {
+    checkCall(options);
+    yield* this.#calls.stream(method, request, options);
   }
 }

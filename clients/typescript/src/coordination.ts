@@ -4,17 +4,30 @@
 import { status } from "@grpc/grpc-js";
 import { type Condition, compare, execute, missing, type Page, readPage } from "./batch.js";
 import type { Calls } from "./calls.js";
-import { CompactedError, isTemporary, LeaseLostError, RejectedError } from "./errors.js";
+import { CompactedError, isNamed, isTemporary, LeaseLostError, OverdueError, RejectedError } from "./errors.js";
 import { type Data, type Keys, type KeyValue, prefix, toRange } from "./keys.js";
 import { grant, type Lease, type LeaseOptions } from "./lease.js";
-import type { CallOptions } from "./options.js";
+import { type CallOptions, checkCall } from "./options.js";
 import { RangeRequest_SortOrder as Order, RangeRequest_SortTarget as Target } from "./proto/etcd/rpc_pb.js";
-import { Scope, sleep } from "./waiting.js";
+import { notNegative, Scope, settles, sleep } from "./waiting.js";
 import { Watch } from "./watch.js";
 
 const RETRY_MILLIS = 200;
+/** A shorter hold costs no watch. */
+const WATCH_DELAY_MILLIS = 100;
+/** The time for which a failed wait awaits its removal from the queue. The removal continues after it. */
+const LEAVE_MILLIS = 2000;
 
-/** A lock or a leadership, until it is closed or its lease is lost. */
+/** Thrown by a try. */
+const BUSY = Symbol("another client holds the lock");
+
+/** The key of a candidate, and a revision at which it was the oldest one. */
+interface Victory {
+  own: KeyValue;
+  revision: bigint;
+}
+
+/** A lock or a leadership, until it is closed, or loses its lease or its key. */
 export class Lock implements AsyncDisposable {
   readonly key: Buffer;
   /** It is greater than that of each earlier holder. */
@@ -25,26 +38,35 @@ export class Lock implements AsyncDisposable {
   readonly signal: AbortSignal;
   readonly #calls: Calls;
   readonly #lease: Lease;
+  readonly #life: Scope;
 
-  constructor(calls: Calls, lease: Lease, pair: KeyValue) {
+  constructor(calls: Calls, lease: Lease, { own: pair, revision }: Victory) {
     this.key = pair.key;
     this.fencingToken = pair.createRevision;
     this.guard = compare(pair.key, "createRevision", "=", pair.createRevision);
-    this.signal = lease.signal;
     this.#calls = calls;
     this.#lease = lease;
+    this.#life = new Scope(lease.signal);
+    this.signal = this.#life.signal;
+    void this.#awaitDeletion(revision).then(
+      () => this.#lose(`the key ${this.key} was deleted`),
+      (cause) => this.#lose(`the key ${this.key} can no longer be read`, cause),
+    );
   }
 
-  /** Whether the lease is certain to last. It becomes false before the lease can expire. */
+  /** False before the lease can expire, and a moment after the deletion of the key. */
   get held(): boolean {
-    return this.#lease.alive;
+    return this.#lease.alive && !this.signal.aborted;
   }
 
   /** Replaces the value that `leader` and `observe` return. */
   async proclaim(value: Data, options: CallOptions = {}): Promise<void> {
+    checkCall(options);
     const put = { put: this.key, value, lease: this.#lease.id };
     const { succeeded } = await execute(this.#calls, [put], { ...options, when: [this.guard] });
-    if (!succeeded) throw new LeaseLostError(`this client no longer holds ${this.key}`);
+    if (succeeded) return;
+    this.#lose(`the key ${this.key} was deleted`);
+    throw new LeaseLostError(`this client no longer holds ${this.key}`);
   }
 
   /** Releases the lock. If no member answers, it is released when its lease expires. */
@@ -55,17 +77,77 @@ export class Lock implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+
+  #lose(reason: string, cause?: unknown): void {
+    if (this.signal.aborted) return;
+    this.#life.abort(new LeaseLostError(reason, { cause }));
+    this.#lease.close().catch(() => {}); // `close` reports the same failure
+  }
+
+  /** Throws after a lasting refusal to read the key, and at the end of the lock. */
+  async #awaitDeletion(won: bigint): Promise<void> {
+    const [calls, keys, { signal }] = [this.#calls, toRange(this.key), this];
+    await sleep(WATCH_DELAY_MILLIS, signal);
+    for (let after = won; ; ) {
+      try {
+        for await (const events of await Watch.open(calls, keys, { signal, after })) {
+          if (events.some((event) => event.type === "delete")) return;
+        }
+      } catch {
+        // After any end of the watch, the read decides.
+      }
+      const { pairs, revision } = await untilAnswered(() => readPage(calls, keys, { signal }), signal);
+      if (pairs[0]?.createRevision !== this.fencingToken) return;
+      after = revision;
+      await sleep(RETRY_MILLIS, signal);
+    }
+  }
 }
 
-/** Thrown instead of waiting for another holder. */
-export const BUSY = Symbol("another client holds the lock");
+/** Waits for a lock. `timeoutMillis` limits the whole wait; 0 is a try. */
+export async function acquire(calls: Calls, name: string, value: Data, options: LeaseOptions): Promise<Lock> {
+  const limit = options.timeoutMillis;
+  const overdue = () => new OverdueError(`this client did not get ${name} within ${limit} ms`);
+  if (limit === 0) {
+    const lock = await tryAcquire(calls, name, value, { ...options, timeoutMillis: undefined });
+    if (!lock) throw overdue();
+    return lock;
+  }
+  using scope = new Scope(options.signal);
+  if (limit !== undefined) {
+    sleep(notNegative("timeoutMillis", limit), scope.signal).then(
+      () => scope.abort(overdue()),
+      () => {},
+    );
+  }
+  return await compete(calls, name, { ...options, signal: scope.signal }, (key, lease, options) =>
+    untilAnswered(() => queue(calls, name, { put: key, value, lease }, options), options.signal),
+  );
+}
 
-export async function acquire(
+/** Writes the key only if the queue is empty, so a failed try delays nobody. */
+export async function tryAcquire(
   calls: Calls,
   name: string,
   value: Data,
-  wait: boolean,
   given: LeaseOptions,
+): Promise<Lock | undefined> {
+  return compete(calls, name, given, async (key, lease, options) => {
+    // A repeated request finds the own key.
+    const batch = { ...options, when: [missing(prefix(`${name}/`))], otherwise: [{ get: key }] };
+    const { reads, revision } = await execute(calls, [{ put: key, value, lease }, { get: key }], batch, true);
+    const own = reads[0]?.[0];
+    if (!own) throw BUSY;
+    return { own, revision };
+  }).catch((error) => (error === BUSY ? undefined : Promise.reject(error)));
+}
+
+/** Runs `win` with a new lease, which ends unless the caller gets the lock. */
+async function compete(
+  calls: Calls,
+  name: string,
+  given: LeaseOptions,
+  win: (key: string, lease: bigint, options: CallOptions & { signal: AbortSignal }) => Promise<Victory>,
 ): Promise<Lock> {
   if (await calls.sharded(given)) {
     // The revisions of several shards give the queue no order.
@@ -73,30 +155,37 @@ export async function acquire(
   }
   const lease = await grant(calls, given);
   using scope = new Scope(lease.signal, given.signal);
-  const options = { ...given, signal: scope.signal };
-  const key = `${name}/${lease.id.toString(16)}`;
-  // It enters the queue unless the key is there, so a second run keeps the place.
-  const win = async (): Promise<KeyValue> => {
-    const enter = [{ put: key, value, lease: lease.id }, { get: key }];
-    const entry = await execute(calls, enter, { ...options, when: [missing(key)], otherwise: [{ get: key }] });
-    const created = entry.reads[0]?.[0]?.createRevision;
-    for (;;) {
-      const { pairs, revision } = await readQueue(calls, name, options, created);
-      const [own, before] = pairs;
-      if (!own || own.createRevision !== created)
-        throw new LeaseLostError(`the key ${key} was deleted while it waited`);
-      if (!before) return own;
-      if (!wait) throw BUSY;
-      await awaitChange(calls, before.key, revision, options);
-    }
-  };
   try {
-    const own = await (wait ? untilAnswered(win, scope.signal) : win());
-    if (!lease.alive) throw lease.signal.reason;
-    return new Lock(calls, lease, own);
+    const victory = await win(`${name}/${lease.id.toString(16)}`, lease.id, { ...given, signal: scope.signal });
+    if (!lease.alive || scope.signal.aborted) throw scope.signal.reason;
+    return new Lock(calls, lease, victory);
   } catch (error) {
-    await lease.close();
-    throw error;
+    const reason = isNamed(error, "LEASE_NOT_FOUND")
+      ? new LeaseLostError(`the lease ended during the wait for ${name}`, { cause: error })
+      : error;
+    await settles(lease.close(), LEAVE_MILLIS, calls.life.signal);
+    throw reason;
+  }
+}
+
+/** Enters the queue unless the key is there, so a second run keeps the place. Then waits for the earlier keys. */
+async function queue(
+  calls: Calls,
+  name: string,
+  entry: { put: string; value: Data; lease: bigint },
+  options: CallOptions,
+): Promise<Victory> {
+  const read = { get: entry.put };
+  const { reads } = await execute(calls, [entry, read], { ...options, when: [missing(entry.put)], otherwise: [read] });
+  const created = reads[0]?.[0]?.createRevision;
+  for (;;) {
+    const { pairs, revision } = await readQueue(calls, name, options, created);
+    const [own, before] = pairs;
+    if (!own || own.createRevision !== created) {
+      throw new LeaseLostError(`the key ${entry.put} was deleted while it waited`);
+    }
+    if (!before) return { own, revision };
+    await awaitChange(calls, before.key, revision, options);
   }
 }
 
@@ -111,6 +200,7 @@ export function readQueue(calls: Calls, name: string, options: CallOptions, unti
 }
 
 export async function* observe(calls: Calls, name: string, options: CallOptions): AsyncGenerator<KeyValue> {
+  checkCall(options);
   using scope = calls.scope(options);
   let last = 0n;
   const nextLeader = async (): Promise<KeyValue> => {

@@ -1,12 +1,18 @@
 import { status } from "@grpc/grpc-js";
-
-export const TOO_MANY_REQUESTS = "etcdserver: too many requests";
+import { isOfMember, nameOf } from "./texts.js";
 
 /** The base of all failures of calls. Only after {@link OutcomeUnknownError} can a failed write have been executed. */
 export class ConcordError extends Error {
   override readonly name: string = this.constructor.name;
   /** Whether the cause can end by itself, as an election or an overload does. */
   readonly temporary: boolean = false;
+  /** The name that the member gave its error, such as `NO_SPACE`. Compare it instead of the message. */
+  readonly errorName: string | undefined;
+
+  constructor(message?: string, options?: { cause?: unknown; errorName?: string }) {
+    super(message, options);
+    this.errorName = options?.errorName;
+  }
 }
 
 /** A member refused the call, which has changed nothing. */
@@ -20,9 +26,11 @@ export class RejectedError extends ConcordError {
     readonly endpoint = "",
     /** The limit of the member behind `too many requests`. */
     readonly limit = "",
+    /** The trailer `concord-error`; empty from etcd and older members. */
+    readonly trailer = "",
   ) {
-    super(limit ? `${reason} (${limit})` : reason);
-    this.temporary = code === status.UNAVAILABLE || code === status.ABORTED || reason === TOO_MANY_REQUESTS;
+    super(limit ? `${reason} (${limit})` : reason, { errorName: trailer || nameOf(reason) });
+    this.temporary = code === status.UNAVAILABLE || code === status.ABORTED || this.errorName === "TOO_MANY_REQUESTS";
   }
 }
 
@@ -36,7 +44,7 @@ export class OutcomeUnknownError extends ConcordError {
   override readonly temporary = true;
 }
 
-/** A read got no answer in time. */
+/** A read got no answer in time, or a wait has reached its limit. */
 export class OverdueError extends ConcordError {
   override readonly temporary = true;
 }
@@ -54,15 +62,15 @@ export class LeaseLostError extends ConcordError {
   override readonly temporary = true;
 }
 
-/** The client is closed. */
+/** The client or the local copy is closed. */
 export class ClosedError extends ConcordError {}
 
 export function isTemporary(error: unknown): error is ConcordError {
   return error instanceof ConcordError && error.temporary;
 }
 
-export function says(error: unknown, ...starts: string[]): boolean {
-  return error instanceof RejectedError && starts.some((start) => error.reason.startsWith(start));
+export function isNamed(error: unknown, ...names: string[]): boolean {
+  return error instanceof RejectedError && names.includes(error.errorName ?? "");
 }
 
 /** Whether the status leaves open what the member has done. */
@@ -71,7 +79,7 @@ export function isUnclear(error: RejectedError): boolean {
 }
 
 export function isNetworkFailure(error: RejectedError): boolean {
-  return isUnclear(error) && !/(etcdserver|concordkv): /.test(error.reason);
+  return isUnclear(error) && !error.errorName && !isOfMember(error.reason);
 }
 
 /** For `catch` after a call whose failure is harmless. */

@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import { create } from "@bufbuild/protobuf";
 import { KeyValueSchema } from "./proto/etcd/kv_pb.js";
 
@@ -69,6 +70,14 @@ export class Entry {
 
   json<T = unknown>(): T {
     return JSON.parse(this.text);
+  }
+
+  /** For `JSON.stringify`: all fields as strings. Bytes that are no UTF-8 become `keyBase64` or `valueBase64`. */
+  toJSON(): Record<string, string> {
+    const fields = Object.entries(this).map(([name, field]) =>
+      Buffer.isBuffer(field) && !isUtf8(field) ? [`${name}Base64`, field.toString("base64")] : [name, String(field)],
+    );
+    return Object.fromEntries(fields);
   }
 }
 

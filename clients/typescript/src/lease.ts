@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { status } from "@grpc/grpc-js";
 import type { Calls } from "./calls.js";
-import { ignoreFailure, LeaseLostError, RejectedError, says } from "./errors.js";
+import { ignoreFailure, isNamed, LeaseLostError, RejectedError } from "./errors.js";
 import type { CallOptions } from "./options.js";
 import { Lease as Leases } from "./proto/etcd/rpc_pb.js";
 import { positive, type Scope, sleep } from "./waiting.js";
@@ -58,7 +58,7 @@ export class Lease implements AsyncDisposable {
   /** Revokes the lease, which deletes its keys. If no member does so, the lease expires. */
   async close(): Promise<void> {
     this.#life.abort(new LeaseLostError("the lease was closed"));
-    this.#closing ??= this.#calls.send("read", Leases.method.leaseRevoke, { ID: this.id }, {}).catch(ignoreFailure);
+    this.#closing ??= revoke(this.#calls, this.id, {});
     await this.#closing;
   }
 
@@ -101,16 +101,26 @@ async function renewOnce(calls: Calls, ID: bigint, options: CallOptions): Promis
   throw new LeaseLostError("the cluster no longer has the lease");
 }
 
-export async function grant(calls: Calls, options: LeaseOptions): Promise<Lease> {
+/** If no member revokes the lease, it expires. */
+export async function revoke(calls: Calls, ID: bigint, options: CallOptions): Promise<void> {
+  await calls.send("read", Leases.method.leaseRevoke, { ID }, options).catch(ignoreFailure);
+}
+
+/** Grants a lease without renewal. `TTL` is 0 if the answer to an earlier attempt was lost. */
+export async function grantOnce(calls: Calls, options: LeaseOptions): Promise<{ ID: bigint; TTL: bigint }> {
   const seconds = Math.ceil(positive("ttlSeconds", options.ttlSeconds ?? 10));
   // The client chooses the id, so a repeated request grants no second lease.
   const request = { ID: randomBytes(8).readBigUInt64BE() >> 1n || 1n, TTL: BigInt(seconds) };
   if (await calls.sharded(options)) request.ID = 0n; // such a keyspace chooses it; an unused lease just expires
-  let sent = performance.now();
-  let { ID, TTL } = await calls.send("read", Leases.method.leaseGrant, request, options).catch((error) => {
-    if (!says(error, "etcdserver: lease already exists")) throw error;
+  return calls.send("read", Leases.method.leaseGrant, request, options).catch((error) => {
+    if (!isNamed(error, "LEASE_EXISTS")) throw error;
     return { ID: request.ID, TTL: 0n };
   });
+}
+
+export async function grant(calls: Calls, options: LeaseOptions): Promise<Lease> {
+  let sent = performance.now();
+  let { ID, TTL } = await grantOnce(calls, options);
   if (performance.now() - sent >= (Number(TTL) * 1000) / RENEWALS_PER_TTL) {
     sent = performance.now();
     TTL = await renewOnce(calls, ID, options);

@@ -1,10 +1,12 @@
 import type { SecureContext } from "node:tls";
 import * as grpc from "@grpc/grpc-js";
-import { isNetworkFailure, RejectedError } from "./errors.js";
-import { type Endpoint, security } from "./options.js";
+import type { Endpoint } from "./endpoints.js";
+import { isNamed, isNetworkFailure, RejectedError } from "./errors.js";
+import { security } from "./options.js";
+import { type HttpProxy, route } from "./proxy.js";
+import { isOfMember, NOT_SENT } from "./texts.js";
 import { onAbort, settles } from "./waiting.js";
 
-export const NO_LEADER = "etcdserver: no leader";
 export const NEEDS_LEADER = { hasleader: "true" };
 
 /** The time after an answer in which a member gets requests without a check. */
@@ -50,20 +52,36 @@ export class Generations {
 export class Member {
   /** Whether the keyspace of the client is sharded, as of the last successful check. */
   sharded?: boolean;
+  /** The end of a sentence about a failed connection: it names the proxy, if there is one. */
+  readonly via: string;
   readonly #client: grpc.Client;
+  readonly #forgetClosing: () => void;
+  #openCalls = 0;
+  #retired = false;
   #freshUntil = 0;
   #check?: Promise<RejectedError | undefined>;
 
   constructor(
     readonly endpoint: Endpoint,
     tls: SecureContext,
+    proxy: HttpProxy | undefined,
     private readonly selection: Headers,
     private readonly closed: AbortSignal,
     private readonly generations: Generations,
   ) {
     const [credentials, naming] = security(endpoint, tls);
-    this.#client = new grpc.Client(endpoint.target, credentials, { ...CHANNEL_OPTIONS, ...naming });
-    onAbort(closed, () => this.#client.close());
+    const [target, routing] = route(endpoint, proxy);
+    this.via = proxy ? ` (through the proxy ${proxy.address})` : "";
+    this.#client = new grpc.Client(target, credentials, { ...CHANNEL_OPTIONS, ...naming, ...routing });
+    this.#forgetClosing = onAbort(closed, () => this.#client.close());
+  }
+
+  /** Refuses new calls, and closes the connection after the open ones. */
+  retire(): void {
+    this.#retired = true;
+    if (this.#openCalls > 0) return;
+    this.#forgetClosing();
+    this.#client.close();
   }
 
   get fresh(): boolean {
@@ -78,7 +96,7 @@ export class Member {
     onHeaders?: (headers: grpc.Metadata) => void,
   ): Promise<A> {
     return new Promise((resolve, reject) => {
-      signal.throwIfAborted();
+      this.#requireOpen(signal);
       const { path, decode, body, headers } = request;
       const options = { deadline: Date.now() + millis };
       const call = this.#client.makeUnaryRequest(
@@ -89,13 +107,12 @@ export class Member {
         toMetadata(headers),
         options,
         (error, answer) => {
-          stop();
           if (error) return reject(this.failure(error));
           this.#freshUntil = performance.now() + FRESH_MILLIS;
           resolve(answer as A);
         },
       );
-      const stop = onAbort(signal, () => call.cancel());
+      this.#track(call, signal);
       if (onHeaders) call.on("metadata", onHeaders);
     });
   }
@@ -106,15 +123,13 @@ export class Member {
     millis: number,
     signal: AbortSignal,
   ): Promise<Stream<A>> {
+    this.#requireOpen(signal);
     const call = this.#client.makeServerStreamRequest(path, () => body, decode, body, toMetadata(headers));
-    call.on(
-      "status",
-      onAbort(signal, () => call.cancel()),
-    );
+    this.#track(call, signal);
     const stream = new Stream<A>(this, call);
     try {
       if (!(await stream.ready(millis, signal))) {
-        throw new RejectedError("no answer in time", grpc.status.DEADLINE_EXCEEDED, this.endpoint.text);
+        throw new RejectedError(`no answer in time${this.via}`, grpc.status.DEADLINE_EXCEEDED, this.endpoint.text);
       }
       await stream.next;
       return stream;
@@ -126,8 +141,11 @@ export class Member {
 
   failure(error: grpc.ServiceError): RejectedError {
     this.#freshUntil = 0;
-    const limit = error.metadata.get("concord-limit").join();
-    return new RejectedError(error.details || error.message, error.code, this.endpoint.text, limit);
+    const [limit, name] = ["concord-limit", "concord-error"].map((trailer) => error.metadata.get(trailer).join());
+    let reason = error.details || error.message;
+    // gRPC keeps no reason for a failure of the proxy.
+    if (this.via && !name && !isOfMember(reason)) reason = reason.replace(/\. Last error: undefined.*/s, "") + this.via;
+    return new RejectedError(reason, error.code, this.endpoint.text, limit, name);
   }
 
   /** Returns why the member cannot serve. Concurrent callers share one check. */
@@ -136,6 +154,26 @@ export class Member {
       this.#check = undefined;
     });
     return this.#check;
+  }
+
+  #requireOpen(signal: AbortSignal): void {
+    signal.throwIfAborted();
+    if (!this.#retired) return;
+    throw new RejectedError(
+      `${NOT_SENT}: the member has left the cluster`,
+      grpc.status.UNAVAILABLE,
+      this.endpoint.text,
+    );
+  }
+
+  #track(call: grpc.ClientUnaryCall | grpc.ClientReadableStream<unknown>, signal: AbortSignal): void {
+    this.#openCalls++;
+    const stop = onAbort(signal, () => call.cancel());
+    call.on("status", () => {
+      stop();
+      this.#openCalls--;
+      if (this.#retired) this.retire();
+    });
   }
 
   async #ask(): Promise<RejectedError | undefined> {
@@ -154,7 +192,7 @@ export class Member {
     } catch (error) {
       if (!(error instanceof RejectedError)) throw error;
       // Any other refusal is an answer, such as that of a proxy without the health service.
-      if (error.reason === NO_LEADER || error.code === grpc.status.DEADLINE_EXCEEDED || isNetworkFailure(error)) {
+      if (isNamed(error, "NO_LEADER") || error.code === grpc.status.DEADLINE_EXCEEDED || isNetworkFailure(error)) {
         return error;
       }
     }
@@ -168,6 +206,8 @@ export class Member {
 export class Stream<A> {
   /** The next answer; `undefined` at the end. */
   next: Promise<A | undefined>;
+  /** The history that the member has named before its first answer. */
+  history = "";
   readonly #answers: AsyncIterator<A, undefined>;
   #arrived = false;
   #wake = () => {};
@@ -176,6 +216,9 @@ export class Stream<A> {
     readonly member: Member,
     private readonly call: grpc.ClientReadableStream<A>,
   ) {
+    call.on("metadata", (headers) => {
+      this.history = historyOf(headers);
+    });
     this.#answers = call.on("error", () => {})[Symbol.asyncIterator]();
     this.next = this.#read();
   }
@@ -212,6 +255,10 @@ export class Stream<A> {
     next.then(arrive, arrive);
     return next;
   }
+}
+
+export function historyOf(headers: grpc.Metadata): string {
+  return headers.get("concord-history").join();
 }
 
 function toMetadata(headers: Headers): grpc.Metadata {

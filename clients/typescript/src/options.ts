@@ -2,8 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { checkServerIdentity, createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
 import { type ChannelCredentials, type ChannelOptions, credentials } from "@grpc/grpc-js";
-
-const DEFAULT_PORT = 2379;
+import type { Endpoint } from "./endpoints.js";
 
 export interface User {
   user: string;
@@ -23,6 +22,10 @@ export interface ClientOptions extends Partial<User> {
   tls?: SecureContextOptions;
   /** The limit of a call with all its attempts; 5,000 by default. */
   timeoutMillis?: number;
+  /** The period in which the endpoints follow the members of the cluster. By default, they never change. */
+  followMembersMillis?: number;
+  /** An HTTP proxy for all connections as `http://host:port`, or `none`. The default is the variable `CONCORD_PROXY`. */
+  proxy?: string;
 }
 
 export interface CallOptions {
@@ -32,18 +35,25 @@ export interface CallOptions {
   timeoutMillis?: number;
 }
 
-export interface Endpoint {
-  text: string;
-  host: string;
-  target: string;
-  secure: boolean;
+/** Refuses unknown options, which a program without a type checker would lose without a word. */
+export function checkNames<T extends object>(options: T, ...names: (keyof T & string)[]): void {
+  const known = `give an object with ${names.join(", ")}`;
+  if (typeof options !== "object" || options === null || options instanceof AbortSignal) {
+    throw new TypeError(`these are no options: ${known}`);
+  }
+  const unknown = Object.keys(options).find((name) => !(names as string[]).includes(name));
+  if (unknown !== undefined) throw new TypeError(`there is no option ${unknown}: ${known}`);
 }
 
-const NAMES = ["endpoints", "keyspace", "user", "password", "token", "keyspaceUsers", "tls", "timeoutMillis"];
+/** As {@link checkNames}, for a call with these options beside the common ones. */
+export function checkCall<T extends CallOptions>(options: T, ...names: (keyof T & string)[]): void {
+  checkNames(options, ...names, "signal", "timeoutMillis");
+}
 
 export function checkOptions(options: ClientOptions): void {
-  const unknown = Object.keys(options).find((name) => !NAMES.includes(name));
-  if (unknown) throw new TypeError(`there is no option ${unknown}: give an object with ${NAMES.join(", ")}`);
+  const users = ["user", "password", "token", "keyspaceUsers"] as const;
+  checkNames(options, "endpoints", "keyspace", ...users, "tls", "timeoutMillis", "followMembersMillis", "proxy");
+  for (const user of Object.values(options.keyspaceUsers ?? {})) checkNames(user, "user", "password");
   if (!options.user !== !options.password) throw new TypeError("give both user and password, or neither of them");
   if (options.user && options.token) throw new TypeError("give either a user or a token");
   if (/[^!-~]/.test(options.token?.trim() ?? "")) {
@@ -56,33 +66,13 @@ export function checkOptions(options: ClientOptions): void {
   }
 }
 
-/** Endpoints without a scheme use TLS if `tls` is set or another one does, so no password leaves in clear text. */
-export function parseEndpoints(options: ClientOptions): Endpoint[] {
-  const texts = String(options.endpoints ?? (process.env.CONCORD_ENDPOINTS || "127.0.0.1")).match(/[^,\s]+/g);
-  if (!texts) throw new TypeError("there are no endpoints: list the members of the cluster, such as 127.0.0.1:2379");
-  const tls = Boolean(options.tls) || texts.some((text) => /^https:/i.test(text));
-  return [...new Set(texts)].map((text) => {
-    const socket = /^unix(s?):\/\/(.+)/i.exec(text);
-    if (socket) return { text, host: "localhost", target: `unix:${socket[2]}`, secure: Boolean(socket[1]) };
-    const [, scheme, host, port = DEFAULT_PORT] =
-      /^(?:(https?):\/\/)?([\w.-]+|\[[\w:.%]+\])(?::(\d+))?(?:\/.*)?$/i.exec(text) ?? [];
-    if (!host || Number(port) < 1 || Number(port) > 65535) {
-      throw new TypeError(`endpoint "${text}" is not of the form host:port, https://host:port or unix://path`);
-    }
-    return {
-      text,
-      host: host.replace(/[[\]]/g, ""),
-      target: `dns:${host}:${port}`,
-      secure: scheme ? scheme.toLowerCase() === "https" : tls,
-    };
-  });
-}
-
 export function security({ host, secure }: Endpoint, tls: SecureContext): [ChannelCredentials, ChannelOptions] {
   if (!secure) return [credentials.createInsecure(), {}];
   // gRPC would send an address as the server name, which TLS forbids. The certificate must still be for the address.
   return [
-    credentials.createFromSecureContext(tls, { checkServerIdentity: (_, cert) => checkServerIdentity(host, cert) }),
+    credentials.createFromSecureContext(tls, {
+      checkServerIdentity: (_, cert) => checkServerIdentity(host || "localhost", cert),
+    }),
     isIP(host) ? { "grpc.ssl_target_name_override": "address.invalid" } : {},
   ];
 }

@@ -2,6 +2,7 @@
 
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { choose } from "./batch.js";
+import { checkNames } from "./options.js";
 import * as pb from "./proto/concord/indexes_pb.js";
 
 export type Value = string | number | bigint | boolean | Date;
@@ -23,6 +24,7 @@ export const equals = (field: string, ...values: Value[]) =>
   condition(field, { case: "anyOf", value: { values: values.map(text) } });
 
 export function inRange(field: string, bounds: { atLeast?: Value; above?: Value; atMost?: Value; below?: Value }) {
+  checkNames(bounds, "atLeast", "above", "atMost", "below");
   const [atLeast, above, atMost, below] = [bounds.atLeast, bounds.above, bounds.atMost, bounds.below].map(text);
   return condition(field, { case: "range", value: { atLeast, above, atMost, below } });
 }

@@ -2,39 +2,27 @@ import { status } from "@grpc/grpc-js";
 import {
   CompactedError,
   type ConcordError,
+  isNamed,
   isNetworkFailure,
   isTemporary,
   isUnclear,
   OutcomeUnknownError,
   OverdueError,
   RejectedError,
-  says,
-  TOO_MANY_REQUESTS,
   UnreachableError,
 } from "./errors.js";
-import { type Member, NO_LEADER } from "./member.js";
+import type { Member } from "./member.js";
+import { wasNotSent } from "./texts.js";
 import { Scope, settles, sleep } from "./waiting.js";
 
 const PATIENCE_MILLIS = 100;
 const HEDGE_MILLIS = 500;
 const PAUSE_MILLIS = 50;
 
-export const COMPACTED = "etcdserver: mvcc: required revision has been compacted";
-const WRONG_ROLE = ["etcdserver: rpc not supported for learner", "concordkv: this member is a witness"];
-/** The last text is that of gRPC for a request that has not left this process. */
-const ASK_ANOTHER = [
-  NO_LEADER,
-  "concordkv: this member has no replica",
-  "concordkv: not the primary",
-  "No connection established",
-];
-const NOT_EXECUTED = [
-  TOO_MANY_REQUESTS,
-  "etcdserver: unhealthy cluster",
-  "etcdserver: re-configuration failed due to not enough started members",
-  "concordkv: another change of the members is not complete yet",
-];
-const VALIDATOR = /^(keyspace \S+: )?concordkv: validator /;
+const WRONG_ROLE = ["NOT_SUPPORTED_FOR_LEARNER", "NOT_SUPPORTED_FOR_WITNESS"];
+const ASK_ANOTHER = ["NO_LEADER", "NO_REPLICA_HERE", "NOT_PRIMARY"];
+/** Refusals whose status would leave the outcome open. */
+const NOT_EXECUTED = ["UNHEALTHY", "NOT_ENOUGH_STARTED", "MEMBERS_CHANGING", "VALIDATOR_FAILED"];
 
 /** Several members may execute a read. A local read needs no leader. */
 export type CallKind = "read" | "local read" | "write";
@@ -107,14 +95,15 @@ export class Router {
         const final = finalError(route, refusal);
         if (final) throw final;
       }
-      this.members = [...this.withFirst(member).slice(1), member];
+      this.members = this.members.toSorted((a, b) => Number(a === member) - Number(b === member));
       if (failed.has(member)) await sleep(PAUSE_MILLIS, route.signal);
       failed.add(member);
     }
   }
 
+  /** A member that was dropped meanwhile does not return. */
   withFirst(member: Member): Member[] {
-    return [member, ...this.members.filter((other) => other !== member)];
+    return this.members.toSorted((a, b) => Number(b === member) - Number(a === member));
   }
 
   /** Returns the first member that passes a check. The next check begins after a failure, or after the patience. */
@@ -126,12 +115,12 @@ export class Router {
   ): Promise<Member> {
     limits.signal.throwIfAborted();
     using scope = new Scope(limits.signal);
-    const failures = new Map(candidates.map((member) => [member, "no answer in time"]));
+    const failures = new Map<Member, RejectedError>();
     const probe = async (member: Member, onFailure: () => void): Promise<Member> => {
       for (;;) {
         const failure = await member.check();
-        if (!failure || (!needsLeader && failure.reason === NO_LEADER)) return member;
-        failures.set(member, failure.reason);
+        if (!failure || (!needsLeader && isNamed(failure, "NO_LEADER"))) return member;
+        failures.set(member, failure);
         onFailure();
         if (isNetworkFailure(failure)) throw failure;
         await sleep(PAUSE_MILLIS, scope.signal);
@@ -149,29 +138,34 @@ export class Router {
     const search = probeAll(candidates).catch(() => undefined);
     const found = (await settles(search, limits.deadline - performance.now(), scope.signal)) && (await search);
     if (found) return found;
-    for (const [member, reason] of failures) {
-      if (reason === NO_LEADER) throw new RejectedError(reason, status.UNAVAILABLE, member.endpoint.text);
+    for (const failure of failures.values()) {
+      if (isNamed(failure, "NO_LEADER")) throw failure;
     }
-    const reasons = [...failures].map(([member, reason]) => `${member.endpoint.text}: ${reason}`).join("; ");
+    const reasons = candidates
+      .map((member) => `${member.endpoint.text}: ${failures.get(member)?.reason ?? `no answer in time${member.via}`}`)
+      .join("; ");
     throw new UnreachableError(`cannot reach ${reasons}. Check the endpoints, and whether they need https://`);
   }
 }
 
 function hasWrongRole(error: unknown): boolean {
-  return error instanceof RejectedError && (error.code === status.UNIMPLEMENTED || says(error, ...WRONG_ROLE));
+  return error instanceof RejectedError && (error.code === status.UNIMPLEMENTED || isNamed(error, ...WRONG_ROLE));
 }
 
 /** Returns the error that ends the call; `undefined` if another member may get it. */
 function finalError(route: Route<unknown>, error: RejectedError): ConcordError | undefined {
   const call = `${route.name} at ${error.endpoint}`;
   const late = error.code === status.DEADLINE_EXCEEDED;
-  if (says(error, ...ASK_ANOTHER)) return undefined;
-  if (error.reason.endsWith(COMPACTED)) return new CompactedError(error.reason);
-  if (says(error, ...NOT_EXECUTED) || VALIDATOR.test(error.reason) || !(late || isUnclear(error))) return error;
+  const { errorName } = error;
+  // A full etcd can apply a write and still report the lack of space.
+  const doubtful = late || isUnclear(error) || (errorName === "NO_SPACE" && !error.trailer);
+  if (isNamed(error, ...ASK_ANOTHER) || (isNetworkFailure(error) && wasNotSent(error.reason))) return undefined;
+  if (errorName === "COMPACTED") return new CompactedError(error.reason, { errorName });
+  if (isNamed(error, ...NOT_EXECUTED) || !doubtful) return error;
   if (route.kind === "write") {
     const text = `${call} may or may not have been applied: ${error.message}; check before you repeat it`;
-    return new OutcomeUnknownError(text, { cause: route.signal.reason });
+    return new OutcomeUnknownError(text, { cause: route.signal.reason, errorName });
   }
-  if (late) return new OverdueError(`${call} was not answered in time: ${error.message}`);
+  if (late) return new OverdueError(`${call} was not answered in time: ${error.message}`, { errorName });
   return error.code === status.UNAVAILABLE || isNetworkFailure(error) ? undefined : error;
 }

@@ -4,7 +4,7 @@ import { choose } from "./batch.js";
 import type { Calls } from "./calls.js";
 import { RejectedError } from "./errors.js";
 import { type Data, KeyValue, toBuffer } from "./keys.js";
-import type { CallOptions } from "./options.js";
+import { type CallOptions, checkCall } from "./options.js";
 import * as pb from "./proto/concord/indexes_pb.js";
 import { ascending } from "./query.js";
 import { sleep } from "./waiting.js";
@@ -12,6 +12,7 @@ import { sleep } from "./waiting.js";
 const POLL_MILLIS = 200;
 const { TEXT, KEYWORD, NUMBER, TIME, GEO } = pb.IndexField_Type;
 const TYPES = { text: TEXT, keyword: KEYWORD, number: NUMBER, time: TIME, geo: GEO };
+const QUERY = ["text", "where", "prefix", "serializable"] as const;
 const methods = pb.Indexes.method;
 
 /** A text field may have a language: `text:english`. */
@@ -83,6 +84,8 @@ export class Index {
     paths: Record<string, FieldType>,
     options: CallOptions & { prefix?: Data; wait?: boolean } = {},
   ): Promise<void> {
+    checkCall(options, "prefix", "wait");
+    const { signal, timeoutMillis } = options;
     const fields = Object.entries(paths).map(([path, description]) => {
       const [type = "", language] = description.split(":");
       return { path, type: choose(TYPES, type), language };
@@ -90,7 +93,7 @@ export class Index {
     const index = { name: this.name, prefix: toBuffer(options.prefix ?? ""), fields };
     await this.#calls.send("write", methods.create, { index }, options);
     while (options.wait ?? true) {
-      const { ready, problem } = await this.status(options);
+      const { ready, problem } = await this.status({ signal, timeoutMillis });
       if (ready) return;
       if (problem) throw new RejectedError(`the index is declared, but not built: ${problem}`, status.UNAVAILABLE);
       await sleep(POLL_MILLIS, this.#calls.life.signal);
@@ -98,16 +101,19 @@ export class Index {
   }
 
   async status(options: CallOptions = {}): Promise<pb.IndexStatus> {
+    checkCall(options);
     const answer = await this.#calls.send("read", methods.list, { name: this.name }, options);
     return answer.status ?? create(pb.IndexStatusSchema);
   }
 
   async drop(options: CallOptions = {}): Promise<void> {
+    checkCall(options);
     await this.#calls.send("write", methods.drop, { name: this.name }, options);
   }
 
   /** Returns one page of hits. */
   async search(search: Search = {}): Promise<SearchPage> {
+    checkCall(search, ...QUERY, "order", "limit", "after", "highlight", "count");
     const { order, limit, highlight, count } = search;
     const after = Buffer.from(search.after ?? "", "base64url");
     const request = { query: this.#query(search), order, limit, after, highlight, count };
@@ -121,9 +127,11 @@ export class Index {
 
   /** Yields all matching pairs in the order of their keys. Each page is a new query. */
   async *scan(query: Query & { pageSize?: number } = {}): AsyncGenerator<KeyValue> {
+    checkCall(query, ...QUERY, "pageSize");
+    const { pageSize = 1000, ...search } = query;
     let after = "";
     do {
-      const page = await this.search({ ...query, order: [ascending("$key")], limit: query.pageSize ?? 1000, after });
+      const page = await this.search({ ...search, order: [ascending("$key")], limit: pageSize, after });
       yield* page.hits.map((hit) => hit.pair);
       after = page.next;
     } while (after);
@@ -134,6 +142,7 @@ export class Index {
     measures: Record<Name, pb.GroupMeasure>,
     options: Aggregation<NoInfer<Name>> = {},
   ): Promise<Row<Name>[]> {
+    checkCall(options, ...QUERY, "by", "orderBy", "descending", "limit");
     const names = Object.keys(measures);
     const place = options.orderBy === undefined ? 0 : names.indexOf(options.orderBy) + 1;
     if (!place && (options.orderBy || options.descending)) {
@@ -154,7 +163,6 @@ export class Index {
   }
 
   #query(query: Query): pb.IndexQuery {
-    if (typeof query !== "object") throw new TypeError('a query is an object, such as { text: "cake" }');
     const { text, where, prefix = "", serializable } = query;
     return create(pb.IndexQuerySchema, { index: this.name, text, where, prefix: toBuffer(prefix), serializable });
   }

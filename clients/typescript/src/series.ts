@@ -1,7 +1,7 @@
 import { create } from "@bufbuild/protobuf";
 import { choose } from "./batch.js";
 import type { Calls } from "./calls.js";
-import type { CallOptions } from "./options.js";
+import { type CallOptions, checkCall } from "./options.js";
 import * as pb from "./proto/concord/series_pb.js";
 
 // A request stays below the default limit of a server.
@@ -48,6 +48,7 @@ export class Series {
    * stored. The last value for a time wins, so a call with given times may be repeated.
    */
   async append(points: Iterable<Point>, options: CallOptions = {}): Promise<number> {
+    checkCall(options);
     let expired = 0n;
     for (const series of inBatches(points)) {
       expired += (await this.#calls.send("write", methods.append, { series }, options)).expired;
@@ -57,6 +58,7 @@ export class Series {
 
   /** Yields the points series by series; with a step, one for each step. */
   async *range(selector: string, options: SeriesRange = {}): AsyncGenerator<Required<Point>> {
+    checkCall(options, "labels", "start", "end", "stepMillis", "measure");
     const request = create(pb.RangeSeriesRequestSchema, {
       ...select(selector, options),
       fromMillis: options.start === undefined ? undefined : millis(options.start),
@@ -79,6 +81,7 @@ export class Series {
   }
 
   async *list(selector = "", options: SeriesSelection = {}): AsyncGenerator<Pick<Required<Point>, "name" | "labels">> {
+    checkCall(options, "labels");
     const request = create(pb.ListSeriesRequestSchema, select(selector, options));
     do {
       const page = await this.#calls.send("read", methods.list, request, options);
@@ -89,6 +92,7 @@ export class Series {
 
   /** Deletes series with all their points, and returns their number. */
   async delete(selector: string, options: SeriesSelection = {}): Promise<number> {
+    checkCall(options, "labels");
     return Number((await this.#calls.send("write", methods.delete, select(selector, options), options)).deleted);
   }
 }

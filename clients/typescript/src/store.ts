@@ -4,7 +4,7 @@ import { create } from "@bufbuild/protobuf";
 import { status } from "@grpc/grpc-js";
 import { choose } from "./batch.js";
 import type { Calls } from "./calls.js";
-import { ClosedError, ignoreFailure, OutcomeUnknownError, RejectedError, says } from "./errors.js";
+import { ClosedError, ignoreFailure, isNamed, OutcomeUnknownError, RejectedError } from "./errors.js";
 import { identify, type KeyRange, KeyValue, toRange } from "./keys.js";
 import type { CallOptions } from "./options.js";
 import * as pb from "./proto/concord/store_pb.js";
@@ -13,7 +13,7 @@ import { type Found, MAX_SCANNED_KEYS, type Protocol, type Write } from "./trans
 /** Members remember the key of a commit for 15 minutes. */
 const RESEND_MILLIS = 120_000;
 const MAX_REPEATED_RANGES = 1000;
-const DROPPED = /there is no keyspace of this name|the keyspace is being dropped/;
+const DROPPED = ["KEYSPACE_NOT_FOUND", "KEYSPACE_CLOSING"];
 const PRIORITIES = { low: pb.Priority.LOW, normal: pb.Priority.NORMAL, high: pb.Priority.HIGH };
 const { read, commit, lock, release } = pb.Store.method;
 
@@ -114,14 +114,14 @@ export class StoreProtocol implements Protocol {
     try {
       return await this.calls.send("write", commit, request, this.options);
     } catch (unknown) {
-      if (!(unknown instanceof OutcomeUnknownError)) throw unknown;
+      if (!(unknown instanceof OutcomeUnknownError) || unknown.errorName === "NO_SPACE") throw unknown;
       const deadline = performance.now() + RESEND_MILLIS;
       for (let pause = 20; performance.now() < deadline; pause = Math.min(1000, 2 * pause)) {
         try {
           return await this.calls.send("write", commit, { ...request, resent: true }, this.options);
         } catch (error) {
           // The first request may still take effect.
-          if (error instanceof ClosedError || this.options.signal?.aborted || DROPPED.test(String(error))) break;
+          if (error instanceof ClosedError || this.options.signal?.aborted || isNamed(error, ...DROPPED)) break;
         }
         await setTimeout(pause);
       }
@@ -139,5 +139,5 @@ function toWrite({ keyspace, key, value, lease }: Write): pb.Write {
 
 function ignoreConflict(error: unknown): undefined {
   const aborted = error instanceof RejectedError && error.code === status.ABORTED;
-  if (!aborted && !says(error, "concordkv: other transactions held the keys")) throw error;
+  if (!aborted && !isNamed(error, "LOCK_TIMEOUT")) throw error;
 }

@@ -4,7 +4,7 @@ import { type Condition, compare, execute, missing, type Page, readPage, unchang
 import type { Calls } from "./calls.js";
 import { CompactedError, ConflictError } from "./errors.js";
 import { contains, type Data, Entry, identify, type KeyRange, toBuffer, toRange } from "./keys.js";
-import type { CallOptions } from "./options.js";
+import { type CallOptions, checkNames } from "./options.js";
 import { sleep } from "./waiting.js";
 
 const MAX_RUNS = 100;
@@ -88,7 +88,10 @@ class Run {
         return own ? own.value && new Entry(own.key, own.value) : (await this.#read(keyspace, single))[0];
       },
       scan: (keys) => this.#scan(keyspace, toRange(keys)),
-      put: (key, value, options) => write(key, Buffer.from(toBuffer(value)), options?.lease),
+      put: (key, value, options = {}) => {
+        checkNames(options, "lease");
+        write(key, Buffer.from(toBuffer(value)), options.lease);
+      },
       delete: (key) => write(key),
     };
   }

@@ -33,6 +33,7 @@ export async function settles(
   work: Promise<unknown> | undefined,
   millis: number,
   signal: AbortSignal,
+  { keepsProcess = true } = {},
 ): Promise<boolean> {
   let timer: NodeJS.Timeout | undefined;
   let stop = () => {};
@@ -40,6 +41,7 @@ export async function settles(
     return await new Promise((resolve, reject) => {
       const settled = () => resolve(true);
       timer = setTimeout(resolve, Math.min(Math.max(0, millis), MAX_TIMER_MILLIS), false);
+      if (!keepsProcess) timer.unref();
       stop = onAbort(signal, () => reject(signal.reason));
       work?.then(settled, settled);
     });
@@ -49,8 +51,36 @@ export async function settles(
   }
 }
 
-export async function sleep(millis: number, signal: AbortSignal): Promise<void> {
-  await settles(undefined, millis, signal);
+export async function sleep(millis: number, signal: AbortSignal, options?: { keepsProcess: boolean }): Promise<void> {
+  await settles(undefined, millis, signal, options);
+}
+
+/** Wakes its waiters in their order. Unlike a promise, it keeps nothing of a wait that has ended. */
+export class Notifier {
+  readonly #waiters = new Set<() => void>();
+
+  /** Returns whether a notification came in time. */
+  async wait(millis: number, signal: AbortSignal): Promise<boolean> {
+    let wake = () => {};
+    const notified = new Promise<void>((resolve) => {
+      wake = resolve;
+    });
+    this.#waiters.add(wake);
+    try {
+      return await settles(notified, millis, signal);
+    } finally {
+      this.#waiters.delete(wake);
+    }
+  }
+
+  notify(): void {
+    for (const wake of this.#waiters) wake();
+  }
+}
+
+export function notNegative(name: string, value: number): number {
+  if (!(Number.isFinite(value) && value >= 0)) throw new RangeError(`${name} is ${value}: give 0 or a positive number`);
+  return value;
 }
 
 export function positive(name: string, value: number): number {

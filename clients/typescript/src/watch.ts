@@ -1,26 +1,28 @@
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { status } from "@grpc/grpc-js";
 import { type Calls, refusesToken } from "./calls.js";
-import { CompactedError, type ConcordError, isTemporary, isUnclear, RejectedError } from "./errors.js";
-import { type KeyRange, KeyValue, toBuffer } from "./keys.js";
-import type { Stream } from "./member.js";
-import type { CallOptions } from "./options.js";
+import { Cursor, type Progress } from "./cursor.js";
 import {
-  Store,
-  type WatchPosition,
-  WatchRangeRequestSchema,
-  type WatchRangeResponse,
-} from "./proto/concord/store_pb.js";
+  CompactedError,
+  type ConcordError,
+  isTemporary,
+  isUnclear,
+  OverdueError,
+  RejectedError,
+  UnreachableError,
+} from "./errors.js";
+import { History } from "./history.js";
+import { type KeyRange, KeyValue } from "./keys.js";
+import type { Stream } from "./member.js";
+import { type CallOptions, checkCall } from "./options.js";
+import { Store, type WatchRangeResponse } from "./proto/concord/store_pb.js";
 import { type Event, Event_EventType } from "./proto/etcd/kv_pb.js";
 import { Watch as Watches, type WatchResponse } from "./proto/etcd/rpc_pb.js";
-import { COMPACTED } from "./router.js";
-import { type Scope, sleep } from "./waiting.js";
+import { Notifier, notNegative, Scope, sleep } from "./waiting.js";
 
 /** The time without a message after which the member is checked. */
 const QUIET_MILLIS = 3000;
 const PATIENCE_MILLIS = 1000;
 const PAUSE_MILLIS = 100;
-const SHARDS = "shards:";
 const CLOSED = Symbol("the watch is closed");
 
 export interface WatchOptions extends CallOptions {
@@ -37,52 +39,96 @@ export interface WatchEvent {
   previous: KeyValue | undefined;
 }
 
-/** Yields lists of events with complete revisions. It continues at another member, and misses or repeats none. */
+interface Step {
+  events: Event[];
+  progress: Progress;
+}
+
+/**
+ * Yields lists of events with complete revisions. It continues at another member, and misses or repeats none.
+ *
+ * A task receives one list ahead of the reader. The cursor advances when the reader takes it.
+ */
 export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
   /** The reason why no member serves the watch at the moment. */
   interruption?: ConcordError;
   readonly #calls: Calls;
   readonly #keys: KeyRange;
   readonly #options: WatchOptions;
+  readonly #onInterruption: () => void;
   readonly #life: Scope;
-  readonly #lists = this.#follow();
-  readonly #positions = new Map<string, WatchPosition>();
-  #nextRevision = 0n;
+  readonly #cursor: Cursor;
+  readonly #history = new History();
+  readonly #arrived = new Notifier();
+  readonly #taken = new Notifier();
+  #unread?: Step;
+  #endReported = false;
   #fragments: Event[][] = [];
   #stream?: Stream<WatchResponse> | Stream<WatchRangeResponse>;
 
-  private constructor(calls: Calls, keys: KeyRange, options: WatchOptions) {
-    if (options.after !== undefined) this.#restore(String(options.after));
+  private constructor(calls: Calls, keys: KeyRange, options: WatchOptions, onInterruption: () => void) {
+    this.#cursor = new Cursor(options.after);
     this.#calls = calls;
     this.#keys = keys;
-    this.#options = options;
     this.#life = calls.scope(options);
+    this.#options = { ...options, signal: this.#life.signal };
+    this.#onInterruption = onInterruption;
   }
 
-  static async open(calls: Calls, keys: KeyRange, options: WatchOptions): Promise<Watch> {
-    const watch = new Watch(calls, keys, options);
-    await watch.#connect().catch((error) => {
+  /** @param onInterruption is called when an interruption begins or ends */
+  static async open(calls: Calls, keys: KeyRange, options: WatchOptions, onInterruption = () => {}): Promise<Watch> {
+    const watch = new Watch(calls, keys, options, onInterruption);
+    try {
+      watch.#history.sharded = await calls.sharded(options);
+      await watch.#connect();
+    } catch (error) {
       watch.close();
       throw error;
-    });
+    }
+    watch.#follow().catch((error) => watch.#life.abort(error));
     return watch;
   }
 
   /** The position behind the last list. The option `after` continues there, also in another process. */
   get cursor(): string {
-    if (this.#positions.size === 0) return String(this.#nextRevision - 1n);
-    const message = create(WatchRangeRequestSchema, { cursor: [...this.#positions.values()] });
-    return SHARDS + toBuffer(toBinary(WatchRangeRequestSchema, message)).toString("base64");
+    return String(this.#cursor);
   }
 
-  /** Waits for the next list. It is empty if the watch has ended. */
-  async read(): Promise<WatchEvent[]> {
-    return (await this.#lists.next()).value ?? [];
+  /**
+   * Waits for the next list, by default without a limit. It is empty if the watch has ended. After `timeoutMillis`,
+   * the read fails with an `OverdueError`. This limit and the signal end only the read, and lose no event.
+   */
+  async read(options: CallOptions = {}): Promise<WatchEvent[]> {
+    checkCall(options);
+    const limit = options.timeoutMillis === undefined ? Infinity : notNegative("timeoutMillis", options.timeoutMillis);
+    const deadline = performance.now() + limit;
+    using scope = new Scope(this.#life.signal, options.signal);
+    try {
+      scope.signal.throwIfAborted();
+      while (!this.#unread) {
+        const arrived = await this.#arrived.wait(deadline - performance.now(), scope.signal);
+        if (!arrived && performance.now() >= deadline) throw new OverdueError(`no event came within ${limit} ms`);
+      }
+    } catch (error) {
+      if (error !== this.#life.signal.reason) throw error;
+      if (error === CLOSED || this.#endReported) return [];
+      this.#endReported = true;
+      throw error;
+    }
+    const { events, progress } = this.#unread;
+    this.#unread = undefined;
+    this.#cursor.advance(progress);
+    this.#taken.notify();
+    return events.map(toEvent);
   }
 
   /** Leaving the loop closes the watch. */
-  [Symbol.asyncIterator](): AsyncIterator<WatchEvent[]> {
-    return this.#lists;
+  async *[Symbol.asyncIterator](): AsyncIterator<WatchEvent[]> {
+    try {
+      for (let events = await this.read(); events.length > 0; events = await this.read()) yield events;
+    } finally {
+      this.close();
+    }
   }
 
   /** Ends the iteration, also for a waiting reader. */
@@ -94,53 +140,40 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
     this.close();
   }
 
-  async *#follow(): AsyncGenerator<WatchEvent[], undefined> {
-    try {
-      for (;;) {
-        if (this.#stream && (await this.#stream.ready(QUIET_MILLIS, this.#life.signal))) {
-          const events = await this.#receive();
-          if (events.length > 0) yield events.map(toEvent);
-        } else {
-          await this.#findMember();
-        }
-      }
-    } catch (error) {
-      if (error !== CLOSED) throw error;
-    } finally {
-      this.close();
+  async #follow(): Promise<never> {
+    const { signal } = this.#life;
+    for (;;) {
+      if (this.#stream && (await this.#stream.ready(QUIET_MILLIS, signal))) await this.#receive();
+      else await this.#findMember();
+      while (this.#unread) await this.#taken.wait(Infinity, signal);
     }
   }
 
-  #restore(cursor: string): void {
-    let cause: unknown;
-    try {
-      if (/^\d+$/.test(cursor)) this.#nextRevision = BigInt(cursor) + 1n;
-      if (cursor.startsWith(SHARDS)) {
-        this.#advance(fromBinary(WatchRangeRequestSchema, Buffer.from(cursor.slice(SHARDS.length), "base64")).cursor);
-      }
-    } catch (error) {
-      cause = error;
-    }
-    if (!this.#nextRevision && this.#positions.size === 0) {
-      throw new RangeError(`after is "${cursor}": give a revision, or the cursor of a watch`, { cause });
-    }
+  #interrupt(reason: ConcordError | undefined): void {
+    const changed = !reason !== !this.interruption;
+    this.interruption = reason;
+    if (changed) this.#onInterruption();
   }
 
-  #advance(positions: WatchPosition[]): void {
-    for (const position of positions) this.#positions.set(position.from.join(), position);
-  }
-
-  async #connect(): Promise<void> {
+  /** Returns false if the first answer shows another history. */
+  async #connect(): Promise<boolean> {
     const [options, { signal }, prevKv] = [this.#options, this.#life, this.#options.previous];
-    if (this.#positions.size > 0 || (!this.#nextRevision && (await this.#calls.sharded(options)))) {
-      const request = { range: this.#keys, cursor: [...this.#positions.values()], prevKv };
+    const { positions, nextRevision: startRevision } = this.#cursor;
+    if (positions.length > 0 || (!startRevision && this.#history.sharded)) {
+      const request = { range: this.#keys, cursor: positions, prevKv };
       this.#stream = await this.#calls.open(Store.method.watch, request, options, signal);
     } else {
-      const value = { ...this.#keys, startRevision: this.#nextRevision, prevKv, progressNotify: true, fragment: true };
+      const value = { ...this.#keys, startRevision, prevKv, progressNotify: true, fragment: true };
       const requestUnion = { case: "createRequest", value } as const;
       this.#stream = await this.#calls.open(Watches.method.watch, { requestUnion }, options, signal, requireActive);
     }
+    const first = await this.#stream.next;
+    if (first && !this.#history.admit(this.#stream.history, "header" in first ? first.header : undefined)) {
+      this.#disconnect();
+      return false;
+    }
     await this.#receive(); // the first answer has the position, and no events
+    return true;
   }
 
   #disconnect(): void {
@@ -154,60 +187,79 @@ export class Watch implements AsyncIterable<WatchEvent[]>, Disposable {
     const [{ router }, { signal }] = [this.#calls, this.#life];
     try {
       if (this.#stream) {
+        const { member } = this.#stream;
         const limits = { deadline: performance.now() + QUIET_MILLIS, signal };
-        const found = await router.find(router.withFirst(this.#stream.member), limits, true, PATIENCE_MILLIS);
-        if (found !== this.#stream.member) {
-          router.members = router.withFirst(found);
-          this.#disconnect();
-        }
+        const found = await router.find(router.withFirst(member), limits, true, PATIENCE_MILLIS);
+        if (found === member) return this.#interrupt(undefined);
+        router.members = router.withFirst(found);
+        this.#disconnect();
+        this.#interrupt(new UnreachableError(`${member.endpoint.text} no longer serves the watch`));
       }
-      if (!this.#stream) {
-        await sleep(PAUSE_MILLIS, signal);
-        await this.#connect();
-      }
-      this.interruption = undefined;
+      await sleep(PAUSE_MILLIS, signal);
+      await this.#reconnect();
     } catch (error) {
       signal.throwIfAborted();
       if (!isTemporary(error)) throw error;
-      this.interruption = error;
+      this.#interrupt(error);
     }
   }
 
-  async #receive(): Promise<Event[]> {
+  async #reconnect(): Promise<void> {
+    const verify = () => this.#history.verify(this.#calls, this.#keys.key, this.#options);
+    try {
+      if (await this.#connect()) return;
+    } catch (error) {
+      // A member refuses the cursor of another history without a first answer.
+      if (error instanceof RejectedError && this.#history.sharded) await verify();
+      throw error;
+    }
+    await verify();
+    throw new UnreachableError("the member lags behind the watch");
+  }
+
+  async #receive(): Promise<void> {
+    let reason: ConcordError | undefined;
     const message = await this.#stream?.take().catch((error: RejectedError) => {
-      if (error.code === status.OUT_OF_RANGE) throw new CompactedError(error.reason);
+      if (error.code === status.OUT_OF_RANGE) throw new CompactedError(error.reason, { errorName: error.errorName });
       if (!isUnclear(error) && !refusesToken(error)) throw error;
-      this.interruption = error;
+      reason = error;
     });
+    this.#life.signal.throwIfAborted();
     if (!message) {
       this.#disconnect();
-      return [];
+      return this.#interrupt(reason ?? new UnreachableError("the member has ended the watch"));
     }
-    if (!("cursor" in message)) return this.#accept(message);
-    this.#advance(message.cursor);
-    return message.events;
+    const step = "cursor" in message ? { events: message.events, progress: message.cursor } : this.#accept(message);
+    if (step?.events.length) {
+      this.#unread = step;
+      this.#arrived.notify();
+    } else if (step) {
+      this.#cursor.advance(step.progress);
+    }
+    this.#interrupt(undefined);
   }
 
-  #accept(message: WatchResponse): Event[] {
+  #accept(message: WatchResponse): Step | undefined {
     requireActive(message);
     const present = message.header?.revision ?? 0n;
-    if (message.created) {
-      this.#nextRevision ||= present + 1n;
-      return [];
-    }
+    this.#history.reach(present);
+    if (message.created) return this.#cursor.nextRevision ? undefined : { events: [], progress: present };
     if (message.events.length > 0) this.#fragments.push(message.events);
-    else if (this.#fragments.length > 0) return [];
-    if (message.fragment) return [];
+    else if (this.#fragments.length > 0) return undefined;
+    if (message.fragment) return undefined;
     const events = this.#fragments.splice(0).flat();
-    const reached = events.at(-1)?.kv?.modRevision ?? present;
-    if (reached >= this.#nextRevision) this.#nextRevision = reached + 1n;
-    return events;
+    const progress = events.at(-1)?.kv?.modRevision ?? present;
+    this.#history.reach(progress);
+    return { events, progress };
   }
 }
 
-function requireActive(message: WatchResponse): void {
-  if (message.compactRevision) throw new CompactedError(`${COMPACTED}; the oldest one is ${message.compactRevision}`);
-  if (message.canceled) throw new RejectedError(message.cancelReason, status.CANCELLED);
+function requireActive({ compactRevision, canceled, cancelReason }: WatchResponse): void {
+  if (compactRevision) {
+    const text = `etcdserver: mvcc: required revision has been compacted; the oldest one is ${compactRevision}`;
+    throw new CompactedError(text, { errorName: "COMPACTED" });
+  }
+  if (canceled) throw new RejectedError(cancelReason, status.CANCELLED);
 }
 
 function toEvent({ type, kv, prevKv }: Event): WatchEvent {

@@ -1,8 +1,10 @@
 // All tests run in one process, so they share their servers.
 import "./keys.js";
 import "./coordination.js";
+import "./copies.js";
 import "./options.js";
 import "./keyspaces.js";
 import "./queries.js";
 import "./readme.js";
+import "./package.js";
 import "./outages.js";

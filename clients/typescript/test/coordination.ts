@@ -24,21 +24,7 @@ test("a blocked event loop notices the loss of its lock", async () => {
   assert(lock.signal.reason instanceof LeaseLostError);
 });
 
-test("a lock has one holder at a time", async () => {
-  let last = 0n;
-  const hold = async () => {
-    const lock = await client.lock("turns", { ttlSeconds: 60 });
-    assert(lock.fencingToken > last);
-    last = lock.fencingToken;
-    assert((await client.batch([], { when: [lock.guard] })).succeeded);
-    assert.equal(last, lock.fencingToken);
-    await lock.close();
-    assert(!lock.held && !(await client.batch([], { when: [lock.guard] })).succeeded);
-  };
-  await Promise.all(Array.from({ length: 5 }, hold));
-});
-
-test("a candidate that gives up leaves the queue, and a deleted one never wins", async () => {
+test("a lock of the server excludes this client, and a signal ends the wait", async () => {
   await using lease = await client.lease({ ttlSeconds: 60 });
   await client.call(Lock.method.lock, { name: Buffer.from("busy"), lease: lease.id });
   assert.equal(await client.tryLock("busy"), undefined);
@@ -49,12 +35,6 @@ test("a candidate that gives up leaves the queue, and a deleted one never wins",
   patience.abort();
   await assert.rejects(impatient, { name: "AbortError" });
   assert.equal(await client.count(prefix("busy/")), 1);
-  await queue.read();
-
-  const refused = assert.rejects(client.lock("busy"), /was deleted/);
-  await client.delete((await queue.read())[0]?.pair.key ?? "");
-  await lease.close();
-  await refused;
 });
 
 test("an observer sees leaders and values", async () => {
@@ -70,4 +50,5 @@ test("an observer sees leaders and values", async () => {
   await using _second = await waiting;
   assert.equal((await leaders.next()).value.text, "c");
   await assert.rejects(first.proclaim("late"), LeaseLostError);
+  await assert.rejects(client.observe("nobody", { signal: AbortSignal.timeout(50) }).next(), { name: "TimeoutError" });
 });

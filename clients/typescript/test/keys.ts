@@ -6,13 +6,14 @@ import {
   CompactedError,
   exists,
   missing,
+  OverdueError,
   prefix,
   type Transaction,
   unchanged,
   valueIs,
 } from "@concordkv/client";
-import { KV, Maintenance } from "@concordkv/client/proto/etcd/rpc";
-import { client, collect } from "./servers.js";
+import { KV, Lease, Maintenance } from "@concordkv/client/proto/etcd/rpc";
+import { client, collect, endpoints, open } from "./servers.js";
 
 test("keys and values are any bytes", async () => {
   const key = Uint8Array.of(7, 255, 255);
@@ -25,6 +26,36 @@ test("keys and values are any bytes", async () => {
   // @ts-expect-error
   await assert.rejects(client.put("k", 5), /not number/);
   assert.throws(() => prefix(""), /ALL_KEYS/);
+});
+
+test("a pair has a JSON form", async () => {
+  const revision = String(await client.put("json", Uint8Array.of(255)));
+  const numbers = { createRevision: revision, modRevision: revision, version: "1", lease: "0" };
+  const parsed = JSON.parse(JSON.stringify(await client.get("json")));
+  assert.deepEqual(parsed, { key: "json", valueBase64: "/w==", ...numbers });
+});
+
+test("a refused put with a time to live leaves no lease", async () => {
+  using near = open({ endpoints: endpoints[0] });
+  const leases = async () => (await near.call(Lease.method.leaseLeases, {})).leases.map((lease) => lease.ID);
+  await near.get("up-to-date");
+  const before = await leases();
+  await assert.rejects(near.put("", "", { ttlSeconds: 600 }), /key is not provided/);
+  assert((await leases()).every((id) => before.includes(id)));
+  await assert.rejects(near.put("key", "", { ttlSeconds: 1, lease: 1n }), /either a lease/);
+  await assert.rejects(near.put("key", "", { ttlSeconds: 0 }), /positive/);
+});
+
+test("the cursor stays behind the last list that a read has returned", async () => {
+  using watch = await client.watch("limited");
+  await assert.rejects(watch.read({ signal: AbortSignal.timeout(20) }), { name: "TimeoutError" });
+  await assert.rejects(watch.read({ timeoutMillis: 0 }), OverdueError);
+  using other = await client.watch("limited");
+  const revision = await client.put("limited", "1");
+  await other.read();
+  assert(BigInt(watch.cursor) < revision);
+  assert.equal((await watch.read())[0]?.pair.text, "1");
+  assert(BigInt(watch.cursor) >= revision);
 });
 
 test("a scan shows one revision, and leaves no listener behind", async () => {

@@ -46,14 +46,13 @@ async function start(names: string[], tls?: ClientOptions["tls"], more: string[]
     const log = join(directory, `${name}.log`);
     const program = otherServer || join(root, "bin/etcd");
     const child = spawn(program, flags, { cwd: directory, env, stdio: ["ignore", "ignore", openSync(log, "w")] });
-    const kill = () => child.kill("SIGKILL");
-    process.prependListener("exit", kill);
+    process.prependListener("exit", () => child.kill("SIGKILL"));
     child.unref();
     using client = new Client({ endpoints: endpoint, tls });
     while (await client.get("ready").catch(() => setTimeout(100, true))) {
       if (child.exitCode !== null) throw new Error(readFileSync(log, "utf8"));
     }
-    return { name, endpoint, kill };
+    return endpoint;
   });
   return Promise.all(nodes);
 }
@@ -64,8 +63,8 @@ async function startSecure() {
   const [ca, cert, key] = ["ca.pem", "client.pem", "client.key"].map((name) => readFileSync(join(directory, name)));
   const flags =
     "--cert-file=server.pem --key-file=server.key --trusted-ca-file=ca.pem --client-cert-auth --bcrypt-cost=4";
-  const [node] = await start(["secure"], { ca, cert, key }, flags.split(" "));
-  const options = { endpoints: String(node?.endpoint), tls: { ca, cert, key }, user: "app", password: "secret" };
+  const [endpoint] = await start(["secure"], { ca, cert, key }, flags.split(" "));
+  const options = { endpoints: String(endpoint), tls: { ca, cert, key }, user: "app", password: "secret" };
   using client = open(options);
   await client.call(Auth.method.roleAdd, { name: "root" });
   for (const user of ["root", "app"]) {
@@ -76,8 +75,7 @@ async function startSecure() {
   return options;
 }
 
-export const nodes = await start(["n0", "n1", "n2"]);
-export const endpoints = nodes.map((node) => node.endpoint);
+export const endpoints = await start(["n0", "n1", "n2"]);
 export const secure = await startSecure();
 export const client = open();
 

@@ -1,0 +1,48 @@
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { toBuffer } from "./keys.js";
+import { type WatchPosition, WatchRangeRequestSchema } from "./proto/concord/store_pb.js";
+
+const SHARDS = "shards:";
+
+/** A revision up to which a watch has all events, or such positions of shards. */
+export type Progress = bigint | WatchPosition[];
+
+/** The position of a watch. */
+export class Cursor {
+  /** 0: the watch has not begun, or has positions of shards. */
+  nextRevision = 0n;
+  readonly #positions = new Map<string, WatchPosition>();
+
+  /** @param after a revision, or the text of a cursor */
+  constructor(after: bigint | string | undefined) {
+    if (after === undefined) return;
+    const text = String(after);
+    let cause: unknown;
+    try {
+      if (/^\d+$/.test(text)) this.advance(BigInt(text));
+      if (text.startsWith(SHARDS)) {
+        this.advance(fromBinary(WatchRangeRequestSchema, Buffer.from(text.slice(SHARDS.length), "base64")).cursor);
+      }
+    } catch (error) {
+      cause = error;
+    }
+    if (!this.nextRevision && this.#positions.size === 0) {
+      throw new RangeError(`after is "${text}": give a revision, or the cursor of a watch`, { cause });
+    }
+  }
+
+  get positions(): WatchPosition[] {
+    return [...this.#positions.values()];
+  }
+
+  advance(progress: Progress): void {
+    if (typeof progress !== "bigint") for (const each of progress) this.#positions.set(each.from.join(), each);
+    else if (progress >= this.nextRevision) this.nextRevision = progress + 1n;
+  }
+
+  toString(): string {
+    if (this.#positions.size === 0) return String(this.nextRevision - 1n);
+    const message = create(WatchRangeRequestSchema, { cursor: this.positions });
+    return SHARDS + toBuffer(toBinary(WatchRangeRequestSchema, message)).toString("base64");
+  }
+}

@@ -1,0 +1,42 @@
+import type { Calls } from "./calls.js";
+import { CompactedError } from "./errors.js";
+import type { CallOptions } from "./options.js";
+import { KV, type ResponseHeader } from "./proto/etcd/rpc_pb.js";
+
+/** The history of changes that a watch follows. After a restore, the same revisions mean other changes. */
+export class History {
+  /** Each shard has its own revisions, so only the names are compared. */
+  sharded = false;
+  /** The header `concord-history`; empty while no member has sent one. */
+  #name = "";
+  #clusterId?: bigint;
+  /** The highest revision that a member has reported. */
+  #revision = 0n;
+
+  /** Notes the first answer of a connection, unless it differs. */
+  admit(name: string, header: ResponseHeader | undefined): boolean {
+    if (this.#differs(name, header)) return false;
+    this.#name = name;
+    this.#clusterId = header?.clusterId;
+    return true;
+  }
+
+  reach(revision = 0n): void {
+    if (revision > this.#revision) this.#revision = revision;
+  }
+
+  /** Throws if the cluster has another history. A member that only lags cannot answer this read with its old state. */
+  async verify(calls: Calls, key: Buffer, options: CallOptions): Promise<void> {
+    const { answer, history } = await calls.exchange("read", KV.method.range, { key, countOnly: true }, options);
+    if (!this.#differs(history, answer.header)) return;
+    throw new CompactedError(
+      "the keyspace has another history, as after a restore: read the range again, and begin a new watch",
+    );
+  }
+
+  #differs(name: string, header: ResponseHeader | undefined): boolean {
+    if (this.#name && name !== this.#name) return true;
+    if (this.sharded || !header || this.#clusterId === undefined) return false;
+    return header.revision < this.#revision || (!this.#name && header.clusterId !== this.#clusterId);
+  }
+}

@@ -1,0 +1,55 @@
+// The only place that reads the texts of statuses. Members with the trailer `concord-error` need none of them.
+
+const NAMES: [string, RegExp][] = Object.entries({
+  NO_LEADER: "etcdserver: no leader",
+  NO_REPLICA_HERE: "concordkv: this member has no replica",
+  NOT_PRIMARY: "concordkv: not the primary",
+  NOT_SUPPORTED_FOR_LEARNER: "etcdserver: rpc not supported for learner",
+  NOT_SUPPORTED_FOR_WITNESS: "concordkv: this member is a witness",
+  TOO_MANY_REQUESTS: "etcdserver: too many requests",
+  UNHEALTHY: "etcdserver: unhealthy cluster",
+  NOT_ENOUGH_STARTED: "etcdserver: re-configuration failed due to not enough started members",
+  MEMBERS_CHANGING: "concordkv: another change of the members is not complete yet",
+  VALIDATOR_FAILED: "concordkv: validator \\S+ failed",
+  VALUE_REFUSED: "concordkv: validator \\S+ refuses",
+  COMPACTED: "etcdserver: mvcc: required revision has been compacted",
+  NO_SPACE: "etcdserver: mvcc: database space exceeded",
+  LEASE_EXISTS: "etcdserver: lease already exists",
+  LEASE_NOT_FOUND: "etcdserver: requested lease not found",
+  PERMISSION_DENIED: "etcdserver: permission denied",
+  INVALID_AUTH_TOKEN: "etcdserver: invalid auth token",
+  AUTH_REVISION_OLD: "etcdserver: revision of auth store is old",
+  USER_EMPTY: "etcdserver: user name is empty",
+  AUTH_NOT_ENABLED: "etcdserver: authentication is not enabled",
+  KEYSPACE_NOT_FOUND: "concordkv: there is no keyspace of this name",
+  KEYSPACE_CLOSING: "concordkv: the keyspace is being dropped",
+  LOCK_TIMEOUT: "concordkv: other transactions held the keys",
+}).map(([name, start]) => [name, new RegExp(`^${start}`)]);
+
+/** The reason for the end of a watch can quote a status. A transaction names the keyspace of its error. */
+const FRAME = /^(?:rpc error: code = \w+ desc = )?(?:keyspace (\S+): )?/;
+
+/** It follows the error of one shard, so the beginning of the text says nothing about the others. */
+const PARTLY_DELETED = "(some shards of the keyspace may have deleted their keys: repeat the call)";
+
+/** The text of gRPC for a request that has not left this process. */
+export const NOT_SENT = "No connection established";
+
+export function nameOf(text: string): string | undefined {
+  if (text.endsWith(PARTLY_DELETED)) return "PARTLY_DELETED";
+  const message = text.replace(FRAME, "");
+  return NAMES.find(([, start]) => start.test(message))?.[0];
+}
+
+export function keyspaceOf(text: string): string | undefined {
+  return FRAME.exec(text)?.[1];
+}
+
+/** Whether a member wrote the text, and not gRPC or a proxy. */
+export function isOfMember(text: string): boolean {
+  return /(etcdserver|concordkv): /.test(text);
+}
+
+export function wasNotSent(text: string): boolean {
+  return text.startsWith(NOT_SENT);
+}
