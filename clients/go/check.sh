@@ -36,4 +36,7 @@ if [ -n "$etcd" ]; then
   cat "$logs/etcd"
 fi
 ../with-standby.sh go test $race -count=1 ./internal/standby || failed=1
+go build $race -o "$logs/driver" ./internal/driver
+CONCORD_TEST_SERVER='' ../contract/check.sh "'$logs/driver'" || failed=1
+[ -z "$etcd" ] || CONCORD_TEST_SERVER=$etcd ../contract/check.sh "'$logs/driver'" || failed=1
 exit "$failed"

@@ -63,6 +63,12 @@ func increment(ctx context.Context, client *concord.Client) (next string, err er
 		return "", err
 	}
 	next = strconv.Itoa(last + 1)
-	_, err = client.Put(ctx, "counter", []byte(next))
+	result, err := client.Txn(ctx, concord.Txn{
+		If:   []concord.Condition{held.Held()},
+		Then: []concord.Op{concord.OpPut("counter", []byte(next))},
+	})
+	if err == nil && !result.Succeeded {
+		err = errors.New("another program has the lock")
+	}
 	return next, err
 }

@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"regexp"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -17,7 +15,6 @@ import (
 	"google.golang.org/grpc/stats"
 	"google.golang.org/grpc/status"
 
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -81,9 +78,19 @@ type request struct {
 type trace struct {
 	sent     atomic.Bool // it was handed to a connection
 	answered atomic.Bool // the server has sent headers
+
+	// name is the trailer concord-error.
+	name atomic.Pointer[string]
+
+	// status is the failure before clientv3 converts it.
+	status atomic.Pointer[status.Status]
 }
 
 type traceKey struct{}
+
+func traced(ctx context.Context, t *trace) context.Context {
+	return context.WithValue(ctx, traceKey{}, t)
+}
 
 // traceHandler fills the trace in the context of a request, and notes the answers of a sharded keyspace.
 type traceHandler struct{ sharded *atomic.Bool }
@@ -101,6 +108,9 @@ func (h traceHandler) HandleRPC(ctx context.Context, event stats.RPCStats) {
 	case *stats.InHeader:
 		h.answered(t, event.Header)
 	case *stats.InTrailer:
+		if names := event.Trailer["concord-error"]; len(names) > 0 {
+			t.name.Store(&names[0])
+		}
 		h.answered(t, event.Trailer)
 	}
 }
@@ -122,10 +132,13 @@ func failFast(
 	ctx context.Context, method string, request, answer any, connection *grpc.ClientConn, invoke grpc.UnaryInvoker,
 	options ...grpc.CallOption,
 ) error {
-	if ctx.Value(traceKey{}) != nil {
-		options = append(slices.Clip(options), grpc.WaitForReady(false))
+	t, _ := ctx.Value(traceKey{}).(*trace)
+	if t == nil {
+		return invoke(ctx, method, request, answer, connection, options...)
 	}
-	return invoke(ctx, method, request, answer, connection, options...)
+	err := invoke(ctx, method, request, answer, connection, append(slices.Clip(options), grpc.WaitForReady(false))...)
+	t.status.Store(status.Convert(err))
+	return err
 }
 
 // verdict is the consequence of an attempt.
@@ -166,7 +179,8 @@ func call[T any](
 	}
 
 	// One attempt per member is open at most, so no goroutine ever waits to send its result.
-	results := make(chan attempt[T], len(c.members))
+	size := len(c.members())
+	results := make(chan attempt[T], size)
 	excluded := &memberSet{}
 	var (
 		open   int // attempts without a result
@@ -181,7 +195,7 @@ func call[T any](
 		return none, c.failure(ctx, r, last.member, last.err, r.change && (doubt || open > 0))
 	}
 	begin := func(pause time.Duration) {
-		limit, old := firstLimit<<min(begun/len(c.members), 10), old
+		limit, old := firstLimit<<min(begun/size, 10), old
 		open++
 		begun++
 		c.spawn(func() {
@@ -191,7 +205,7 @@ func call[T any](
 	}
 	begin(0)
 	var hedge <-chan time.Time
-	if r.repeatable && !r.patient && len(c.members) > 1 {
+	if r.repeatable && !r.patient && size > 1 {
 		ticker := time.NewTicker(hedgeDelay)
 		defer ticker.Stop()
 		hedge = ticker.C
@@ -200,7 +214,7 @@ func call[T any](
 		previous := last
 		select {
 		case <-hedge:
-			if open < len(c.members) {
+			if open < size {
 				begin(0)
 			}
 			continue
@@ -270,31 +284,33 @@ func try[T any](
 	if !r.local {
 		ctx = clientv3.WithRequireLeader(ctx)
 	}
+	defer m.use()()
 	etcd := m.connection()
 	result := attempt[T]{member: m}
 	t := &trace{}
-	result.session, err = c.login.ensure(context.WithValue(ctx, traceKey{}, t), etcd, old)
+	result.session, err = c.login.ensure(traced(ctx, t), etcd, old)
 	if err != nil {
 		if result.verdict = judge(request{repeatable: true}, t, err); result.verdict == repeat {
 			result.verdict = moveOn // only the login was sent
 		}
 	} else {
 		t = &trace{}
-		result.value, err = send(context.WithValue(ctx, traceKey{}, t), etcd)
-		// Only the methods of clientv3 convert the errors of etcd, but not its stubs.
-		err = rpctypes.Error(err)
+		sending := traced(ctx, t)
+		result.value, err = send(sending, etcd)
+		err = named(sending, err)
 		result.verdict = judge(r, t, err)
 	}
 	result.err = err
 	switch {
-	case result.verdict == relogin && result.session == nil && errors.Is(err, rpctypes.ErrUserEmpty):
+	case result.verdict == relogin && (result.session == nil && isNamed(err, "USER_EMPTY") || keyspaceOf(err) != ""):
+		// The client has no user, or callStore knows the refused login.
 		result.verdict = refused
 	case result.verdict == moveOn && wrongRole(err):
 		return result
-	case servedElsewhere(err):
+	case t.answered.Load() && (result.verdict == moveOn || result.verdict == repeat):
 		c.moveOnFrom(m)
 	}
-	if t.answered.Load() && !errors.Is(err, rpctypes.ErrNoLeader) {
+	if t.answered.Load() && !isNamed(err, "NO_LEADER") {
 		m.hasAnswered()
 	} else if result.verdict != refused {
 		m.hasFailed()
@@ -303,14 +319,6 @@ func try[T any](
 	return result
 }
 
-var (
-	askAnother      = regexp.MustCompile(`^concordkv: (this member has no replica|not the primary)`)
-	failedValidator = regexp.MustCompile(`^(keyspace \S+: )?concordkv: validator `)
-)
-
-// servedElsewhere tells whether a healthy member has referred a request to other members.
-func servedElsewhere(err error) bool { return err != nil && askAnother.MatchString(plain(err)) }
-
 // judge decides what follows from the result of a request.
 func judge(r request, t *trace, err error) verdict {
 	answered := t.answered.Load()
@@ -318,13 +326,11 @@ func judge(r request, t *trace, err error) verdict {
 	switch {
 	case err == nil:
 		return served
-	case answered && asksForLogin(err):
+	case asksForLogin(err):
 		return relogin
-	case answered && (errors.Is(err, rpctypes.ErrNoLeader) || errors.Is(err, rpctypes.ErrTooManyRequests) || wrongRole(err)):
+	case isNamed(err, "NO_LEADER", "TOO_MANY_REQUESTS"), servedElsewhere(err), answered && wrongRole(err):
 		return moveOn
-	case answered && servedElsewhere(err):
-		return moveOn
-	case answered && failedValidator.MatchString(plain(err)):
+	case answered && refusal(err) && (r.change || code != codes.Unavailable):
 		return refused
 	case !t.sent.Load():
 		// Other codes are failures of this process, such as an invalid message.
@@ -332,48 +338,20 @@ func judge(r request, t *trace, err error) verdict {
 			return moveOn
 		}
 		return refused
-	case r.repeatable:
-		if answered && code != codes.Unavailable {
-			return refused
-		}
+	case r.repeatable && (!answered || code == codes.Unavailable):
 		return repeat
-	case answered && (refusal(code) || conflict(err)):
+	case r.repeatable && !r.change:
 		return refused
 	}
 	return unclear
 }
 
-// refusal tells whether a server that answers a change with this code has not applied it. A full
-// etcd answers ResourceExhausted also to changes that it has applied.
-func refusal(code codes.Code) bool {
-	switch code {
-	case codes.InvalidArgument, codes.NotFound, codes.AlreadyExists, codes.PermissionDenied, codes.Unauthenticated,
-		codes.FailedPrecondition, codes.OutOfRange, codes.Unimplemented, codes.DataLoss:
-		return true
-	}
-	return false
-}
-
-// wrongRole tells whether a member refused a request because it is a learner or a witness.
-func wrongRole(err error) bool {
-	return err != nil && (strings.Contains(err.Error(), "etcdserver: rpc not supported for learner") ||
-		strings.Contains(err.Error(), "concordkv: this member is a witness"))
-}
-
-func codeOf(err error) codes.Code {
-	var known rpctypes.EtcdError
-	if errors.As(err, &known) {
-		return known.Code()
-	}
-	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
-		return status.FromContextError(err).Code()
-	}
-	return status.Code(err)
-}
-
 // failure describes the end of a call. The context is that of the call, which also ends with the client.
 func (c *Client) failure(ctx context.Context, r request, m *member, cause error, unclear bool) error {
-	cause = rpctypes.Error(cause)
+	name := nameOf(cause)
+	if e, ok := cause.(*statusError); ok {
+		cause = e.err
+	}
 	switch {
 	case c.ctx.Err() != nil:
 		cause = ErrClosed
@@ -383,7 +361,7 @@ func (c *Client) failure(ctx context.Context, r request, m *member, cause error,
 	default:
 		cause = fmt.Errorf("%w: %w", ctx.Err(), cause)
 	}
-	e := &Error{Op: r.op, MayHaveApplied: unclear, Err: cause, Next: nextStep(cause)}
+	e := &Error{Op: r.op, Name: name, MayHaveApplied: unclear, Err: cause, Next: nextStep(cause)}
 	if m != nil {
 		e.Endpoint = m.endpoint
 	}

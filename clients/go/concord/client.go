@@ -2,22 +2,21 @@ package concord
 
 import (
 	"context"
-	"errors"
 	"math/rand/v2"
-	"strings"
 	"sync"
 	"sync/atomic"
 
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 // Client calls one cluster. It is safe for concurrent use. Open one for a cluster, and close it at the end.
 type Client struct {
-	cfg       Config
-	members   []*member
-	preferred atomic.Int32
-	login     *login
+	cfg   Config
+	login *login
+
+	// memberList begins with the given endpoints. A change replaces the slice.
+	memberList atomic.Pointer[[]*member]
+	preferred  atomic.Pointer[member]
 
 	// others has the logins of Config.KeyspaceUsers.
 	others []*login
@@ -51,28 +50,36 @@ func Open(ctx context.Context, cfg Config) (*Client, error) {
 		c.others = append(c.others, newLogin(keyspace, user))
 	}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
+	var members []*member
+	c.memberList.Store(&members)
 	for _, endpoint := range cfg.Endpoints {
-		m, err := newMember(endpoint, cfg, c.login, traceHandler{&c.sharded})
+		m, err := c.newMember(endpoint)
 		if err != nil {
 			_ = c.Close()
 			return nil, &Error{Op: "open", Endpoint: endpoint, Err: err, Next: "correct the endpoint or the TLS settings"}
 		}
-		c.members = append(c.members, m)
+		members = append(members, m)
 	}
 	// Clients start at different members, so that they share the load.
-	c.preferred.Store(rand.Int32N(int32(len(c.members))))
+	c.preferred.Store(members[rand.N(len(members))])
 	r := request{op: "open", repeatable: true, local: true}
 	_, err = call(ctx, c, r, greet)
 	if err != nil {
 		_ = c.Close()
 		return nil, err
 	}
+	if cfg.FollowMembers > 0 {
+		c.updateMembers(ctx)
+		c.spawn(c.followMembers)
+	}
 	return c, nil
 }
 
+func (c *Client) members() []*member { return *c.memberList.Load() }
+
 // Etcd returns a client of etcd's module for all that this package leaves out: users, members and
 // maintenance. It calls the member that this client prefers, with its token, and ends with this client.
-// It does not move on to other members.
+// It does not move on to other members, and ends when [Config.FollowMembers] drops its member.
 func (c *Client) Etcd(ctx context.Context) (*clientv3.Client, error) {
 	return call(ctx, c, request{op: "find a member", repeatable: true}, greet)
 }
@@ -81,24 +88,23 @@ func (c *Client) Etcd(ctx context.Context) (*clientv3.Client, error) {
 // some versions of etcd tell their status only to root. A sharded keyspace has no status.
 func greet(ctx context.Context, etcd *clientv3.Client) (*clientv3.Client, error) {
 	_, err := askStatus(ctx, etcd)
-	if err != nil && !errors.Is(rpctypes.Error(err), rpctypes.ErrPermissionDenied) &&
-		!strings.HasPrefix(plain(err), "concordkv: a sharded keyspace") {
+	if err != nil && !isNamed(named(ctx, err), "PERMISSION_DENIED", "KEYSPACE_IS_SHARDED") {
 		return nil, err
 	}
 	return etcd, nil
 }
 
-// Close ends all requests, watches and leases of the client, and its connections. When it returns, no
+// Close ends all requests, watches, copies and leases of the client, and its connections. When it returns, no
 // goroutine of the client is left. Leases are not revoked: they end on the server when their time is over.
 func (c *Client) Close() error {
 	c.mu.Lock()
 	c.closed = true
 	c.mu.Unlock()
 	c.cancel()
-	for _, m := range c.members {
+	c.work.Wait()
+	for _, m := range c.members() {
 		m.close()
 	}
-	c.work.Wait()
 	return nil
 }
 

@@ -7,8 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
-	"net/url"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -62,6 +61,15 @@ type Config struct {
 
 	// PasswordFunc replaces Password, and is called for each login. Use it for passwords that expire.
 	PasswordFunc func(context.Context) (string, error)
+
+	// FollowMembers is the period in which the client adds the URLs of the members to its endpoints, and
+	// drops those of removed members. The given endpoints always stay. The default is never.
+	FollowMembers time.Duration
+
+	// Proxy is an HTTP proxy for all connections, as http://host:port, or "none". The default is the
+	// variable CONCORD_PROXY. Without both, HTTPS_PROXY and NO_PROXY apply, except to loopback. A dialer in
+	// DialOptions replaces each proxy.
+	Proxy string
 }
 
 // User is a user of a keyspace, with the fields of [Config].
@@ -80,6 +88,8 @@ func (cfg Config) withDefaults() (Config, error) {
 	}
 	cfg.Endpoints = slices.Clone(cfg.Endpoints)
 	for i, endpoint := range cfg.Endpoints {
+		endpoint = tidyEndpoint(endpoint)
+		cfg.Endpoints[i] = endpoint
 		if err := checkEndpoint(endpoint, cfg.TLS != nil); err != nil {
 			return cfg, err
 		}
@@ -98,6 +108,13 @@ func (cfg Config) withDefaults() (Config, error) {
 	if cfg.RequestTimeout < 0 || cfg.DialTimeout < 0 {
 		return cfg, errors.New("concord: the timeouts of Config must not be negative: 0 selects the default")
 	}
+	if cfg.FollowMembers < 0 {
+		return cfg, errors.New("concord: Config.FollowMembers is negative: give a period, or 0 for fixed endpoints")
+	}
+	cfg.Proxy = cmp.Or(strings.TrimSpace(cfg.Proxy), strings.TrimSpace(os.Getenv("CONCORD_PROXY")))
+	if _, err := parseProxy(cfg.Proxy); err != nil {
+		return cfg, err
+	}
 	if cfg.Connections < 0 || cfg.Connections > maxConnections {
 		return cfg, fmt.Errorf("concord: Config.Connections is %d: use 1 to %d, or 0 for the default", cfg.Connections, maxConnections)
 	}
@@ -111,27 +128,4 @@ func (cfg Config) withDefaults() (Config, error) {
 		cfg.Connections = 1
 	}
 	return cfg, nil
-}
-
-func checkEndpoint(endpoint string, secure bool) error {
-	hostPort := endpoint
-	if scheme, rest, found := strings.Cut(endpoint, "://"); found {
-		parsed, err := url.Parse(endpoint)
-		switch {
-		case scheme == "unix" || scheme == "unixs":
-			return nil
-		case scheme != "http" && scheme != "https":
-			return fmt.Errorf("concord: endpoint %q has an unknown scheme: use http or https", endpoint)
-		case scheme == "http" && secure:
-			return fmt.Errorf("concord: endpoint %q is without TLS, but Config.TLS is set: use https", endpoint)
-		case err != nil || parsed.Host != rest || parsed.User != nil:
-			return fmt.Errorf("concord: endpoint %q must have only a scheme, a host and a port", endpoint)
-		}
-		hostPort = rest
-	}
-	host, port, err := net.SplitHostPort(hostPort)
-	if err != nil || host == "" || port == "" {
-		return fmt.Errorf("concord: endpoint %q must have a host and a port, such as 127.0.0.1:2379", endpoint)
-	}
-	return nil
 }

@@ -13,7 +13,8 @@
 // # Time limits
 //
 // Each request ends with its context. If the context has no deadline, [Config.RequestTimeout] limits it.
-// Watches and leases last longer: a watch ends with its context, and a lease with [Lease.Revoke].
+// Watches, leases and copies last longer: a watch ends with its context, a lease with [Lease.Revoke], and
+// a [LocalCopy] with its Close.
 //
 // # Repetition
 //

@@ -31,18 +31,21 @@ var (
 	// ErrConflict says that a transaction lost against concurrent changes until its time ended.
 	ErrConflict = errors.New("other changes of the same keys always came first")
 
-	// ErrLeaseLost says that a lease has ended, or that it may end before it can be renewed.
+	// ErrLeaseLost says that a lease has ended or may end before it can be renewed, or that the key of a
+	// lock or a leadership is gone.
 	ErrLeaseLost = errors.New("the lease is lost")
 
 	// ErrLeaseRevoked says that this program has revoked a lease.
 	ErrLeaseRevoked = errors.New("the lease was revoked")
 
-	// ErrClosed says that the client or the watcher was closed.
+	// ErrClosed says that the client, the watcher or the local copy was closed.
 	ErrClosed = errors.New("the client or the watcher is closed")
 )
 
 // errEmptyPrefix keeps an unset variable from deleting all keys.
 var errEmptyPrefix = errors.New("the prefix is empty")
+
+var errTTLInTxn = errors.New("WithTTL works only in Client.Put")
 
 // Error describes a failed request.
 type Error struct {
@@ -61,7 +64,14 @@ type Error struct {
 
 	// Next says what to do about it. It may be empty.
 	Next string
+
+	// Name is the name that the member gave its error, such as "NO_SPACE", or empty. Compare it instead of
+	// the message.
+	Name string
 }
+
+// Temporary tells whether the cause can end by itself, as an election or an overload does.
+func (e *Error) Temporary() bool { return temporary(e) }
 
 func (e *Error) Error() string {
 	var text strings.Builder
@@ -89,24 +99,27 @@ func (e *Error) Is(target error) bool {
 	case ErrOutcomeUnknown:
 		return e.MayHaveApplied
 	case ErrCompacted:
-		return errors.Is(e.Err, rpctypes.ErrCompacted)
+		return e.Name == "COMPACTED" || errors.Is(e.Err, rpctypes.ErrCompacted)
 	case ErrKeyNotFound:
-		return errors.Is(e.Err, rpctypes.ErrKeyNotFound)
+		return e.Name == "KEY_NOT_FOUND" || errors.Is(e.Err, rpctypes.ErrKeyNotFound)
 	}
 	return false
 }
 
-// CompactedError ends a watch whose next revision was removed by a compaction. Events may be missing:
-// read the keys again, and watch from the revision of that read.
+// CompactedError ends a watch whose next revision was removed by a compaction, or whose keyspace has
+// another history. Events may be missing: read the keys again, and watch from the revision of that read.
 type CompactedError struct {
 	// Requested is the first revision that the watch still needed.
 	Requested int64
 
-	// Compacted is the oldest revision that still exists.
+	// Compacted is the oldest revision that still exists. It is 0 for another history, and for several shards.
 	Compacted int64
 }
 
 func (e *CompactedError) Error() string {
+	if e.Compacted == 0 {
+		return "the changes that the watch needs no longer exist"
+	}
 	return fmt.Sprintf("revision %d has been compacted; the oldest one left is %d",
 		e.Requested, e.Compacted)
 }
@@ -182,6 +195,7 @@ var advice = []struct {
 	{rpctypes.ErrLeaseProvided, "use either WithLease or KeepLease"},
 	{rpctypes.ErrCorrupt, "the data of the members differ: see the alarms of the cluster"},
 	{errEmptyPrefix, "use AllKeys to delete all keys"},
+	{errTTLInTxn, "grant a lease, and use WithLease"},
 	{rpctypes.ErrLeaseNotFound, "the lease has ended: grant a new one"},
 	{ErrClosed, "open a new one"},
 	{ErrUnavailable, "check the endpoints and that a majority of the members runs"},

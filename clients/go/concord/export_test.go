@@ -5,17 +5,25 @@ import (
 	"slices"
 
 	"google.golang.org/grpc"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
 // Prefer lets the next request start at an endpoint.
 func (c *Client) Prefer(endpoint string) {
-	c.preferred.Store(int32(slices.Index(c.cfg.Endpoints, endpoint)))
-	c.members[c.preferred.Load()].hasAnswered()
+	m := c.members()[slices.Index(c.cfg.Endpoints, endpoint)]
+	c.preferred.Store(m)
+	m.hasAnswered()
 }
 
 // Connection returns a connection to an endpoint.
 func (c *Client) Connection(endpoint string) *grpc.ClientConn {
-	return c.members[slices.Index(c.cfg.Endpoints, endpoint)].connection().ActiveConnection()
+	return c.members()[slices.Index(c.cfg.Endpoints, endpoint)].connection().ActiveConnection()
+}
+
+// UsableEndpoints returns the URLs that FollowMembers adds.
+func (cfg Config) UsableEndpoints(urls ...string) []string {
+	return cfg.usableEndpoints([]*pb.Member{{Name: "started", ClientURLs: urls}})
 }
 
 // ExpireToken replaces the token by one that no server knows.
@@ -23,3 +31,9 @@ func (c *Client) ExpireToken() { c.login.session.Store(&session{token: "expired.
 
 // RenewNow renews the lease once, and returns its remaining seconds.
 func (l *Lease) RenewNow(ctx context.Context) (int64, error) { return l.renewal(ctx) }
+
+// ForgetToken lets the next request log in.
+func (c *Client) ForgetToken() { c.login.session.Store(nil) }
+
+// MemberCount returns the number of endpoints.
+func (c *Client) MemberCount() int { return len(c.members()) }

@@ -223,25 +223,6 @@ func TestNoLeader(t *testing.T) {
 	}
 }
 
-func TestUnreachableCluster(t *testing.T) {
-	endpoints, err := testcluster.FreeAddresses(2)
-	must(t, err)
-	cfg := concord.Config{Endpoints: endpoints, DialTimeout: 100 * time.Millisecond}
-	client, err := concord.Open(limited(t), cfg)
-	if err == nil {
-		_ = client.Close()
-		t.Fatal("it opened")
-	}
-	if !errors.Is(err, concord.ErrUnavailable) || errors.Is(err, concord.ErrOutcomeUnknown) {
-		t.Fatalf("got %v", err)
-	}
-	for _, endpoint := range cfg.Endpoints {
-		if !strings.Contains(err.Error(), endpoint+": ") {
-			t.Errorf("%s is missing in %v", endpoint, err)
-		}
-	}
-}
-
 // Close ends everything that the client still does, and its goroutines.
 func TestCloseLeavesNoGoroutine(t *testing.T) {
 	ctx := limited(t)

@@ -16,7 +16,7 @@ var errOutdated = errors.New("another cluster has become the primary")
 func (c *Client) checkGeneration(ctx context.Context, m *member) error {
 	var headers metadata.MD
 	t := &trace{}
-	ctx = context.WithValue(context.WithValue(ctx, traceKey{}, t), anonymousKey{}, "")
+	ctx = context.WithValue(traced(ctx, t), anonymousKey{}, "")
 	service := grpc_health_v1.NewHealthClient(m.connection().ActiveConnection())
 	_, err := service.Check(ctx, &grpc_health_v1.HealthCheckRequest{}, grpc.Header(&headers))
 	if err != nil && !t.answered.Load() {

@@ -7,9 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -27,11 +25,6 @@ const (
 
 	// resendLimit ends the copies of a commit. Members remember its key for 15 minutes.
 	resendLimit = 2 * time.Minute
-)
-
-var (
-	refusedToken = regexp.MustCompile(`etcdserver: (invalid auth token|revision of auth store is old|user name is empty)$`)
-	dropped      = regexp.MustCompile(`there is no keyspace of this name|the keyspace is being dropped`)
 )
 
 // Keyspaces is one run of the function of [Client.TransactAcross]. It is not safe for concurrent use.
@@ -132,10 +125,7 @@ func (k *Keyspaces) writes() []*storepb.Write {
 	var all []*storepb.Write
 	for keyspace, tx := range k.parts {
 		for key, w := range tx.writes {
-			var s putSettings
-			for _, option := range w.options {
-				option.applyPut(&s)
-			}
+			s := settingsOf(w.options)
 			change := &storepb.Write{Keyspace: keyspace}
 			if w.deleted {
 				change.DeleteRange = &pb.DeleteRangeRequest{Key: []byte(key)}
@@ -160,7 +150,7 @@ func (k *Keyspaces) commit(commit *storepb.CommitRequest) (*storepb.CommitRespon
 	commit.IdempotencyKey = make([]byte, 16)
 	_, _ = rand.Read(commit.IdempotencyKey)
 	answer, first := send()
-	if !errors.Is(first, ErrOutcomeUnknown) || codeOf(first) == codes.ResourceExhausted {
+	if !errors.Is(first, ErrOutcomeUnknown) || isNamed(first, "NO_SPACE") {
 		return answer, first
 	}
 	commit.Resent = true
@@ -168,7 +158,7 @@ func (k *Keyspaces) commit(commit *storepb.CommitRequest) (*storepb.CommitRespon
 		// Whatever happens to a copy, the first request may still take effect.
 		if answer, err := send(); err == nil {
 			return answer, nil
-		} else if dropped.MatchString(err.Error()) {
+		} else if isNamed(err, "KEYSPACE_NOT_FOUND", "KEYSPACE_CLOSING") {
 			break
 		}
 		sleep(ctx, pause)
@@ -196,12 +186,12 @@ func callStore[A any](ctx context.Context, c *Client, r request, method string, 
 				"/concordkv.v1.Store/"+method, message, answer, grpc.MaxCallRecvMsgSize(math.MaxInt32))
 		})
 		var e *Error
-		if !errors.As(err, &e) || e.MayHaveApplied || !refusedToken.MatchString(plain(e.Err)) || logins > len(c.others) {
+		if !errors.As(err, &e) || e.MayHaveApplied || !asksForLogin(e) || logins > len(c.others) {
 			return answer, err
 		}
 		refused := c.login
 		for _, l := range c.others {
-			if strings.HasPrefix(plain(e.Err), "keyspace "+l.keyspace+": ") {
+			if keyspaceOf(e.Err) == l.keyspace {
 				refused = l
 			}
 		}

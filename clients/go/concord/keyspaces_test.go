@@ -97,6 +97,9 @@ func TestShardedKeyspace(t *testing.T) {
 	watcher, err := client.Watch(ctx, concord.AllKeys())
 	must(t, err)
 	defer watcher.Close()
+	deletions, err := client.Watch(ctx, concord.AllKeys(), concord.WithoutPuts(), concord.WithBefore())
+	must(t, err)
+	defer deletions.Close()
 	etcd, err := client.Etcd(ctx)
 	must(t, err)
 	plain := etcd.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
@@ -120,4 +123,8 @@ func TestShardedKeyspace(t *testing.T) {
 	}
 	equal(t, "scanned and watched keys", len(seen), count)
 	equal(t, "events for the client of etcd", len((<-plain).Events) > 0, true)
+	must(t, second(client.Delete(ctx, "7")))
+	event, err := deletions.Next(ctx)
+	must(t, err)
+	equal(t, "the only event of a filtered watch", event.Deleted && event.Before.Key == "7", true)
 }

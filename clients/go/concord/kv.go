@@ -2,6 +2,7 @@ package concord
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -60,13 +61,23 @@ func (c *Client) Get(ctx context.Context, key string, options ...GetOption) (Key
 
 // Put sets a key and returns the revision of the change.
 func (c *Client) Put(ctx context.Context, key string, value []byte, options ...PutOption) (int64, error) {
-	s := putSettings{}
-	for _, option := range options {
-		option.applyPut(&s)
-	}
+	s := settingsOf(options)
 	r := request{op: describe("put", key), repeatable: s.repeatable, change: true, brief: true}
+	if s.ttl != nil {
+		if s.lease != 0 || s.keepLease {
+			return 0, &Error{Op: r.op, Err: errors.New("the key would have two leases"), Next: "use WithTTL without another lease"}
+		}
+		granted, err := c.grant(ctx, *s.ttl)
+		if err != nil {
+			return 0, err
+		}
+		s.lease = LeaseID(granted.ID)
+	}
 	answer, err := c.do(ctx, r, clientv3.OpPut(key, string(value), s.etcd()...))
 	if err != nil {
+		if s.ttl != nil && !errors.Is(err, ErrOutcomeUnknown) && !errors.Is(err, ErrUnavailable) {
+			_ = c.revoke(ctx, s.lease) // otherwise the lease expires
+		}
 		return 0, err
 	}
 	if s.previous != nil {

@@ -199,6 +199,7 @@ func TestConfigIsChecked(t *testing.T) {
 		{Endpoints: []string{"127.0.0.1:1"}, Username: "root"},
 		{Endpoints: []string{"127.0.0.1:1"}, RequestTimeout: -1},
 		{Endpoints: []string{"127.0.0.1:1"}, Connections: 65},
+		{Endpoints: []string{"127.0.0.1:1"}, FollowMembers: -1},
 	} {
 		client, err := concord.Open(limited(t), cfg)
 		if err == nil {

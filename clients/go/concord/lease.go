@@ -2,13 +2,11 @@ package concord
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -32,24 +30,8 @@ type Lease struct {
 // Grant creates a lease and renews it in the background. The context limits only Grant. The ttl is
 // rounded up to seconds; a server may raise it to its minimum, which is 2 s by default.
 func (c *Client) Grant(ctx context.Context, ttl time.Duration) (*Lease, error) {
-	r := request{op: "grant a lease", repeatable: true, brief: true}
-	if ttl <= 0 || ttl > maxTTL {
-		return nil, &Error{Op: r.op, Err: fmt.Errorf("the time of %v is not possible", ttl), Next: "use at least 1 s"}
-	}
-	seconds := int64((ttl + time.Second - 1) / time.Second)
-	// With an id of its own, a repeated request cannot create a second lease.
-	id := rand.Int64N(1<<63-1) + 1
-	if c.sharded.Load() {
-		id = 0 // such a keyspace chooses it; an unused lease just expires
-	}
 	begun := time.Now()
-	granted, err := call(ctx, c, r, func(ctx context.Context, etcd *clientv3.Client) (*pb.LeaseGrantResponse, error) {
-		answer, err := pb.NewLeaseClient(etcd.ActiveConnection()).LeaseGrant(ctx, &pb.LeaseGrantRequest{ID: id, TTL: seconds})
-		if errors.Is(rpctypes.Error(err), rpctypes.ErrLeaseExist) {
-			return &pb.LeaseGrantResponse{ID: id, TTL: seconds}, nil // an earlier attempt succeeded
-		}
-		return answer, err
-	})
+	granted, err := c.grant(ctx, ttl)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +42,7 @@ func (c *Client) Grant(ctx context.Context, ttl time.Duration) (*Lease, error) {
 	if !c.enter() {
 		stop()
 		l.end(ErrClosed)
-		return nil, &Error{Op: r.op, Err: ErrClosed, Next: nextStep(ErrClosed)}
+		return nil, &Error{Op: "grant a lease", Err: ErrClosed, Next: nextStep(ErrClosed)}
 	}
 	go func() {
 		defer c.work.Done()
@@ -68,6 +50,27 @@ func (c *Client) Grant(ctx context.Context, ttl time.Duration) (*Lease, error) {
 		l.end(l.renew(renewal, begun))
 	}()
 	return l, nil
+}
+
+// grant creates a lease without renewal.
+func (c *Client) grant(ctx context.Context, ttl time.Duration) (*pb.LeaseGrantResponse, error) {
+	r := request{op: "grant a lease", repeatable: true, brief: true}
+	if ttl <= 0 || ttl > maxTTL {
+		return nil, &Error{Op: r.op, Err: fmt.Errorf("the time of %v is not possible", ttl), Next: "use at least 1 s"}
+	}
+	seconds := int64((ttl + time.Second - 1) / time.Second)
+	// With an id of its own, a repeated request cannot create a second lease.
+	id := rand.Int64N(1<<63-1) + 1
+	if c.sharded.Load() {
+		id = 0 // such a keyspace chooses it; an unused lease just expires
+	}
+	return call(ctx, c, r, func(ctx context.Context, etcd *clientv3.Client) (*pb.LeaseGrantResponse, error) {
+		answer, err := pb.NewLeaseClient(etcd.ActiveConnection()).LeaseGrant(ctx, &pb.LeaseGrantRequest{ID: id, TTL: seconds})
+		if isNamed(named(ctx, err), "LEASE_EXISTS") {
+			return &pb.LeaseGrantResponse{ID: id, TTL: seconds}, nil // an earlier attempt succeeded
+		}
+		return answer, err
+	})
 }
 
 // ID returns the id for [WithLease].
@@ -100,11 +103,15 @@ func (l *Lease) Context(parent context.Context) (context.Context, context.Cancel
 func (l *Lease) Revoke(ctx context.Context) error {
 	l.end(ErrLeaseRevoked)
 	l.stop()
+	return l.client.revoke(ctx, l.id)
+}
+
+func (c *Client) revoke(ctx context.Context, id LeaseID) error {
 	r := request{op: "revoke a lease", repeatable: true, brief: true}
-	_, err := call(ctx, l.client, r, func(ctx context.Context, etcd *clientv3.Client) (struct{}, error) {
-		request := &pb.LeaseRevokeRequest{ID: int64(l.id)}
+	_, err := call(ctx, c, r, func(ctx context.Context, etcd *clientv3.Client) (struct{}, error) {
+		request := &pb.LeaseRevokeRequest{ID: int64(id)}
 		_, err := pb.NewLeaseClient(etcd.ActiveConnection()).LeaseRevoke(ctx, request)
-		if errors.Is(rpctypes.Error(err), rpctypes.ErrLeaseNotFound) {
+		if isNamed(named(ctx, err), "LEASE_NOT_FOUND") {
 			err = nil
 		}
 		return struct{}{}, err

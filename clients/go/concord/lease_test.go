@@ -97,3 +97,25 @@ func TestLeaseIsRenewed(t *testing.T) {
 		return errors.Join(err, short.Err(), short.Revoke(ctx))
 	})
 }
+
+func TestRefusedPutWithATimeToLiveLeavesNoLease(t *testing.T) {
+	client, ctx, ttl := open(t, cluster.Nodes[0].Endpoint), limited(t), concord.WithTTL(time.Hour)
+	etcd, err := client.Etcd(ctx)
+	must(t, err)
+	for name, err := range map[string]error{
+		"no key":      second(client.Put(ctx, "", nil, ttl)),
+		"no time":     second(client.Put(ctx, "ttl", nil, concord.WithTTL(0))),
+		"two leases":  second(client.Put(ctx, "ttl", nil, ttl, concord.KeepLease())),
+		"batch":       second(client.Batch(ctx, concord.OpPut("ttl", nil, ttl))),
+		"transaction": client.Transact(ctx, func(tx *concord.Tx) error { return tx.Put("ttl", nil, ttl) }),
+	} {
+		equal(t, name+" is refused", err != nil && !errors.Is(err, concord.ErrOutcomeUnknown), true)
+	}
+	list, err := etcd.Leases(ctx)
+	must(t, err)
+	for _, lease := range list.Leases {
+		state, err := etcd.TimeToLive(ctx, lease.ID)
+		must(t, err)
+		equal(t, "the lease is left", state.GrantedTTL == 3600, false)
+	}
+}

@@ -3,7 +3,6 @@ package concord
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"sync/atomic"
 
@@ -68,7 +67,7 @@ func (l *login) ensure(ctx context.Context, etcd *clientv3.Client, refused *sess
 	password := l.user.Password
 	if l.user.PasswordFunc != nil {
 		var err error
-		if password, err = l.user.PasswordFunc(ctx); err != nil {
+		if password, err = l.askPassword(ctx); err != nil {
 			return nil, fmt.Errorf("PasswordFunc has failed: %w", err)
 		}
 	}
@@ -77,16 +76,28 @@ func (l *login) ensure(ctx context.Context, etcd *clientv3.Client, refused *sess
 	switch {
 	case err == nil:
 		s.token = answer.Token
-	case !errors.Is(err, rpctypes.ErrAuthNotEnabled):
-		return nil, err
+	case !isNamed(named(ctx, err), "AUTH_NOT_ENABLED"):
+		return nil, named(ctx, err)
 	}
 	l.session.Store(s)
 	return s, nil
 }
 
-// asksForLogin tells whether a member refused a request because of its token.
-func asksForLogin(err error) bool {
-	return errors.Is(err, rpctypes.ErrInvalidAuthToken) ||
-		errors.Is(err, rpctypes.ErrAuthOldRevision) ||
-		errors.Is(err, rpctypes.ErrUserEmpty)
+// askPassword ends with ctx, also if the function of the user never returns.
+func (l *login) askPassword(ctx context.Context) (string, error) {
+	type result struct {
+		password string
+		err      error
+	}
+	done := make(chan result, 1)
+	go func() {
+		password, err := l.user.PasswordFunc(ctx)
+		done <- result{password, err}
+	}()
+	select {
+	case r := <-done:
+		return r.password, r.err
+	case <-ctx.Done():
+		return "", ctx.Err()
+	}
 }

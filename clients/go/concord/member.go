@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"math"
-	"slices"
+	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -53,6 +53,7 @@ const (
 // member is one endpoint with its connections.
 type member struct {
 	endpoint string
+	label    string // the endpoint in errors, with its proxy
 	etcd     []*clientv3.Client
 	next     atomic.Uint32
 
@@ -74,6 +75,10 @@ type member struct {
 
 	// guarded tells whether checkStreams runs.
 	guarded bool
+
+	// users counts the open requests and watches. The last one closes a retired member.
+	users   int
+	retired bool
 }
 
 // epoch is the reference of the monotonic times of members.
@@ -92,8 +97,20 @@ type stream struct {
 	cancel context.CancelCauseFunc
 }
 
-func newMember(endpoint string, cfg Config, login *login, traces traceHandler) (*member, error) {
-	m := &member{endpoint: endpoint, streams: map[*stream]struct{}{}}
+func (c *Client) newMember(endpoint string) (*member, error) {
+	cfg := c.cfg
+	m := &member{endpoint: endpoint, label: endpoint, streams: map[*stream]struct{}{}}
+	proxy, err := cfg.proxyOf(endpoint)
+	if err != nil {
+		return nil, err
+	}
+	route := grpc.WithNoProxy()
+	if proxy != nil {
+		m.label += " through the proxy " + proxyAddress(proxy)
+		route = grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
+			return dialThrough(ctx, proxy, address)
+		})
+	}
 	for range cfg.Connections {
 		etcd, err := clientv3.New(clientv3.Config{
 			Endpoints:            []string{endpoint},
@@ -104,10 +121,10 @@ func newMember(endpoint string, cfg Config, login *login, traces traceHandler) (
 			MaxUnaryRetries:      1,             // the routing of this package repeats requests
 			MaxCallSendMsgSize:   math.MaxInt32, // the server has a limit and a clear answer
 			MaxCallRecvMsgSize:   math.MaxInt32,
-			DialOptions: append(slices.Clone(cfg.DialOptions),
-				grpc.WithStatsHandler(traces),
+			DialOptions: append(append([]grpc.DialOption{route}, cfg.DialOptions...),
+				grpc.WithStatsHandler(traceHandler{&c.sharded}),
 				grpc.WithChainUnaryInterceptor(failFast),
-				grpc.WithPerRPCCredentials(login),
+				grpc.WithPerRPCCredentials(c.login),
 				grpc.WithConnectParams(grpc.ConnectParams{
 					Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: time.Second},
 					MinConnectTimeout: connectTimeout,
@@ -126,6 +143,24 @@ func newMember(endpoint string, cfg Config, login *login, traces traceHandler) (
 func (m *member) close() {
 	for _, etcd := range m.etcd {
 		_ = etcd.Close()
+	}
+}
+
+// use keeps the connections open until the returned function is called. A request that finds them closed
+// is not sent, and moves on.
+func (m *member) use() func() {
+	m.count(func() { m.users++ })
+	return func() { m.count(func() { m.users-- }) }
+}
+
+// retire closes the connections after their open requests and watches.
+func (m *member) retire() { m.count(func() { m.retired = true }) }
+
+func (m *member) count(change func()) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if change(); m.retired && m.users == 0 {
+		m.close()
 	}
 }
 
@@ -162,7 +197,9 @@ func (m *member) check(c *Client) *probe {
 			role := make(chan error, 1)
 			c.spawn(func() { role <- c.checkGeneration(ctx, m) })
 			t := &trace{}
-			answer, err := askStatus(context.WithValue(ctx, traceKey{}, t), m.connection())
+			asking := traced(clientv3.WithRequireLeader(ctx), t)
+			answer, err := askStatus(asking, m.connection())
+			err = named(asking, err)
 			p.health, p.err = healthOf(answer, err, t)
 			switch unusable := <-role; {
 			case unusable != nil && p.health != unreachable:
@@ -196,12 +233,12 @@ func askStatus(ctx context.Context, etcd *clientv3.Client) (*pb.StatusResponse, 
 // healthOf interprets the answer of a check.
 func healthOf(answer *pb.StatusResponse, err error, t *trace) (health, error) {
 	switch {
+	case isNamed(err, "NO_LEADER"):
+		return leaderless, errLeaderless
 	case err != nil && t.answered.Load():
 		return serving, err // the member refuses the question, so it serves
 	case err != nil:
 		return unreachable, err
-	case answer.Leader == 0:
-		return leaderless, errLeaderless
 	case answer.IsLearner:
 		return leaderless, errLearner
 	}
@@ -225,7 +262,7 @@ func (m *member) watchOver(c *Client, s *stream) func() {
 }
 
 // checkStreams checks a silent member regularly while it has streams, and ends them all if it
-// does not answer. A frozen process keeps its connections, so the streams would wait for ever.
+// does not serve. A frozen process keeps its connections, so the streams would wait for ever.
 func (m *member) checkStreams(c *Client) {
 	ticker := time.NewTicker(streamCheckInterval)
 	defer ticker.Stop()
@@ -239,7 +276,7 @@ func (m *member) checkStreams(c *Client) {
 		if m.silence() > streamCheckInterval {
 			p := m.check(c)
 			<-p.done
-			if p.health == unreachable {
+			if p.health != serving {
 				err = p.err
 			}
 		}

@@ -1,6 +1,10 @@
 package concord
 
-import clientv3 "go.etcd.io/etcd/client/v3"
+import (
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
 
 // GetOption changes a [Client.Get].
 type GetOption interface{ applyGet(*readSettings) }
@@ -91,6 +95,15 @@ type putSettings struct {
 	keepLease  bool
 	previous   *KeyValue
 	repeatable bool
+	ttl        *time.Duration
+}
+
+func settingsOf(options []PutOption) putSettings {
+	var s putSettings
+	for _, option := range options {
+		option.applyPut(&s)
+	}
+	return s
 }
 
 func (s *putSettings) etcd() []clientv3.OpOption {
@@ -112,6 +125,10 @@ func (o putOption) applyPut(s *putSettings) { o(s) }
 
 // WithLease ends the key together with a lease.
 func WithLease(id LeaseID) PutOption { return putOption(func(s *putSettings) { s.lease = id }) }
+
+// WithTTL lets the cluster delete the key after a time, which is rounded up to seconds. The put grants a
+// lease of its own, which nobody renews. It works only in [Client.Put], and without another lease.
+func WithTTL(ttl time.Duration) PutOption { return putOption(func(s *putSettings) { s.ttl = &ttl }) }
 
 // KeepLease leaves the key at its present lease. Without it, a put detaches the key. The key must exist.
 func KeepLease() PutOption { return putOption(func(s *putSettings) { s.keepLease = true }) }

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
@@ -50,7 +51,7 @@ func TestExamplesOfTheReadme(t *testing.T) {
 	must(t, err)
 	words := func(code string) string { return strings.Join(strings.Fields(code), " ") }
 	examples := strings.Split(string(readme), "```go\n")[2:]
-	equal(t, "number of examples", len(examples), 3)
+	equal(t, "number of examples", len(examples), 6)
 	for _, example := range examples {
 		code, _, _ := strings.Cut(example, "```")
 		code = strings.ReplaceAll(code, `[]string{"https://10.0.0.1:2379"}`, "endpoints")
@@ -95,4 +96,50 @@ func TestErrorsOfTheReadme(t *testing.T) {
 	case errors.Is(err, rpctypes.ErrPermissionDenied): // the errors of etcd's client match, too
 	}
 	must(t, err)
+}
+
+func TestTimeToLiveOfTheReadme(t *testing.T) {
+	client, ctx := open(t), limited(t)
+	_, err := client.Put(ctx, "sessions/ann", []byte("open"), concord.WithTTL(10*time.Minute))
+	must(t, err)
+	kv, err := client.Get(ctx, "sessions/ann")
+	must(t, err)
+	equal(t, "a lease", kv.Lease != 0, true)
+}
+
+func TestFollowingOfTheReadme(t *testing.T) {
+	ctx, endpoints := limited(t), cluster.Endpoints()[:1]
+	client, err := concord.Open(ctx, concord.Config{Endpoints: endpoints, FollowMembers: time.Minute, Proxy: "none"})
+	must(t, err)
+	defer func() { must(t, client.Close()) }()
+	equal(t, "members", client.MemberCount(), 3)
+}
+
+func followConfig(ctx context.Context, client *concord.Client, apply func([]concord.KeyValue)) error {
+	config, err := client.LocalCopy(ctx, concord.Prefix("settings/"))
+	if err != nil {
+		return err
+	}
+	defer config.Close()
+	for {
+		changed := config.Changed() // first, so that no change is missed
+		if err := config.Stale(); errors.Is(err, concord.ErrClosed) {
+			return err
+		}
+		apply(config.Pairs())
+		<-changed
+	}
+}
+
+func TestLocalCopyOfTheReadme(t *testing.T) {
+	client, ctx := open(t), limited(t)
+	err := followConfig(ctx, client, func(pairs []concord.KeyValue) {
+		if len(pairs) == 0 {
+			must(t, second(client.Put(ctx, "settings/color", []byte("blue"))))
+			return
+		}
+		equal(t, "value", string(pairs[0].Value), "blue")
+		must(t, client.Close())
+	})
+	equal(t, "closed", errors.Is(err, concord.ErrClosed), true)
 }

@@ -2,11 +2,9 @@ package concord
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -119,7 +117,7 @@ func (c *Client) Scan(ctx context.Context, keys KeyRange, options ...ScanOption)
 		}
 		for left := s.limit; ; {
 			answer, err := c.page(ctx, rest, &s, left)
-			if s.serializable && errors.Is(err, rpctypes.ErrFutureRev) {
+			if s.serializable && isNamed(err, "FUTURE_REVISION") {
 				// The next page came from a member that lags behind the first one.
 				s.serializable = false
 				answer, err = c.page(ctx, rest, &s, left)

@@ -40,7 +40,7 @@ func (s *memberSet) remove(m *member) {
 
 // pick returns a member that can serve a request, and adds it to excluded.
 func (c *Client) pick(ctx context.Context, r request, excluded *memberSet) (*member, error) {
-	m := c.members[c.preferred.Load()]
+	m := c.preferred.Load()
 	if (m.silence() < freshness || r.repeatable && m.answered.Load() != 0) && !c.isOutdated(m) && excluded.add(m) {
 		return m, nil
 	}
@@ -49,8 +49,8 @@ func (c *Client) pick(ctx context.Context, r request, excluded *memberSet) (*mem
 
 // moveOnFrom prefers the member after m, if m is still preferred.
 func (c *Client) moveOnFrom(m *member) {
-	index := slices.Index(c.members, m)
-	c.preferred.CompareAndSwap(int32(index), int32((index+1)%len(c.members)))
+	members := c.members()
+	c.preferred.CompareAndSwap(m, members[(slices.Index(members, m)+1)%len(members)])
 }
 
 // errNoCandidate ends a search without members that may get the request.
@@ -66,10 +66,11 @@ type report struct {
 // check starts when one fails or has no answer within the patience. It gives up when ctx ends, or when
 // no member has answered for the dial timeout and each has been checked.
 func (c *Client) find(ctx context.Context, r request, excluded *memberSet) (*member, error) {
-	first := int(c.preferred.Load())
+	members := c.members()
+	first := max(0, slices.Index(members, c.preferred.Load()))
 	var candidates []*member
-	for i := range c.members {
-		if m := c.members[(first+i)%len(c.members)]; !excluded.has(m) {
+	for i := range members {
+		if m := members[(first+i)%len(members)]; !excluded.has(m) {
 			candidates = append(candidates, m)
 		}
 	}
@@ -78,7 +79,7 @@ func (c *Client) find(ctx context.Context, r request, excluded *memberSet) (*mem
 	}
 	failure := &noMemberError{}
 	for _, m := range candidates {
-		failure.endpoints = append(failure.endpoints, m.endpoint)
+		failure.endpoints = append(failure.endpoints, m.label)
 		failure.reasons = append(failure.reasons, errSilent)
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -127,7 +128,7 @@ func (c *Client) find(ctx context.Context, r request, excluded *memberSet) (*mem
 				health, err = leaderless, errDeposed
 			}
 			if (health == serving || health == leaderless && r.local) && excluded.add(m) {
-				c.preferred.Store(int32(slices.Index(c.members, m)))
+				c.preferred.Store(m)
 				return m, nil
 			}
 			if health != unreachable {
@@ -147,7 +148,7 @@ func (c *Client) find(ctx context.Context, r request, excluded *memberSet) (*mem
 // hasJustFailed tells whether a leader does not answer this client any more. Other members learn of its
 // end a little later, and would pass changes to it until then.
 func (c *Client) hasJustFailed(leader uint64) bool {
-	for _, m := range c.members {
+	for _, m := range c.members() {
 		failed := m.failed.Load()
 		if failed != 0 && leader != 0 && m.id.Load() == leader {
 			return time.Since(epoch)-time.Duration(failed) < electionTime

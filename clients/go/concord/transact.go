@@ -68,7 +68,7 @@ func (c *Client) Transact(ctx context.Context, f func(tx *Tx) error) error {
 		switch {
 		case err == nil:
 			return tx.commit()
-		case errors.Is(err, rpctypes.ErrCompacted) && tx.revision != 0:
+		case errors.Is(err, ErrCompacted) && tx.revision != 0:
 			return false, nil // another client has compacted the state that f still reads
 		}
 		return false, err
@@ -159,6 +159,9 @@ func (tx *Tx) Scan(keys KeyRange) ([]KeyValue, error) {
 func (tx *Tx) Put(key string, value []byte, options ...PutOption) error {
 	if key == "" {
 		return &Error{Op: "put", Err: rpctypes.ErrEmptyKey}
+	}
+	if settingsOf(options).ttl != nil {
+		return &Error{Op: describe("put", key), Err: errTTLInTxn, Next: nextStep(errTTLInTxn)}
 	}
 	tx.writes[key] = write{value: value, options: options}
 	return nil

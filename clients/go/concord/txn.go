@@ -60,11 +60,12 @@ func OpScan(keys KeyRange, options ...ScanOption) Op {
 
 // OpPut sets a key.
 func OpPut(key string, value []byte, options ...PutOption) Op {
-	var s putSettings
-	for _, option := range options {
-		option.applyPut(&s)
+	s := settingsOf(options)
+	op := Op{etcd: clientv3.OpPut(key, string(value), s.etcd()...)}
+	if s.ttl != nil {
+		op.err = errTTLInTxn
 	}
-	return Op{etcd: clientv3.OpPut(key, string(value), s.etcd()...)}
+	return op
 }
 
 // OpDelete removes the keys of a range, such as [Key] or [Prefix].

@@ -6,8 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
-	"sync"
 	"testing"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -15,7 +13,6 @@ import (
 	"go.uber.org/zap"
 
 	"concordkv.invalid/concordkv.git/clients/go/concord"
-	"concordkv.invalid/concordkv.git/clients/go/internal/testcluster"
 )
 
 func TestWatchReturnsEventsInOrder(t *testing.T) {
@@ -65,38 +62,6 @@ func TestWatchReturnsEventsInOrder(t *testing.T) {
 	}
 }
 
-func TestWatchMissesAndRepeatsNothingAfterDisconnects(t *testing.T) {
-	t.Parallel()
-	proxy, err := testcluster.NewProxy(cluster.Nodes[0].Endpoint)
-	must(t, err)
-	defer proxy.Close()
-	client, watching, ctx := open(t), open(t, proxy.Endpoint), limited(t)
-	watcher, err := watching.Watch(ctx, concord.Prefix("resume/"))
-	must(t, err)
-	defer watcher.Close()
-	const events = 200
-	var writer sync.WaitGroup
-	defer writer.Wait()
-	writer.Add(1)
-	go func() {
-		defer writer.Done()
-		for i := range events {
-			if i%40 == 20 {
-				proxy.Disconnect()
-			}
-			if _, err := client.Put(ctx, "resume/key", []byte(strconv.Itoa(i))); err != nil {
-				t.Error(err)
-				return
-			}
-		}
-	}()
-	for i := range events {
-		event, err := watcher.Next(ctx)
-		must(t, err)
-		equal(t, "event", string(event.KeyValue.Value), strconv.Itoa(i))
-	}
-}
-
 func TestWatchReportsACompaction(t *testing.T) {
 	// Another member may learn of the compaction later.
 	client, ctx := open(t, cluster.Nodes[0].Endpoint), limited(t)
@@ -139,5 +104,44 @@ func TestWatchEndsWithItsContext(t *testing.T) {
 	_, err = client.Watch(limited(t), concord.Between("b", "a"))
 	if err == nil {
 		t.Fatal("an empty range was accepted")
+	}
+}
+
+func TestLocalCopyOutlivesItsContextAndKeepsItsSnapshots(t *testing.T) {
+	client, ctx := open(t), limited(t)
+	must(t, second(client.Put(ctx, "copy/a", []byte("1"))))
+	opening, cancel := context.WithCancel(ctx)
+	local, err := client.LocalCopy(opening, concord.Prefix("copy/"))
+	cancel()
+	must(t, err)
+	snapshot, changed := local.Pairs(), local.Changed()
+	must(t, second(client.Put(ctx, "copy/a", []byte("2"))))
+	for kv, _ := local.Get("copy/a"); string(kv.Value) != "2"; kv, _ = local.Get("copy/a") {
+		<-changed
+		changed = local.Changed()
+	}
+	equal(t, "snapshot", string(snapshot[0].Value), "1")
+	local.Close()
+	<-changed
+	equal(t, "closed", errors.Is(local.Stale(), concord.ErrClosed), true)
+}
+
+func TestWatchReturnsALargeRevision(t *testing.T) {
+	client, ctx := open(t), limited(t)
+	const count = 5
+	for i := range count {
+		must(t, second(client.Put(ctx, fmt.Sprint("large/", i), make([]byte, 1e6))))
+	}
+	watcher, err := client.Watch(ctx, concord.Prefix("large/"), concord.WithBefore())
+	must(t, err)
+	defer watcher.Close()
+	must(t, second(client.DeleteRange(ctx, concord.Prefix("large/"))))
+	for deleted := 0; deleted < count; {
+		event, err := watcher.Next(ctx)
+		must(t, err)
+		if event.Deleted {
+			equal(t, "former size", len(event.Before.Value), 1e6)
+			deleted++
+		}
 	}
 }

@@ -34,7 +34,7 @@ type Leader struct {
 // Leadership is won by [Campaign].
 type Leadership struct {
 	client *concord.Client
-	place  *queue.Candidate
+	place  *queue.Holder
 }
 
 // Option changes a campaign.
@@ -53,11 +53,8 @@ func Campaign(
 	for _, option := range options {
 		option(&s)
 	}
-	place, err := queue.Join(ctx, client, name, value, s.ttl)
+	place, err := queue.Acquire(ctx, client, name, value, s.ttl)
 	if err != nil {
-		return nil, err
-	}
-	if err := place.Await(ctx); err != nil {
 		return nil, err
 	}
 	return &Leadership{client, place}, nil
@@ -67,7 +64,7 @@ func Campaign(
 func (l *Leadership) Proclaim(ctx context.Context, value []byte) error {
 	result, err := l.client.Txn(ctx, concord.Txn{
 		If:         []concord.Condition{l.Held()},
-		Then:       []concord.Op{concord.OpPut(l.place.Key, value, concord.WithLease(l.place.ID()))},
+		Then:       []concord.Op{l.place.Put(value)},
 		Repeatable: true, // only the leader changes the value
 	})
 	if err == nil && !result.Succeeded {
@@ -77,7 +74,7 @@ func (l *Leadership) Proclaim(ctx context.Context, value []byte) error {
 }
 
 // Token returns the fencing token. It is greater than that of every earlier leader.
-func (l *Leadership) Token() int64 { return l.place.Revision }
+func (l *Leadership) Token() int64 { return l.place.Token() }
 
 // Held returns a condition for transactions that holds only while this client leads.
 func (l *Leadership) Held() concord.Condition { return l.place.Held() }

@@ -1,16 +1,15 @@
 // Package lock has distributed locks.
 //
 // A lock belongs to a lease. If its holder loses contact to the cluster, another client gets the lock
-// after the time of the lease, and the holder learns of the loss before that. A paused process may
-// learn it late, so let the protected resource check [Lock.Token], or make changes in the store depend
-// on [Lock.Held].
+// after the time of the lease, and the holder learns of the loss before that. It also learns when
+// its key is deleted. A paused process may learn it late, so let the protected resource check
+// [Lock.Token], or make changes in the store depend on [Lock.Held].
 //
 // The keys are those of etcd's package concurrency, so programs with either library exclude each other.
 package lock
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"concordkv.invalid/concordkv.git/clients/go/concord"
@@ -18,10 +17,10 @@ import (
 )
 
 // ErrHeld says that another client has the lock.
-var ErrHeld = errors.New("concord: another client has the lock")
+var ErrHeld = queue.ErrHeld
 
 // Lock is a lock that this client holds or has held.
-type Lock struct{ place *queue.Candidate }
+type Lock struct{ place *queue.Holder }
 
 // Option changes how a lock is acquired.
 type Option func(*settings)
@@ -33,40 +32,32 @@ func TTL(ttl time.Duration) Option { return func(s *settings) { s.ttl = ttl } }
 
 // Acquire waits for a lock until ctx ends. Waiting clients get it in the order of their requests.
 func Acquire(ctx context.Context, client *concord.Client, name string, options ...Option) (*Lock, error) {
-	place, err := join(ctx, client, name, options)
-	if err != nil {
-		return nil, err
-	}
-	if err := place.Await(ctx); err != nil {
-		return nil, err
-	}
-	return &Lock{place}, nil
+	return lockOf(queue.Acquire(ctx, client, name, nil, ttlOf(options)))
 }
 
-// Try returns a lock if it is free, and [ErrHeld] otherwise.
+// Try returns a lock if it is free, and [ErrHeld] otherwise. A failed try writes no key.
 func Try(ctx context.Context, client *concord.Client, name string, options ...Option) (*Lock, error) {
-	place, err := join(ctx, client, name, options)
+	return lockOf(queue.Try(ctx, client, name, ttlOf(options)))
+}
+
+func lockOf(place *queue.Holder, err error) (*Lock, error) {
 	if err != nil {
 		return nil, err
-	}
-	if !place.First {
-		_ = place.Leave(ctx)
-		return nil, ErrHeld
 	}
 	return &Lock{place}, nil
 }
 
-func join(ctx context.Context, client *concord.Client, name string, options []Option) (*queue.Candidate, error) {
+func ttlOf(options []Option) time.Duration {
 	s := settings{ttl: queue.DefaultTTL}
 	for _, option := range options {
 		option(&s)
 	}
-	return queue.Join(ctx, client, name, nil, s.ttl)
+	return s.ttl
 }
 
 // Token returns the fencing token. It is greater than that of every earlier holder. A resource that
 // remembers the greatest one can refuse the requests of a holder that has lost the lock.
-func (l *Lock) Token() int64 { return l.place.Revision }
+func (l *Lock) Token() int64 { return l.place.Token() }
 
 // Held returns a condition for transactions that holds only while this client has the lock.
 func (l *Lock) Held() concord.Condition { return l.place.Held() }
@@ -74,7 +65,8 @@ func (l *Lock) Held() concord.Condition { return l.place.Held() }
 // Done returns a channel that is closed when the lock is lost or released.
 func (l *Lock) Done() <-chan struct{} { return l.place.Done() }
 
-// Err returns nil while the lock is held, and then the reason of its end.
+// Err returns nil while the lock is held, and then the reason of its end. After a loss, it matches
+// [concord.ErrLeaseLost].
 func (l *Lock) Err() error { return l.place.Err() }
 
 // Context returns a context for work that needs the lock: it ends when the lock is lost or released.

@@ -18,27 +18,57 @@ const (
 	leaveTimeout = 5 * time.Second
 )
 
-// ErrRemoved says that the key of a candidate was deleted by another client.
-var ErrRemoved = errors.New("the key of this candidate was removed")
+var (
+	// ErrRemoved says that the key of a candidate was deleted by another client.
+	ErrRemoved = fmt.Errorf("%w: the key of this candidate was removed", concord.ErrLeaseLost)
 
-// Candidate is a place in the queue. It ends with its lease.
-type Candidate struct {
-	*concord.Lease
+	// ErrHeld ends a try.
+	ErrHeld = errors.New("concord: another client has the lock")
+)
+
+// candidate is a place in the queue. It ends with its lease.
+type candidate struct {
 	client *concord.Client
-	prefix string
+	lease  *concord.Lease
+	queue  concord.KeyRange
 
-	// Key marks the place.
-	Key string
+	// key marks the place.
+	key string
 
-	// Revision created the key. It grows with each candidate.
-	Revision int64
-
-	// First tells whether the candidate was the first one when it joined.
-	First bool
+	// created is the revision that created the key. It grows with each candidate.
+	created int64
 }
 
-// Join adds a candidate at the end of the queue.
-func Join(ctx context.Context, client *concord.Client, name string, value []byte, ttl time.Duration) (*Candidate, error) {
+// Acquire joins the end of the queue, and waits until the candidate is the first one.
+func Acquire(ctx context.Context, client *concord.Client, name string, value []byte, ttl time.Duration) (*Holder, error) {
+	return compete(ctx, client, name, ttl, func(ctx context.Context, c *candidate) (int64, error) {
+		// If the key exists, an earlier attempt of the same request has succeeded.
+		won, err := c.join(ctx, value, concord.Missing(c.key))
+		for won == 0 && err == nil {
+			won, err = c.advance(ctx)
+		}
+		return won, err
+	})
+}
+
+// Try joins the queue only if it is empty, so a failed try delays nobody.
+func Try(ctx context.Context, client *concord.Client, name string, ttl time.Duration) (*Holder, error) {
+	return compete(ctx, client, name, ttl, func(ctx context.Context, c *candidate) (int64, error) {
+		// Each existing key has a change after revision 0.
+		won, err := c.join(ctx, nil, concord.NoneChangedAfter(c.queue, 0))
+		if won == 0 && err == nil {
+			err = ErrHeld
+		}
+		return won, err
+	})
+}
+
+// compete runs win with a new lease, which ends unless the caller gets the holder. win returns a revision
+// at which the candidate was the first one.
+func compete(
+	ctx context.Context, client *concord.Client, name string, ttl time.Duration,
+	win func(context.Context, *candidate) (int64, error),
+) (*Holder, error) {
 	if name == "" {
 		return nil, errors.New("concord: the name of a lock or an election must not be empty")
 	}
@@ -46,100 +76,80 @@ func Join(ctx context.Context, client *concord.Client, name string, value []byte
 	if err != nil {
 		return nil, err
 	}
-	c := &Candidate{Lease: lease, client: client, prefix: name + "/", Key: fmt.Sprintf("%s/%x", name, lease.ID())}
-	// If the key exists, an earlier attempt of the same request has succeeded.
-	first := concord.OpScan(concord.Prefix(c.prefix), concord.ByCreation(), concord.Limit(1), concord.KeysOnly())
-	result, err := client.Txn(ctx, concord.Txn{
-		If:         []concord.Condition{concord.Missing(c.Key)},
-		Then:       []concord.Op{concord.OpPut(c.Key, value, concord.WithLease(lease.ID())), first},
-		Else:       []concord.Op{concord.OpGet(c.Key), first},
+	c := &candidate{client: client, lease: lease, queue: concord.Prefix(name + "/"), key: fmt.Sprintf("%s/%x", name, lease.ID())}
+	waiting, cancel := lease.Context(ctx)
+	defer cancel()
+	won, err := win(waiting, c)
+	switch {
+	case ctx.Err() != nil && err == nil:
+		err = ctx.Err()
+	case ctx.Err() == nil && lease.Err() != nil:
+		err = lease.Err()
+	case err == nil:
+		return hold(c, won), nil
+	}
+	_ = c.leave(ctx)
+	return nil, err
+}
+
+// join writes the key if the condition holds. It returns 0 unless the candidate is the first one.
+func (c *candidate) join(ctx context.Context, value []byte, condition concord.Condition) (int64, error) {
+	reads := []concord.Op{concord.OpGet(c.key), concord.OpScan(c.queue, concord.ByCreation(), concord.Limit(1), concord.KeysOnly())}
+	result, err := c.client.Txn(ctx, concord.Txn{
+		If:         []concord.Condition{condition},
+		Then:       append([]concord.Op{concord.OpPut(c.key, value, concord.WithLease(c.lease.ID()))}, reads...),
+		Else:       reads,
 		Repeatable: true,
 	})
 	if err != nil {
-		_ = c.Leave(ctx)
-		return nil, err
+		return 0, err
 	}
-	c.Revision = result.Revision
-	if !result.Succeeded {
-		c.Revision = result.Results[0].KeyValues[0].CreateRevision
+	found := result.Results[len(result.Results)-len(reads):]
+	own, first := found[0].KeyValues, found[1].KeyValues
+	if len(own) == 0 {
+		return 0, nil
 	}
-	c.First = result.Results[1].KeyValues[0].Key == c.Key
-	return c, nil
+	if c.created = own[0].CreateRevision; first[0].Key != c.key {
+		return 0, nil
+	}
+	return result.Revision, nil
 }
 
-// Await waits until the candidate is the first one. If that fails, the candidate leaves the queue.
-func (c *Candidate) Await(ctx context.Context) error {
-	if c.First {
-		return nil
-	}
-	waiting, cancel := c.Context(ctx)
-	defer cancel()
-	err := c.await(waiting)
+// advance returns the present revision if the candidate is the first one. Otherwise it waits for the end of
+// the candidate before it, and returns 0.
+func (c *candidate) advance(ctx context.Context) (int64, error) {
+	result, err := c.client.Batch(ctx, concord.OpScan(c.queue,
+		concord.ByCreation(), concord.Descending(), concord.CreatedUpTo(c.created), concord.Limit(2), concord.KeysOnly()))
 	if err != nil {
-		if ctx.Err() == nil && c.Err() != nil {
-			err = c.Err()
-		}
-		_ = c.Leave(ctx)
+		return 0, err
 	}
-	return err
+	last := result.Results[0].KeyValues
+	switch {
+	case len(last) == 0 || last[0].Key != c.key:
+		return 0, ErrRemoved
+	case len(last) == 1:
+		return result.Revision, nil
+	}
+	if err := c.awaitRemoval(ctx, last[1].Key, result.Revision); !errors.Is(err, concord.ErrCompacted) {
+		return 0, err
+	}
+	return 0, nil
 }
 
-func (c *Candidate) await(ctx context.Context) error {
-	for {
-		previous, err := c.previous(ctx)
-		if err != nil || previous == "" {
-			return err
-		}
-		if err := c.awaitRemoval(ctx, previous); err != nil {
-			return err
-		}
-	}
-}
-
-// previous returns the key of the candidate before this one, or nothing if this is the first.
-func (c *Candidate) previous(ctx context.Context) (string, error) {
-	earlier := c.client.Scan(ctx, concord.Prefix(c.prefix),
-		concord.ByCreation(), concord.Descending(), concord.CreatedUpTo(c.Revision), concord.Limit(2), concord.KeysOnly())
-	own := false
-	for kv, err := range earlier {
-		switch {
-		case err != nil:
-			return "", err
-		case own:
-			return kv.Key, nil
-		case kv.Key != c.Key:
-			return "", ErrRemoved
-		}
-		own = true
-	}
-	if !own {
-		return "", ErrRemoved
-	}
-	return "", nil
-}
-
-func (c *Candidate) awaitRemoval(ctx context.Context, key string) error {
-	watcher, err := c.client.Watch(ctx, concord.Key(key), concord.WithoutPuts())
+// awaitRemoval returns nil when a key is deleted after a revision.
+func (c *candidate) awaitRemoval(ctx context.Context, key string, after int64) error {
+	watcher, err := c.client.Watch(ctx, concord.Key(key), concord.FromRevision(after+1), concord.WithoutPuts())
 	if err != nil {
 		return err
 	}
 	defer watcher.Close()
-	// The key may have been removed before the watch began.
-	if _, err = c.client.Get(ctx, key); err == nil {
-		_, err = watcher.Next(ctx)
-	}
-	if errors.Is(err, concord.ErrKeyNotFound) {
-		return nil
-	}
+	_, err = watcher.Next(ctx)
 	return err
 }
 
-// Leave removes the candidate, also after the end of ctx. It takes 5 s at most.
-func (c *Candidate) Leave(ctx context.Context) error {
+// leave removes the candidate, also after the end of ctx. It takes 5 s at most.
+func (c *candidate) leave(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 	defer cancel()
-	return c.Revoke(ctx)
+	return c.lease.Revoke(ctx)
 }
-
-// Held holds while the candidate has its place in the queue.
-func (c *Candidate) Held() concord.Condition { return concord.CreateRevisionIs(c.Key, c.Revision) }

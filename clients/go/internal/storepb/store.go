@@ -87,3 +87,27 @@ type CommitResponse struct {
 	Committed bool   `protobuf:"varint,1,opt,name=committed,proto3"`
 	Rank      []byte `protobuf:"bytes,3,opt,name=rank,proto3"`
 }
+
+// WatchPosition tells how far a watch has come in one shard.
+type WatchPosition struct {
+	tagged
+	From     []byte `protobuf:"bytes,1,opt,name=from,proto3"`
+	To       []byte `protobuf:"bytes,2,opt,name=to,proto3"`
+	Revision int64  `protobuf:"varint,3,opt,name=revision,proto3"`
+	Keyspace uint32 `protobuf:"varint,4,opt,name=keyspace,proto3"`
+}
+
+// WatchRangeRequest is the request of Store/Watch.
+type WatchRangeRequest struct {
+	tagged
+	Range  *KeyRange        `protobuf:"bytes,1,opt,name=range,proto3"`
+	Cursor []*WatchPosition `protobuf:"bytes,2,rep,name=cursor,proto3"`
+	PrevKv bool             `protobuf:"varint,3,opt,name=prev_kv,proto3"`
+}
+
+// WatchRangeResponse is an answer of Store/Watch.
+type WatchRangeResponse struct {
+	tagged
+	Events []*mvccpb.Event  `protobuf:"bytes,1,rep,name=events,proto3"`
+	Cursor []*WatchPosition `protobuf:"bytes,2,rep,name=cursor,proto3"`
+}

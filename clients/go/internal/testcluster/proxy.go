@@ -74,17 +74,6 @@ func (p *Proxy) Interrupt() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.interrupted = true
-	p.disconnect()
-}
-
-// Disconnect closes all connections. New ones work.
-func (p *Proxy) Disconnect() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.disconnect()
-}
-
-func (p *Proxy) disconnect() {
 	for _, connection := range p.connections {
 		_ = connection.Close()
 	}

@@ -1,0 +1,183 @@
+package concord
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+)
+
+// This file alone reads the texts of statuses. All decisions use the name and the code of an error.
+
+// namesOfTexts serves etcd and older members, which send no trailer concord-error.
+var namesOfTexts = map[string]*regexp.Regexp{
+	"NO_LEADER":                 starts("etcdserver: no leader"),
+	"NO_REPLICA_HERE":           starts("concordkv: this member has no replica"),
+	"NOT_PRIMARY":               starts("concordkv: not the primary"),
+	"NOT_SUPPORTED_FOR_LEARNER": starts("etcdserver: rpc not supported for learner"),
+	"NOT_SUPPORTED_FOR_WITNESS": starts("concordkv: this member is a witness"),
+	"TOO_MANY_REQUESTS":         starts("etcdserver: too many requests"),
+	"UNHEALTHY":                 starts("etcdserver: unhealthy cluster"),
+	"NOT_ENOUGH_STARTED":        starts("etcdserver: re-configuration failed due to not enough started members"),
+	"MEMBERS_CHANGING":          starts("concordkv: another change of the members is not complete yet"),
+	"VALIDATOR_FAILED":          starts(`concordkv: validator \S+ failed`),
+	"VALUE_REFUSED":             starts(`concordkv: validator \S+ refuses`),
+	"COMPACTED":                 starts("etcdserver: mvcc: required revision has been compacted"),
+	"FUTURE_REVISION":           starts("etcdserver: mvcc: required revision is a future revision"),
+	"NO_SPACE":                  starts("etcdserver: mvcc: database space exceeded"),
+	"KEY_NOT_FOUND":             starts("etcdserver: key not found"),
+	"LEASE_EXISTS":              starts("etcdserver: lease already exists"),
+	"LEASE_NOT_FOUND":           starts("etcdserver: requested lease not found"),
+	"PERMISSION_DENIED":         starts("etcdserver: permission denied"),
+	"INVALID_AUTH_TOKEN":        starts("etcdserver: invalid auth token"),
+	"AUTH_REVISION_OLD":         starts("etcdserver: revision of auth store is old"),
+	"USER_EMPTY":                starts("etcdserver: user name is empty"),
+	"AUTH_NOT_ENABLED":          starts("etcdserver: authentication is not enabled"),
+	"KEYSPACE_NOT_FOUND":        starts("concordkv: there is no keyspace of this name"),
+	"KEYSPACE_CLOSING":          starts("concordkv: the keyspace is being dropped"),
+	"KEYSPACE_IS_SHARDED":       starts("concordkv: a sharded keyspace"),
+}
+
+// partlyDeleted follows the error of one shard, so the beginning of the text says nothing about the others.
+const partlyDeleted = "(some shards of the keyspace may have deleted their keys: repeat the call)"
+
+func starts(pattern string) *regexp.Regexp { return regexp.MustCompile(`^(keyspace \S+: )?` + pattern) }
+
+var (
+	// keyspaceFrame begins an error of one keyspace in a transaction over several.
+	keyspaceFrame = regexp.MustCompile(`^keyspace (\S+): `)
+
+	// statusFrame begins a status in the reason for the end of a watch.
+	statusFrame = regexp.MustCompile(`^rpc error: code = \w+ desc = `)
+)
+
+// statusError is the status with which a member has ended a call.
+type statusError struct {
+	name string
+	code codes.Code
+
+	// trailer tells whether the member itself has named the error.
+	trailer bool
+
+	// err matches the errors of package rpctypes. That package derives the code from the text.
+	err error
+}
+
+func (e *statusError) Error() string { return plain(e.err) }
+
+func (e *statusError) Unwrap() error { return e.err }
+
+// named adds the name to the error of a call with a trace in ctx. It leaves other errors as they are.
+func named(ctx context.Context, err error) error {
+	t, _ := ctx.Value(traceKey{}).(*trace)
+	if _, done := err.(*statusError); done || err == nil || t == nil || !t.answered.Load() {
+		return err
+	}
+	original := err
+	if _, converted := err.(rpctypes.EtcdError); converted && t.status.Load() != nil {
+		original = t.status.Load().Err()
+	}
+	if _, ok := original.(interface{ GRPCStatus() *status.Status }); !ok {
+		return err
+	}
+	e := &statusError{code: status.Code(original), err: rpctypes.Error(err)}
+	if name := t.name.Load(); name != nil {
+		e.name, e.trailer = *name, true
+		return e
+	}
+	text := plain(original)
+	if strings.HasSuffix(text, partlyDeleted) {
+		e.name = "PARTLY_DELETED"
+		return e
+	}
+	for name, start := range namesOfTexts {
+		if start.MatchString(text) {
+			e.name = name
+		}
+	}
+	return e
+}
+
+// nameOf returns the name of the error of a member, or nothing.
+func nameOf(err error) string {
+	switch e := err.(type) {
+	case *statusError:
+		return e.name
+	case *Error:
+		return e.Name
+	}
+	return ""
+}
+
+func isNamed(err error, names ...string) bool { return slices.Contains(names, nameOf(err)) }
+
+func codeOf(err error) codes.Code {
+	var (
+		named *statusError
+		known rpctypes.EtcdError
+	)
+	switch {
+	case errors.As(err, &named):
+		return named.code
+	case errors.As(err, &known):
+		return known.Code()
+	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
+		return status.FromContextError(err).Code()
+	}
+	return status.Code(err)
+}
+
+// keyspaceOf returns the keyspace that an error of a transaction names, or nothing.
+func keyspaceOf(err error) string {
+	if match := keyspaceFrame.FindStringSubmatch(plain(err)); match != nil {
+		return match[1]
+	}
+	return ""
+}
+
+// refusedWatch returns the status for the text with which a server ends a watch.
+func refusedWatch(reason string) error {
+	if reason == "" {
+		return status.Error(codes.Unavailable, "the server has ended the watch")
+	}
+	// An error of etcd is known by its text. Any other reason would stay the same at each member.
+	text := statusFrame.ReplaceAllString(reason, "")
+	return status.Error(codeOf(rpctypes.Error(status.Error(codes.InvalidArgument, text))), text)
+}
+
+// asksForLogin tells whether a member refused a request because of its token.
+func asksForLogin(err error) bool {
+	return isNamed(err, "INVALID_AUTH_TOKEN", "AUTH_REVISION_OLD", "USER_EMPTY")
+}
+
+// servedElsewhere tells whether a healthy member has referred a request to other members.
+func servedElsewhere(err error) bool { return isNamed(err, "NO_REPLICA_HERE", "NOT_PRIMARY") }
+
+// wrongRole tells whether a member refused a request because it is a learner or a witness, or lacks the service.
+func wrongRole(err error) bool {
+	return isNamed(err, "NOT_SUPPORTED_FOR_LEARNER", "NOT_SUPPORTED_FOR_WITNESS") || codeOf(err) == codes.Unimplemented
+}
+
+// refusal tells whether a member that answers a change with this error has not applied it.
+func refusal(err error) bool {
+	switch codeOf(err) {
+	case codes.Unavailable, codes.Unknown, codes.Internal, codes.Canceled, codes.DeadlineExceeded:
+		return isNamed(err, "UNHEALTHY", "NOT_ENOUGH_STARTED", "MEMBERS_CHANGING", "VALIDATOR_FAILED")
+	}
+	// A full etcd reports the lack of space also for changes that it has applied.
+	e, _ := err.(*statusError)
+	return e == nil || e.name != "NO_SPACE" || e.trailer
+}
+
+// temporary tells whether the cause of an error can end by itself.
+func temporary(err error) bool {
+	code := codeOf(err)
+	return code == codes.Unavailable || code == codes.Aborted || code == codes.DeadlineExceeded ||
+		isNamed(err, "TOO_MANY_REQUESTS") || errors.Is(err, ErrUnavailable) || errors.Is(err, context.DeadlineExceeded)
+}

@@ -1,0 +1,258 @@
+package concord
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"concordkv.invalid/concordkv.git/clients/go/internal/storepb"
+)
+
+// maxWatchPause is the longest pause between two attempts to resume a watch.
+const maxWatchPause = 500 * time.Millisecond
+
+// run keeps a stream open at some member until the watch ends, and returns the reason.
+func (w *Watcher) run() error {
+	excluded := &memberSet{} // members whose role excludes watches
+	var old *session
+	for failures, logins := 0, 0; ; {
+		m, err := w.pick(excluded)
+		if errors.Is(err, errNoCandidate) {
+			return &Error{Op: w.op, Err: err, Next: "add an endpoint of a member that is no learner"}
+		}
+		if err != nil { // no member answers: continue until one does
+			if w.ctx.Err() != nil {
+				return w.ctx.Err()
+			}
+			w.interrupt(err)
+			continue
+		}
+		w.messages = 0
+		s, err := w.visit(m, old)
+		if w.messages > 0 {
+			logins = 0
+		}
+		if w.messages > 1 {
+			failures = 0
+		}
+		if !wrongRole(err) {
+			excluded.remove(m)
+		}
+		var compacted *CompactedError
+		switch {
+		case w.ctx.Err() != nil:
+			return w.ctx.Err()
+		// To a watch, etcd 3.4 reports an expired token as a missing permission.
+		case s != nil && (asksForLogin(err) && logins < maxLogins || isNamed(err, "PERMISSION_DENIED") && logins == 0):
+			logins++
+			old = s
+			continue
+		case errors.As(err, &compacted):
+			return w.compacted(m, "COMPACTED", err)
+		}
+		w.interrupt(err)
+		// A member refuses the cursor of another history without a first answer.
+		if _, answered := err.(*statusError); err == errDoubted || answered && w.messages == 0 && len(w.cursor) > 0 {
+			if err := w.verify(m); err != nil {
+				return err
+			}
+		}
+		if refusal(err) && !temporary(err) && !wrongRole(err) {
+			return w.client.failure(w.ctx, request{op: w.op}, m, err, false)
+		}
+		w.client.moveOnFrom(m)
+		if err != errDoubted {
+			m.hasFailed()
+		}
+		sleep(w.ctx, min(time.Duration(failures)*retryPause, maxWatchPause))
+		failures++
+	}
+}
+
+// pick is Client.pick with the limit of a request, so that each search has the present members.
+func (w *Watcher) pick(excluded *memberSet) (*member, error) {
+	ctx, cancel := context.WithTimeout(w.ctx, w.client.cfg.RequestTimeout)
+	defer cancel()
+	return w.client.pick(ctx, request{op: w.op, repeatable: true}, excluded)
+}
+
+// verify returns the end of the watch if the cluster has another history, or refuses to tell it.
+func (w *Watcher) verify(m *member) error {
+	ctx, cancel := context.WithTimeout(w.ctx, w.client.cfg.RequestTimeout)
+	defer cancel()
+	present, err := w.client.readHistory(ctx, w.op, string(w.request.Key))
+	switch {
+	case err == nil && w.history.differs(present):
+		cause := &CompactedError{Requested: w.request.StartRevision}
+		return w.compacted(m, "", fmt.Errorf("the keyspace has another history, as after a restore: %w", cause))
+	case temporary(err):
+		w.interrupt(err)
+		return nil
+	}
+	return err
+}
+
+func (w *Watcher) compacted(m *member, name string, cause error) error {
+	next := "read the keys again, and watch from the revision of that read"
+	return &Error{Op: w.op, Endpoint: m.endpoint, Name: name, Err: cause, Next: next}
+}
+
+// visit logs in, and passes on the events of one member until its stream breaks. It returns the reason.
+func (w *Watcher) visit(m *member, refused *session) (*session, error) {
+	defer m.use()()
+	etcd := m.connection()
+	ctx, cancel := context.WithCancelCause(clientv3.WithRequireLeader(w.ctx))
+	defer cancel(nil)
+	// A watch has no deadline, and its member may die.
+	limited, stop := context.WithTimeout(traced(ctx, &trace{}), w.client.cfg.RequestTimeout)
+	s, err := w.client.login.ensure(limited, etcd, refused)
+	stop()
+	if err != nil {
+		return s, err
+	}
+	defer m.watchOver(w.client, &stream{cancel})()
+	ctx = traced(ctx, &trace{})
+	if w.cursor != nil {
+		err = w.followShards(ctx, m, etcd.ActiveConnection())
+	} else {
+		err = w.followRevisions(ctx, m, etcd.ActiveConnection())
+	}
+	if cause := context.Cause(ctx); cause != nil {
+		return s, cause
+	}
+	return s, named(ctx, err)
+}
+
+// followRevisions reads a watch of etcd, which continues at a revision.
+func (w *Watcher) followRevisions(ctx context.Context, m *member, connection *grpc.ClientConn) error {
+	wire, err := pb.NewWatchClient(connection).Watch(ctx, grpc.MaxCallRecvMsgSize(math.MaxInt32))
+	if err != nil {
+		return err
+	}
+	create := &pb.WatchRequest_CreateRequest{CreateRequest: w.request}
+	// If sending fails, the answer has the reason.
+	_ = wire.Send(&pb.WatchRequest{RequestUnion: create})
+	for {
+		answer, err := wire.Recv()
+		switch {
+		case err != nil:
+			return err
+		case answer.CompactRevision != 0:
+			return &CompactedError{Requested: w.request.StartRevision, Compacted: answer.CompactRevision}
+		case answer.Canceled:
+			return refusedWatch(answer.CancelReason)
+		}
+		if err := w.accept(m, wire, answer.Header); err != nil {
+			return err
+		}
+		next := w.batchOf(answer.Events, answer.Header.GetRevision())
+		w.history.reach(max(next.upTo, answer.Header.GetRevision()))
+		// Each shard has its own revisions.
+		if answer.Created || next.upTo < w.request.StartRevision && (len(next.events) == 0 || !w.history.sharded) {
+			continue
+		}
+		if err := w.deliver(ctx, next); err != nil {
+			return err
+		}
+		// A message has all changes of a revision, or none.
+		w.request.StartRevision = next.upTo + 1
+	}
+}
+
+// followShards reads Store/Watch, which continues at a position for each shard.
+func (w *Watcher) followShards(ctx context.Context, m *member, connection *grpc.ClientConn) error {
+	wire, err := connection.NewStream(ctx, &grpc.StreamDesc{ServerStreams: true}, "/concordkv.v1.Store/Watch",
+		grpc.MaxCallRecvMsgSize(math.MaxInt32))
+	if err != nil {
+		return err
+	}
+	// If sending fails, the answer has the reason.
+	_ = wire.SendMsg(&storepb.WatchRangeRequest{
+		Range:  &storepb.KeyRange{Key: w.request.Key, RangeEnd: w.request.RangeEnd},
+		Cursor: slices.Collect(maps.Values(w.cursor)),
+		PrevKv: w.request.PrevKv,
+	})
+	_ = wire.CloseSend()
+	for {
+		answer := &storepb.WatchRangeResponse{}
+		if err := wire.RecvMsg(answer); codeOf(err) == codes.OutOfRange {
+			return &CompactedError{}
+		} else if err != nil {
+			return err
+		}
+		if err := w.accept(m, wire, nil); err != nil {
+			return err
+		}
+		if next := w.batchOf(answer.Events, 0); len(next.events) > 0 {
+			if err := w.deliver(ctx, next); err != nil {
+				return err
+			}
+		}
+		for _, position := range answer.Cursor {
+			w.cursor[string(position.From)] = position
+		}
+	}
+}
+
+// accept notes a message of a member. The first one of a stream must fit the history.
+func (w *Watcher) accept(m *member, wire grpc.ClientStream, header *pb.ResponseHeader) error {
+	m.hasAnswered()
+	if w.messages == 0 {
+		headers, _ := wire.Header() // they came before the message
+		first := !w.history.known
+		if err := w.history.admit(historyOf(headers, header)); err != nil {
+			return err
+		}
+		w.interrupt(nil)
+		if first && w.request.StartRevision == 0 {
+			w.request.StartRevision = header.GetRevision() + 1
+			w.delivered.Store(header.GetRevision())
+		}
+		if first {
+			close(w.started)
+		}
+	}
+	w.messages++
+	return nil
+}
+
+// batchOf converts the events of a message. It applies the filters, which Store/Watch lacks.
+func (w *Watcher) batchOf(events []*mvccpb.Event, present int64) batch {
+	next := batch{upTo: present}
+	for _, event := range events {
+		next.upTo = event.Kv.ModRevision
+		e := Event{Deleted: event.Type == mvccpb.DELETE, KeyValue: fromWire(event.Kv)}
+		filter := pb.WatchCreateRequest_NOPUT
+		if e.Deleted {
+			filter = pb.WatchCreateRequest_NODELETE
+		}
+		if event.PrevKv != nil {
+			before := fromWire(event.PrevKv)
+			e.Before = &before
+		}
+		if !slices.Contains(w.request.Filters, filter) {
+			next.events = append(next.events, e)
+		}
+	}
+	return next
+}
+
+func (w *Watcher) deliver(ctx context.Context, next batch) error {
+	select {
+	case w.batches <- next:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}

@@ -1,0 +1,206 @@
+// Driver runs the commands of clients/contract: one in each line of the input, with one line for each answer.
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"concordkv.invalid/concordkv.git/clients/go/concord"
+	"concordkv.invalid/concordkv.git/clients/go/lock"
+)
+
+const maxLineBytes = 16 << 20
+
+var (
+	ctx     = context.Background()
+	handles = map[string]any{}
+
+	// errLimit marks the end of a wait, whichever request it has interrupted.
+	errLimit = errors.New("the limit has ended the wait")
+)
+
+func main() {
+	input := bufio.NewScanner(os.Stdin)
+	input.Buffer(nil, maxLineBytes)
+	for input.Scan() {
+		words := strings.Split(input.Text(), " ")
+		results, err := run(words[0], words[1:])
+		if err != nil {
+			fmt.Println("error", kindOf(err), codeOf(err), strings.ReplaceAll(err.Error(), "\n", " "))
+		} else {
+			fmt.Println(strings.Join(append([]string{"ok"}, results...), " "))
+		}
+	}
+	if err := input.Err(); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func kindOf(err error) string {
+	var e *concord.Error
+	switch {
+	case errors.Is(err, errLimit), errors.Is(err, lock.ErrHeld):
+		return "timeout"
+	case errors.Is(err, concord.ErrLeaseLost):
+		return "lost"
+	case errors.Is(err, concord.ErrOutcomeUnknown):
+		return "unknown"
+	case errors.Is(err, concord.ErrCompacted):
+		return "compacted"
+	case errors.Is(err, concord.ErrUnavailable):
+		return "unreachable"
+	case errors.Is(err, context.DeadlineExceeded):
+		return "timeout"
+	case errors.Is(err, concord.ErrClosed), !strings.HasPrefix(err.Error(), "concord: "):
+		return "other"
+	case errors.As(err, &e) && e.Endpoint != "":
+		return "refused"
+	}
+	return "invalid"
+}
+
+func codeOf(err error) string {
+	if e := (*concord.Error)(nil); errors.As(err, &e) && e.Name != "" {
+		return e.Name
+	}
+	return "-"
+}
+
+func run(command string, words []string) ([]string, error) {
+	switch command {
+	case "open":
+		return nil, open(words[0], words[1], words[2:])
+	case "close":
+		return nil, closeHandle(handles[words[0]])
+	case "next":
+		return next(handles[words[0]].(*concord.Watcher), words[1])
+	case "granted", "held", "lost", "token":
+		return askHolder(command, words[0], words[1:])
+	case "pairs", "stale", "changes":
+		return handles[words[0]].(*countedCopy).ask(command), nil
+	}
+	client, err := handles[words[0]].(*connection).client()
+	if err != nil {
+		return nil, err
+	}
+	switch words = words[1:]; command {
+	case "put":
+		var options []concord.PutOption
+		if len(words) > 2 {
+			options = append(options, concord.WithTTL(seconds(words[2])))
+		}
+		_, err = client.Put(ctx, words[0], []byte(words[1]), options...)
+		return nil, err
+	case "get":
+		kv, err := client.Get(ctx, words[0])
+		if errors.Is(err, concord.ErrKeyNotFound) {
+			return nil, nil
+		}
+		return one(string(kv.Value)), err
+	case "watch":
+		var options []concord.WatchOption
+		if len(words) > 2 {
+			options = append(options, concord.FromRevision(number(words[2])))
+		}
+		handles[words[0]], err = client.Watch(ctx, concord.Prefix(words[1]), options...)
+		return nil, err
+	case "copy":
+		handles[words[0]], err = openCopy(client, words[1], words[2:])
+		return nil, err
+	}
+	return coordinate(client, command, words)
+}
+
+// connection has a client, or the settings for it.
+type connection struct {
+	cfg    concord.Config
+	opened *concord.Client
+}
+
+func (c *connection) client() (_ *concord.Client, err error) {
+	if c.opened == nil {
+		c.opened, err = concord.Open(ctx, c.cfg)
+	}
+	return c.opened, err
+}
+
+func open(name, endpoints string, words []string) error {
+	options := map[string]string{"timeout": "30000", "follow": "0"}
+	for _, word := range words {
+		option, value, _ := strings.Cut(word, "=")
+		options[option] = value
+	}
+	c := &connection{cfg: concord.Config{
+		Endpoints: strings.Split(endpoints, ","), Keyspace: options["keyspace"], Proxy: options["proxy"],
+		Username: options["user"], Password: options["password"], FollowMembers: millis(options["follow"]),
+		RequestTimeout: millis(options["timeout"]), DialTimeout: millis(options["timeout"]),
+	}}
+	handles[name] = c
+	if options["hang"] == "" {
+		_, err := c.client()
+		return err
+	}
+	// Open logs in, so it is left to the first call.
+	first := make(chan struct{}, 1)
+	c.cfg.PasswordFunc = func(context.Context) (string, error) {
+		select {
+		case first <- struct{}{}:
+			select {}
+		default:
+			return options["password"], nil
+		}
+	}
+	return nil
+}
+
+func closeHandle(handle any) error {
+	switch h := handle.(type) {
+	case *connection:
+		if h.opened != nil {
+			return h.opened.Close()
+		}
+	case interface{ Release(context.Context) error }:
+		return h.Release(ctx)
+	case interface{ Resign(context.Context) error }:
+		return h.Resign(ctx)
+	case interface{ Close() }:
+		h.Close()
+	}
+	return nil
+}
+
+func next(watcher *concord.Watcher, limit string) ([]string, error) {
+	limited, cancel := context.WithTimeout(ctx, millis(limit))
+	defer cancel()
+	event, err := watcher.Next(limited)
+	switch {
+	case err == context.DeadlineExceeded:
+		return nil, nil
+	case event.Deleted:
+		return one("delete:" + event.KeyValue.Key), err
+	}
+	return one("put:" + pair(event.KeyValue)), err
+}
+
+func pair(kv concord.KeyValue) string { return kv.Key + "=" + string(kv.Value) }
+
+func one(result any) []string { return []string{fmt.Sprint(result)} }
+
+func number(word string) int64 {
+	n, err := strconv.ParseInt(word, 10, 64)
+	if err != nil {
+		log.Fatal(err)
+	}
+	return n
+}
+
+func seconds(word string) time.Duration { return time.Duration(number(word)) * time.Second }
+
+func millis(word string) time.Duration { return time.Duration(number(word)) * time.Millisecond }

@@ -1,0 +1,110 @@
+package queue
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"concordkv.invalid/concordkv.git/clients/go/concord"
+)
+
+const (
+	// watchDelay is the time after which a holder watches its key. A shorter hold costs no watch.
+	watchDelay = 100 * time.Millisecond
+
+	retryPause = 200 * time.Millisecond
+)
+
+// Holder is the first candidate of a queue, until it leaves or loses its lease or its key.
+type Holder struct {
+	*candidate
+	ctx context.Context // ends with the hold; its cause says why
+	end context.CancelCauseFunc
+}
+
+// hold watches over a candidate that was the first one at a revision.
+func hold(c *candidate, won int64) *Holder {
+	h := &Holder{candidate: c}
+	h.ctx, h.end = context.WithCancelCause(context.Background())
+	go func() {
+		leased, cancel := c.lease.Context(context.Background())
+		defer cancel()
+		loss := h.awaitLoss(leased, won)
+		if h.Err() == nil {
+			h.end(loss)
+			_ = c.leave(h.ctx)
+		}
+	}()
+	return h
+}
+
+// awaitLoss returns the reason when the key is gone or can no longer be read, or ctx ends.
+func (h *Holder) awaitLoss(ctx context.Context, after int64) error {
+	for pause := watchDelay; ; pause = retryPause {
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		if h.awaitRemoval(ctx, h.key, after) == nil {
+			return ErrRemoved
+		}
+		// After any other end of the watch, a read decides.
+		result, err := h.client.Txn(ctx, concord.Txn{If: []concord.Condition{h.Held()}, Then: []concord.Op{concord.OpGet(h.key)}})
+		var failed *concord.Error
+		switch {
+		case err == nil && !result.Succeeded:
+			return ErrRemoved
+		case err == nil:
+			after = result.Revision
+		case errors.Is(err, concord.ErrClosed):
+			return concord.ErrClosed
+		case !errors.As(err, &failed) || !failed.Temporary():
+			return fmt.Errorf("%w: the key of the holder can no longer be read: %w", concord.ErrLeaseLost, err)
+		}
+	}
+}
+
+// Token is the revision that created the key. It grows with each holder.
+func (h *Holder) Token() int64 { return h.created }
+
+// Held holds while the key of the holder exists.
+func (h *Holder) Held() concord.Condition { return concord.CreateRevisionIs(h.key, h.created) }
+
+// Put replaces the value of the key.
+func (h *Holder) Put(value []byte) concord.Op {
+	return concord.OpPut(h.key, value, concord.WithLease(h.lease.ID()))
+}
+
+// Done is closed at the end of the hold.
+func (h *Holder) Done() <-chan struct{} {
+	_ = h.Err()
+	return h.ctx.Done()
+}
+
+// Err returns the reason of the end, or nil. It shows the end of the lease at once.
+func (h *Holder) Err() error {
+	if err := h.lease.Err(); err != nil {
+		h.end(err)
+	}
+	return context.Cause(h.ctx)
+}
+
+// Context returns a context that ends with the hold, and has its cause.
+func (h *Holder) Context(parent context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(parent)
+	stop := context.AfterFunc(h.ctx, func() { cancel(h.Err()) })
+	return ctx, func() {
+		stop()
+		cancel(context.Canceled)
+	}
+}
+
+// Leave ends the hold, also after the end of ctx. It takes 5 s at most.
+func (h *Holder) Leave(ctx context.Context) error {
+	if h.Err() == nil {
+		h.end(concord.ErrLeaseRevoked)
+	}
+	return h.leave(ctx)
+}
