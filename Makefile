@@ -26,17 +26,31 @@ ENGINE ?=
 TIMES ?=
 DRAWS ?=
 MODULE ?=
+BASE ?=
 jar := cli/target/concord.jar
-sources := pom.xml $(wildcard */pom.xml plugins/*/pom.xml) $(shell find */src/main plugins/*/src/main console/src/build -type f 2>/dev/null)
+sim-jar := testing/sim/target/concord-sim.jar
+bench-jar := bench/target/concord-bench.jar
+sources-of = $(shell find $(1) \( -name target -o -name node_modules -o -path '*/src/test' \) -prune -o -type f ! -name '*.md' -print)
+sources := pom.xml $(call sources-of,proto lib core features server plugins clients/java cli)
 
 # With the default sizes, the JVM collects the whole heap again and again while the compiler and the linters load.
 maven-memory = -XX:+UseSerialGC -Xms768m -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m
+# Maven's own libraries would cause warnings about Unsafe.
+maven-options = $(maven-memory) --sun-misc-unsafe-memory-access=allow
 # Maven with a suitable JDK, or one clear message if there is none.
-maven = JAVA_HOME=$$(bin/find-jdk) && MAVEN_OPTS="$${MAVEN_OPTS-$(maven-memory)}" && export JAVA_HOME MAVEN_OPTS && \
+maven = JAVA_HOME=$$(bin/find-jdk) && MAVEN_OPTS="$${MAVEN_OPTS-$(maven-options)}" && export JAVA_HOME MAVEN_OPTS && \
   $(MVN) -B -ntp
+# Packages the modules $(1) without tests, and prints a line for each module, and all warnings and errors.
+package = { $(maven) -T 2 -Dstyle.color=never -Dmaven.test.skip=true -pl $(1) -am package; echo "exit $$?"; } | while read -r first rest; do \
+  case "$$first $$rest" in \
+    exit\ *) exit "$$rest" ;; \
+    '[INFO] Building '*/*]) echo "  $$rest" ;; \
+    '[INFO] '*) ;; \
+    *) echo "$$first $$rest" ;; \
+  esac; done
 java = home=$$(bin/find-jdk) && "$$home/bin/java" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
-bench = -Dconcord.root=. -cp bench/target/concord-bench.jar
-sim = -cp sim/target/concord-sim.jar
+bench = -Dconcord.root=. -cp $(bench-jar)
+sim = -cp $(sim-jar)
 # Also runs tests with the tag `long`, and those with the tag `scaled` in full.
 every-tag = -Plong
 only-its = -Dtest=NoUnitTest -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
@@ -52,9 +66,22 @@ help: ## list the targets
 build: $(jar) ## compile and package the programs without tests
 	@bin/start-up-cache once
 
+build-tools: $(sim-jar) $(bench-jar) ## compile the simulator and the load programs; their targets do so, too
+
+shipped := :cli,:json-schema,:kafka,:ldap,:oidc,:webhook
 $(jar): $(sources)
 	@echo "building ConcordKV ..."
-	@$(maven) -q -Dmaven.test.skip=true -pl '!spring' package
+	@$(call package,$(shipped))
+	@touch $@
+
+$(sim-jar): $(sources) $(call sources-of,testing/testkit testing/sim/src testing/sim/pom.xml)
+	@echo "building the simulator ..."
+	@$(call package,:sim)
+	@touch $@
+
+$(bench-jar): $(sources) $(call sources-of,bench/src bench/pom.xml)
+	@echo "building the load programs ..."
+	@$(call package,:bench)
 	@touch $@
 
 # The JVM uses the start-up cache only with the jars and the JDK of its creation. Creating it takes longer
@@ -70,9 +97,9 @@ $(cache): $(jar) $(cache).key
 $(cache).key:
 
 # `make build` leaves the starter out. Its jar has the version in its name, so this file stands for it.
-starter := spring/target/packaged
-$(starter): $(jar)
-	@$(maven) -q -Dmaven.test.skip=true -pl spring -am package
+starter := clients/spring/target/packaged
+$(starter): $(jar) $(call sources-of,clients/junit clients/spring)
+	@$(call package,clients/spring)
 	@touch $@
 
 dist: $(starter) ## pack the programs into target/concordkv-VERSION.tar.gz, which runs without this checkout
@@ -82,19 +109,19 @@ deb: $(starter) ## make a Debian package with a systemd service
 	@packaging/deb.sh
 
 install: ## install the Java modules in the local Maven repository, with sources and Javadoc
-	@$(maven) -q -Pdocumented -Dmaven.test.skip=true -pl client,embedded,junit,spring -am install
+	@$(maven) -q -Pdocumented -Dmaven.test.skip=true -pl :client,:embedded,:junit,:concordkv-spring-boot-starter -am install
 
 deps: ## download all dependencies
 	@$(maven) -q dependency:go-offline -DexcludeGroupIds=io.concordkv
 
 screenshots: cache ## make the pictures of the web console in docs/images again, from the demo
-	@DOCUMENT_PICTURES=1 console/check.sh
+	@DOCUMENT_PICTURES=1 features/console/check.sh
 
 format: ## format the code
 	@$(maven) -q spotless:apply
 
 clean: ## delete all build results
-	rm -rf target */target plugins/*/target
+	rm -rf target */target */*/target
 
 ##@ Run
 
@@ -125,21 +152,24 @@ clean-data: ## stop the cluster, and delete its data and that of the single node
 # Failsafe takes the summary of an earlier run as its own if a module has no test to run.
 # Three modules are built at a time, so that two processors have work while the tests of one module wait.
 test: ## run the tests of all features
-	@rm -rf */target/*-reports
+	@rm -rf */target/*-reports */*/target/*-reports
 	@$(maven) -T 3 verify
+	@testing/slowest.sh
 
-# The tests of `stress` are in the packages of the classes that they test.
-folder = $(if $(filter stress,$(MODULE)),**/*Stress,io/concordkv/$(MODULE)/**/)
+check: ## test and lint the modules with uncommitted changes, or else those of the last commit; BASE=main: all since that one
+	@modules=$$(testing/select.sh --changed '$(BASE)') || exit; [ -z "$$modules" ] || \
+	  { $(maven) -T 2 -Dselected -Dlint.selected -Dlint.folder= -pl "$$modules" -am verify; }
+
 # SLICE=2/5 takes every fifth class of long integration tests, from the second one on.
-slice = $(shell grep -rlF -e '@Tag("long")' -e '@Tag("scaled")' --include='*IT.java' $(MODULE)/src/test | LC_ALL=C sort | \
-  awk -F / -v s=$(SLICE) 'split(s, n) && NR % n[2] == n[1] % n[2] {printf "%s,", $$NF}')
-its = $(if $(SLICE),$(slice),$(folder)*IT)
-only-module = -pl $(MODULE) -am -Dtest='$(folder)*Test,$(folder)*Property' -Dit.test='$(its)' \
-  -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
+only-slice = -Dfailsafe.failIfNoSpecifiedTests=false -Dit.test="$$(grep -rlF -e '@Tag("long")' -e '@Tag("scaled")' --include='*IT.java' "$$folder/src/test" | \
+  LC_ALL=C sort | awk -F / -v s=$(SLICE) 'split(s, n) && NR % n[2] == n[1] % n[2] {printf "%s,", $$NF}')"
+only-module = -Dselected -pl "$$folder" -am $(if $(SLICE),$(only-slice))
+# The long tests of the commands are in the module `system`.
+select = folder=$$(testing/select.sh '$(patsubst cli,system,$(MODULE))') &&
 
 test-long: ## run the long tests: more seeds, crashes at every disk operation, data races, chaos; MODULE=storage
-	@rm -rf */target/*-reports
-	@$(maven) $(if $(MODULE),$(only-module)) $(every-tag) -Dgroups=long,scaled verify
+	@rm -rf */target/*-reports */*/target/*-reports
+	@$(if $(MODULE),$(select)) $(maven) $(if $(MODULE),$(only-module)) $(every-tag) -Dgroups=long,scaled verify
 
 lint: ## check the code with Error Prone and NullAway, its format, and for unused dependencies
 	@$(maven) -T 3 -Plint process-test-classes
@@ -166,12 +196,12 @@ test-contract: build ## run the contract of all clients with the Java client; th
 
 test-kafka: ## kill members and sinks, and compare a real Kafka broker with a scan
 	@$(maven) -q -f plugins/kafka/broker.xml dependency:copy-dependencies
-	@$(maven) -pl cli -am verify -Dit.test=SinkFailoverIT -Dtest=NoUnitTest $(every-tag) \
+	@$(maven) -pl :system -am verify -Dit.test=SinkFailoverIT -Dtest=NoUnitTest $(every-tag) \
 	  -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false \
 	  -Dkafka.jars="$$PWD/plugins/kafka/target/dependency"
 
 test-console: build ## check types and lint of the web console, and test it in Chromium
-	@console/check.sh
+	@features/console/check.sh
 
 test-cpp: build ## lint and test the C++ client with this build, and with ETCD=path or the etcd in the PATH
 	@clients/cpp/check.sh '$(ETCD)'
@@ -183,7 +213,7 @@ test-typescript: build ## the same for the TypeScript client
 	@clients/typescript/check.sh '$(ETCD)'
 
 test-spring: build ## install the Spring Boot starter, and run two instances of its example while members are killed
-	@$(maven) -q -Dmaven.test.skip=true -pl spring -am install
+	@$(maven) -q -Dmaven.test.skip=true -pl clients/spring -am install
 	@examples/spring/check.sh
 
 test-clients: test-contract test-go test-cpp test-python test-typescript test-spring ## run the tests of all these
@@ -202,76 +232,76 @@ lint-deploy: ## lint the Dockerfile and the manifests for Kubernetes
 
 ##@ Search for faults
 
-sim: build ## simulate a cluster for each of SEEDS=1-100; a single seed repeats its run
-	@$(java) -XX:+UseSerialGC -Xmx2g -jar sim/target/concord-sim.jar '$(SEEDS)' 'NODES=$(NODES)' 'SECONDS=$(SECONDS)' \
+sim: $(sim-jar) ## simulate a cluster for each of SEEDS=1-100; a single seed repeats its run
+	@$(java) -XX:+UseSerialGC -Xmx2g -jar $(sim-jar) '$(SEEDS)' 'NODES=$(NODES)' 'SECONDS=$(SECONDS)' \
 	  'CLIENTS=$(CLIENTS)' 'KEEP=$(KEEP)' 'ON=$(ON)' 'OFF=$(OFF)' 'BEYOND=$(BEYOND)'
 
 sim-shards: ## the same with keyspaces and transactions in every seed, under all faults
 	@$(MAKE) --no-print-directory sim ON='keyspaces,transactions,all_faults,$(ON)'
 
 sim-engines: SEEDS = 1-1000
-sim-engines: build ## simulate an engine on a failing disk for each of SEEDS=1-1000; ENGINE=lsm tests only that one
+sim-engines: $(sim-jar) ## simulate an engine on a failing disk for each of SEEDS=1-1000; ENGINE=lsm tests only that one
 	@$(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.engine.EngineSim '$(SEEDS)' '$(ENGINE)'
 
 sim-standby: SEEDS = 1-100
-sim-standby: build ## simulate switchovers and failovers between two clusters for each of SEEDS=1-100
+sim-standby: $(sim-jar) ## simulate switchovers and failovers between two clusters for each of SEEDS=1-100
 	@$(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.standby.StandbyRun '$(SEEDS)'
 
 sim-operator: SEEDS = 1-100
-sim-operator: build ## simulate commands for backups and standbys in any order for each of SEEDS=1-100
+sim-operator: $(sim-jar) ## simulate commands for backups and standbys in any order for each of SEEDS=1-100
 	@$(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.operator.OperatorRun '$(SEEDS)'
 
 sim-stores: SEEDS = 1-1000
-sim-stores: build ## simulate an embedded store with crashes and disk failures for each of SEEDS=1-1000; ENGINE=lsm
+sim-stores: $(sim-jar) ## simulate an embedded store with crashes and disk failures for each of SEEDS=1-1000; ENGINE=lsm
 	@$(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.store.StoreSim '$(SEEDS)' '$(ENGINE)'
 
-sim-determinism: build ## check that two garbage collectors and the interpreter give equal runs
-	@mkdir -p sim/target/traces && \
+sim-determinism: $(sim-jar) ## check that two garbage collectors and the interpreter give equal runs
+	@mkdir -p testing/sim/target/traces && \
 	for way in -XX:+UseSerialGC -XX:+UseParallelGC -Xint; do \
-	  $(java) $$way -Xmx1g -jar sim/target/concord-sim.jar '$(SEEDS)' 'SECONDS=$(SECONDS)' TRACES=1 | grep '^trace' \
-	    > "sim/target/traces/$${way#-}" || exit 1; \
-	  cmp "sim/target/traces/XX:+UseSerialGC" "sim/target/traces/$${way#-}" || exit 1; \
+	  $(java) $$way -Xmx1g -jar $(sim-jar) '$(SEEDS)' 'SECONDS=$(SECONDS)' TRACES=1 | grep '^trace' \
+	    > "testing/sim/target/traces/$${way#-}" || exit 1; \
+	  cmp "testing/sim/target/traces/XX:+UseSerialGC" "testing/sim/target/traces/$${way#-}" || exit 1; \
 	done && echo "the same runs"
 
 mutants: SEEDS = 1-200
-mutants: build ## plant known bugs one by one and check that the simulator notices them: ROWS=R1,R4 or all
+mutants: $(sim-jar) ## plant known bugs one by one and check that the simulator notices them: ROWS=R1,R4 or all
 	@$(java) -XX:+UseSerialGC -Xmx2g $(sim) io.concordkv.sim.mutant.MutantSeries '$(SEEDS)' '$(SECONDS)' '$(ROWS)'
 
 mutants-by-tests: ## plant the known bugs that name a test, and check that it fails: ROWS=T7,K4 or all
-	@$(maven) -q -pl server,client,embedded,sim -am test-compile dependency:build-classpath -Dmdep.outputFile=target/test-classpath
+	@$(maven) -q -pl :server,:client,:embedded,:sim -am test-compile dependency:build-classpath -Dmdep.outputFile=target/test-classpath
 	@$(maven) -q -N dependency:copy -DoutputDirectory=target/mutants -Dmdep.stripVersion \
 	  -Dartifact='org.junit.platform:junit-platform-console-standalone:$${junit.version}'
-	@sim/mutants/by-tests.sh '$(ROWS)'
+	@testing/sim/mutants/by-tests.sh '$(ROWS)'
 
 chaos: SECONDS = 60
-chaos: build ## disturb real clusters: RUNS=10 of SECONDS=60, from SEED on
+chaos: build $(sim-jar) ## disturb real clusters: RUNS=10 of SECONDS=60, from SEED on
 	@export CONCORD_JAVA_OPTS='-Xmx512m' && $(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.chaos.ChaosSeries \
 	  '$(RUNS)' '$(SECONDS)' '$(SEED)' target/chaos "$$PWD/bin/concord" server
 
 bank: SECONDS = 60
-bank: build ## move money between keyspaces of a real cluster under faults: SECONDS=60, SEED
+bank: build $(sim-jar) ## move money between keyspaces of a real cluster under faults: SECONDS=60, SEED
 	@export CONCORD_JAVA_OPTS='-Xmx512m' && $(java) -XX:+UseSerialGC -Xmx1g $(sim) io.concordkv.sim.chaos.BankRun \
 	  '$(SECONDS)' '$(SEED)' target/bank "$$PWD/bin/concord" server
 
 bank-restores: SECONDS = 60
 bank-restores: RESTORES = 100
 bank-restores: ## `make bank` with a schedule on S3, then RESTORES=100 restores to random times; it needs rclone 1.65
-	@$(maven) -pl cli -am verify $(every-tag) -Dit.test=RestoredBankIT -Dtest=NoUnitTest \
+	@$(maven) -pl :system -am verify $(every-tag) -Dit.test=RestoredBankIT -Dtest=NoUnitTest \
 	  -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false \
 	  -Dbank.seconds='$(SECONDS)' -Dbank.restores='$(RESTORES)'
 
 crash: MINUTES = 10
-crash: build ## kill processes with an embedded store for MINUTES=10, from SEED on
+crash: $(sim-jar) ## kill processes with an embedded store for MINUTES=10, from SEED on
 	@$(java) -XX:+UseSerialGC -Xmx512m $(sim) io.concordkv.sim.crash.CrashSeries '$(MINUTES)' '$(SEED)' target/crash
 
 crash-points: DRAWS = 3
 crash-points: ## cut the power after each disk operation of 2,000 changes, with DRAWS=3 random outcomes; ENGINE=Lsm
-	@$(maven) $(every-tag) -pl storage -am test -Dtest='$(ENGINE)*CrashTest' -Dconcord.crash.batches=250 \
+	@$(maven) $(every-tag) -pl :storage -am test -Dtest='$(ENGINE)*CrashTest' -Dconcord.crash.batches=250 \
 	  -Dconcord.crash.draws='$(DRAWS)' -Dsurefire.failIfNoSpecifiedTests=false
 
 every-byte: SEED = 0
 every-byte: ## change each byte of engine and log files in turn; SEED=0 chooses the bits
-	@$(maven) $(every-tag) -pl storage -am test -Dtest='*EveryByteTest' -Dconcord.damage.step=1 -Dconcord.damage.seed='$(SEED)' \
+	@$(maven) $(every-tag) -pl :storage -am test -Dtest='*EveryByteTest' -Dconcord.damage.step=1 -Dconcord.damage.seed='$(SEED)' \
 	  -Dsurefire.failIfNoSpecifiedTests=false
 
 fuzz: SECONDS = 60
@@ -281,50 +311,50 @@ fuzz: ## give damaged bytes to all decoders, SECONDS=60 each
 
 stress: TIMES = 20
 stress: ## search for data races with TIMES=20 times the runs of a build
-	@$(maven) $(every-tag) -pl stress -am test -Dtest='*StressTest' -Dstress.times='$(TIMES)' -Dsurefire.failIfNoSpecifiedTests=false
+	@$(maven) $(every-tag) -pl :stress -am test -Dtest='*StressTest' -Dstress.times='$(TIMES)' -Dsurefire.failIfNoSpecifiedTests=false
 
 differential: REQUESTS = 10000
 differential: SEED = 1
-differential: cache ## compare the answers to REQUESTS=10000 generated requests with those of ETCD=path
+differential: cache $(bench-jar) ## compare the answers to REQUESTS=10000 generated requests with those of ETCD=path
 	@$(java) -XX:+UseSerialGC -Xmx512m -Dio.netty.leakDetection.level=disabled $(bench) \
 	  io.concordkv.bench.differential.DifferentialRun '$(ETCD)' "$$PWD/bin/etcd" '$(REQUESTS)' '$(SEED)'
 
 ##@ Measure
 
-bench: cache ## measure a cluster; ETCD=path compares it with that etcd binary
+bench: cache $(bench-jar) ## measure a cluster; ETCD=path compares it with that etcd binary
 	@ETCD='$(ETCD)' ROUNDS='$(ROUNDS)' bench/run.sh
 
-bench-transactions: cache ## measure transactions over two keyspaces
+bench-transactions: cache $(bench-jar) ## measure transactions over two keyspaces
 	@$(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.TransactionsBench
 
-bench-stalls: cache ## measure what other clients notice of long operations: COUNT=1000000 WORKLOADS=lease-expiry,delete-range ETCD=path
+bench-stalls: cache $(bench-jar) ## measure what other clients notice of long operations: COUNT=1000000 WORKLOADS=lease-expiry,delete-range ETCD=path
 	@export ETCD='$(ETCD)' COUNT='$(COUNT)' WORKLOADS='$(WORKLOADS)' && $(java) -XX:+UseSerialGC -Xmn640m -Xmx1g \
 	  $(bench) io.concordkv.bench.stalls.StallsBench
 
-bench-kubernetes: cache ## measure and check the requests of Kubernetes: COUNT=15000,150000 pods, ETCD=path, MINUTES of steady load
+bench-kubernetes: cache $(bench-jar) ## measure and check the requests of Kubernetes: COUNT=15000,150000 pods, ETCD=path, MINUTES of steady load
 	@export ETCD='$(ETCD)' COUNT='$(COUNT)' MINUTES='$(MINUTES)' TARGETS='$(TARGETS)' ETCD_QUOTA_BACKEND_BYTES=68719476736 && \
 	  $(java) -XX:+UseSerialGC -Xmn640m -Xmx1500m $(bench) io.concordkv.bench.kubernetes.KubernetesBench
 
-bench-queries: cache ## compare answers and speeds of queries with SQLite, PostGIS, DuckDB and Prometheus: PARTS='text geo analytics series load'
+bench-queries: cache $(bench-jar) ## compare answers and speeds of queries with SQLite, PostGIS, DuckDB and Prometheus: PARTS='text geo analytics series load'
 	@ROUNDS='$(ROUNDS)' bench/queries/run.sh $(PARTS)
 
-bench-catch-up: build ## measure the recovery of a node that missed MB=1024 megabytes
+bench-catch-up: build $(bench-jar) ## measure the recovery of a node that missed MB=1024 megabytes
 	@$(java) $(bench) io.concordkv.bench.CatchUp '$(MB)'
 
-bench-groups: build ## measure idle and active Raft groups
+bench-groups: build $(bench-jar) ## measure idle and active Raft groups
 	@bench/groups.sh
 
-bench-keyspaces: cache ## measure COUNT=1000 small keyspaces on three nodes; with ETCD=path, 20 beside as many etcd clusters
+bench-keyspaces: cache $(bench-jar) ## measure COUNT=1000 small keyspaces on three nodes; with ETCD=path, 20 beside as many etcd clusters
 	@export ETCD='$(ETCD)' COUNT='$(COUNT)' && $(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.KeyspacesBench
 
-bench-shards: cache ## measure COUNT=64 shards beside one, and the balancing after a fourth node joins
+bench-shards: cache $(bench-jar) ## measure COUNT=64 shards beside one, and the balancing after a fourth node joins
 	@export COUNT='$(COUNT)' && $(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.ShardsBench
 
-bench-standby: cache ## measure the lag of a standby at a round trip of 150 ms
+bench-standby: cache $(bench-jar) ## measure the lag of a standby at a round trip of 150 ms
 	@bench/standby-lag.sh
 
 bench-backups: MIB = 200
-bench-backups: cache ## measure save and restore of MIB=200, also with ETCD=path, and puts with a continuous schedule; ONLY=size or cost
+bench-backups: cache $(bench-jar) ## measure save and restore of MIB=200, also with ETCD=path, and puts with a continuous schedule; ONLY=size or cost
 	@[ '$(ONLY)' = cost ] || { export ONLY=size MIB='$(MIB)' ETCD='$(ETCD)' FLAGS='--quota-backend-bytes=68719476736 $(FLAGS)' && \
 	  $(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.BackupsBench; }
 	@[ '$(ONLY)' = size ] || { export ONLY=cost FLAGS='--backup-target=bench=bench/target/scheduled $(FLAGS)' && \
@@ -332,16 +362,16 @@ bench-backups: cache ## measure save and restore of MIB=200, also with ETCD=path
 
 sim-scale: NODES = 3,12,48,96
 sim-scale: SEED = 1
-sim-scale: build ## compare the writes of simulated clusters with NODES=3,12,48,96
+sim-scale: $(sim-jar) ## compare the writes of simulated clusters with NODES=3,12,48,96
 	@$(java) -XX:+UseSerialGC -Xmx4g $(sim) io.concordkv.sim.scale.ScaleSim '$(NODES)' '$(SEED)'
 
-bench-engines: build ## compare storage engines with RocksDB, LMDB and others: COUNT=1000000 ROUNDS=3 TARGETS=lsm,rocksdb CACHE=512
+bench-engines: build $(bench-jar) ## compare storage engines with RocksDB, LMDB and others: COUNT=1000000 ROUNDS=3 TARGETS=lsm,rocksdb CACHE=512
 	@bench/engines.sh $(if $(COUNT),COUNT=$(COUNT)) $(if $(ROUNDS),ROUNDS=$(ROUNDS)) $(if $(TARGETS),TARGETS=$(TARGETS)) \
 	  $(if $(CACHE),CACHE=$(CACHE)) $(if $(WORKLOADS),WORKLOADS=$(WORKLOADS))
 
-bench-memtables: build ## measure memtables alone
+bench-memtables: build $(bench-jar) ## measure memtables alone
 	@$(java) -XX:+UseParallelGC -Xms2g -Xmx2g -XX:+UseTransparentHugePages $(bench) \
 	  io.concordkv.bench.engines.MemtableBench
 
-bench-log-size: build ## measure the log compression of the embedded store
+bench-log-size: build $(bench-jar) ## measure the log compression of the embedded store
 	@$(java) $(bench) io.concordkv.bench.LogSize

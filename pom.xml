@@ -16,31 +16,36 @@
   </licenses>
 
   <modules>
-    <module>base</module>
-    <module>testkit</module>
-    <module>tls</module>
-    <module>plugin</module>
-    <module>plugins</module>
-    <module>raft</module>
-    <module>storage</module>
-    <module>embedded</module>
-    <module>transport</module>
-    <module>mvcc</module>
-    <module>txn</module>
-    <module>backup</module>
-    <module>replica</module>
-    <module>node</module>
     <module>proto</module>
-    <module>console</module>
-    <module>index</module>
+    <module>lib/base</module>
+    <module>testing/testkit</module>
+    <module>lib/tls</module>
+    <module>lib/raft</module>
+    <module>lib/storage</module>
+    <module>lib/transport</module>
+    <module>lib/mvcc</module>
+    <module>lib/txn</module>
+    <module>lib/backup</module>
+    <module>lib/embedded</module>
+    <module>core/replica</module>
+    <module>core/node</module>
+    <module>plugins/api</module>
+    <module>plugins</module>
+    <module>core/edge</module>
+    <module>features/index</module>
+    <module>features/series</module>
+    <module>features/inspection</module>
+    <module>features/console</module>
     <module>server</module>
-    <module>client</module>
-    <module>sim</module>
+    <module>clients/java</module>
     <module>cli</module>
-    <module>junit</module>
-    <module>spring</module>
+    <module>testing/sim</module>
+    <module>testing/system</module>
+    <module>clients/junit</module>
+    <module>clients/spring</module>
     <module>bench</module>
-    <module>stress</module>
+    <module>testing/stress</module>
+    <module>testing/rules</module>
   </modules>
 
   <properties>
@@ -77,6 +82,12 @@
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.0</archunit.version>
     <jetcd.version>0.8.7</jetcd.version>
+    <!-- The BOM of Spring Boot would be loaded by each build of any module. `make test-spring` runs with its versions. -->
+    <boot.version>4.2.0</boot.version>
+    <spring.version>7.1.0</spring.version>
+    <cloud.version>5.1.0</cloud.version>
+    <integration.version>7.2.0</integration.version>
+    <micrometer.version>1.18.0</micrometer.version>
 
     <!-- Tests read these: where the checkout is, how golden files are treated, which seeds run. -->
     <golden>check</golden>
@@ -87,6 +98,10 @@
     <concord.repetitions>small</concord.repetitions>
     <!-- 1 compiles fast; 4 optimizes, which costs short tests more processor time than it saves. -->
     <test.compiler.level>1</test.compiler.level>
+    <!-- The time limit of a test that sets none. -->
+    <test.limit>10m</test.limit>
+    <!-- The results of the linter are below the target folder, unless `make check` builds with it. -->
+    <lint.folder>/lint</lint.folder>
     <!-- Test processes of a module. Each one loads and compiles the same classes again. -->
     <test.forks>1</test.forks>
     <integration.forks>${test.forks}</integration.forks>
@@ -113,7 +128,10 @@
       <dependency><groupId>io.concordkv</groupId><artifactId>node</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>proto</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>console</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.concordkv</groupId><artifactId>edge</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>index</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.concordkv</groupId><artifactId>series</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.concordkv</groupId><artifactId>inspection</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>client</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.concordkv</groupId><artifactId>sim</artifactId><version>${project.version}</version></dependency>
@@ -173,6 +191,7 @@
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.3</version></plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
@@ -275,9 +294,11 @@
             <concord.root>${maven.multiModuleProjectDirectory}</concord.root>
             <concord.repetitions>${concord.repetitions}</concord.repetitions>
             <golden>${golden}</golden>
+            <junit.jupiter.execution.timeout.default>${test.limit}</junit.jupiter.execution.timeout.default>
             <seeds>${seeds}</seeds>
           </systemPropertyVariables>
           <trimStackTrace>false</trimStackTrace>
+          <redirectTestOutputToFile>true</redirectTestOutputToFile>
         </configuration>
       </plugin>
       <plugin>
@@ -292,8 +313,10 @@
             <concord.root>${maven.multiModuleProjectDirectory}</concord.root>
             <concord.repetitions>${concord.repetitions}</concord.repetitions>
             <golden>${golden}</golden>
+            <junit.jupiter.execution.timeout.default>${test.limit}</junit.jupiter.execution.timeout.default>
           </systemPropertyVariables>
           <trimStackTrace>false</trimStackTrace>
+          <redirectTestOutputToFile>true</redirectTestOutputToFile>
         </configuration>
         <executions>
           <execution>
@@ -313,14 +336,30 @@
         <concord.repetitions>full</concord.repetitions>
         <test.compiler.level>4</test.compiler.level>
         <test.forks>2</test.forks>
+        <test.limit>6h</test.limit>
+      </properties>
+    </profile>
+    <profile>
+      <!-- testing/select.sh marks the modules whose tests are to run. Their dependencies are only built. -->
+      <id>not-selected</id>
+      <activation>
+        <property><name>selected</name></property>
+        <file><missing>${basedir}/target/selected</missing></file>
+      </activation>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
       </properties>
     </profile>
     <profile>
       <!-- `make lint` compiles everything with Error Prone and NullAway, which takes three times as long. It has its
            own directory for results, and so never mixes with other builds. -->
       <id>lint</id>
+      <activation>
+        <property><name>lint.selected</name></property>
+        <file><exists>${basedir}/target/selected</exists></file>
+      </activation>
       <build>
-        <directory>${project.basedir}/target/lint</directory>
+        <directory>${project.basedir}/target${lint.folder}</directory>
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>

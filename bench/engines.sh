@@ -6,7 +6,7 @@ root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P) || exit 1
 home=$("$root/bin/find-jdk") || exit $?
 jar=$root/bench/target/concord-bench.jar
 if [ ! -r "$jar" ]; then
-  echo "the load program is not built yet: run  make build  in $root" >&2
+  echo "the load program is not built yet: run  make build-tools  in $root" >&2
   exit 1
 fi
 # Huge pages for whoever takes memory from the JVM or by malloc, where the system has them.

@@ -4,7 +4,7 @@ root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P) || exit 1
 home=$("$root/bin/find-jdk") || exit $?
 jar=$root/bench/target/concord-bench.jar
 if [ ! -r "$jar" ]; then
-  echo "the load program is not built yet: run  make build  in $root" >&2
+  echo "the load program is not built yet: run  make build-tools  in $root" >&2
   exit 1
 fi
 exec "$home/bin/java" -XX:+UseG1GC -XX:+UseCompactObjectHeaders -Xmx2g --enable-native-access=ALL-UNNAMED \

@@ -11,7 +11,7 @@ root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P) || exit 1
 home=$("$root/bin/find-jdk") || exit $?
 jar=$root/bench/target/concord-bench.jar
 if [ ! -r "$jar" ]; then
-  echo "the load program is not built yet: run  make build  in $root" >&2
+  echo "the load program is not built yet: run  make build-tools  in $root" >&2
   exit 1
 fi
 exec "$home/bin/java" -XX:+UseSerialGC -Xms256m -Xmx256m -Xshare:auto --enable-native-access=ALL-UNNAMED \

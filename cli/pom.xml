@@ -12,8 +12,6 @@
 
   <properties>
     <test.compiler.level>1</test.compiler.level>
-    <!-- No other module is left to use the second processor. -->
-    <integration.forks>2</integration.forks>
     <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>
 
@@ -77,15 +75,6 @@
     </dependency>
     <dependency><groupId>software.amazon.awssdk</groupId><artifactId>url-connection-client</artifactId><version>${aws.version}</version></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>io.concordkv</groupId><artifactId>sim</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>io.etcd</groupId><artifactId>jetcd-core</artifactId><scope>test</scope></dependency>
-    <!-- The tests load the folders of the shipped plugins, so these are built first. -->
-    <dependency><groupId>io.concordkv</groupId><artifactId>json-schema</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-    <dependency><groupId>io.concordkv</groupId><artifactId>kafka</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-    <dependency><groupId>io.concordkv</groupId><artifactId>webhook</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-    <dependency><groupId>io.concordkv</groupId><artifactId>ldap</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-    <dependency><groupId>io.concordkv</groupId><artifactId>oidc</artifactId><version>${project.version}</version><scope>test</scope></dependency>
   </dependencies>
 
   <build>
@@ -123,10 +112,8 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- The integration tests start hundreds of processes, each in half of the time with the start-up cache. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
-        <version>3.6.3</version>
         <executions>
           <execution>
             <!-- The cache cannot hold picocli's classes for Java 5. Loading them would take a fifth of a command. -->
@@ -141,15 +128,6 @@
                 <argument>src/build/UpgradeClassFiles.java</argument>
                 <argument>target/lib/picocli-${picocli.version}.jar</argument>
               </arguments>
-            </configuration>
-          </execution>
-          <execution>
-            <id>start-up-cache</id>
-            <phase>pre-integration-test</phase>
-            <goals><goal>exec</goal></goals>
-            <configuration>
-              <executable>${maven.multiModuleProjectDirectory}/bin/start-up-cache</executable>
-              <arguments><argument>outdated</argument></arguments>
             </configuration>
           </execution>
         </executions>

@@ -95,7 +95,7 @@ with_archive() {
   quietly "$home/bin/concord" plugin list
   for plugin in "$root"/plugins/*/src; do
     plugin=$(basename "${plugin%/src}")
-    grep -qw "$plugin" build.out || fail "the archive lacks the plugin $plugin"
+    [ "$plugin" = api ] || grep -qw "$plugin" build.out || fail "the archive lacks the plugin $plugin"
   done
   quietly "$root/packaging/spring/check.sh" "$home"
   install_python "$home/clients/python"

@@ -38,8 +38,9 @@ cp conf/config.yaml "$tree/conf/"
 mkdir -p "$tree/proto/src/main"
 cp -R proto/src/main/protobuf "$tree/proto/src/main/"
 tar --create --exclude=node_modules --exclude=__pycache__ --exclude=dist --exclude=build --exclude=proto \
-  --exclude='*.tgz' clients | tar --extract --directory="$tree"
-rm -f "$tree"/clients/*/check.sh "$tree/clients/with-standby.sh" "$tree/deploy/check.sh"
+  --exclude='*.tgz' clients/cpp clients/go clients/python clients/typescript clients/make-certificates.sh clients/contract/README.md \
+  clients/contract/statuses.tsv | tar --extract --directory="$tree"
+rm -f "$tree"/clients/*/check.sh "$tree/deploy/check.sh"
 
 # Pages about tests need the sources.
 cp -R docs "$tree/"

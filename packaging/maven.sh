@@ -15,7 +15,7 @@ publish() { # FILE ARTIFACT EXTENSION
 
 repository=$1
 publish "$root/pom.xml" concordkv pom
-for module in proto tls client junit spring; do
+for module in proto lib/tls clients/java clients/junit clients/spring; do
   artifact=$(sed -n 's#^  <artifactId>\(.*\)</artifactId>#\1#p' "$root/$module/pom.xml")
   publish "$root/$module/pom.xml" "$artifact" pom
   publish "$root/$module/target/$artifact-$version.jar" "$artifact" jar

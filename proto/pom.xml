@@ -42,4 +42,12 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- The linter checks no generated code, so it uses the classes of the ordinary build. -->
+      <id>lint</id>
+      <build><directory>${project.basedir}/target</directory></build>
+    </profile>
+  </profiles>
 </project>

@@ -18,7 +18,10 @@
   </properties>
 
   <dependencies>
+    <dependency><groupId>io.concordkv</groupId><artifactId>edge</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>index</artifactId></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>series</artifactId></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>inspection</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>node</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>backup</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>proto</artifactId></dependency>
@@ -31,14 +34,6 @@
       <groupId>io.netty</groupId><artifactId>netty-transport-native-epoll</artifactId><classifier>linux-x86_64</classifier>
       <scope>runtime</scope>
     </dependency>
-    <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId></dependency>
-    <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId></dependency>
-    <dependency><groupId>io.airlift</groupId><artifactId>aircompressor-v3</artifactId></dependency>
-    <dependency><groupId>at.favre.lib</groupId><artifactId>bcrypt</artifactId></dependency>
-    <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId></dependency>
-    <dependency><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId></dependency>
-    <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-model</artifactId></dependency>
-    <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-exposition-textformats</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>testkit</artifactId><scope>test</scope></dependency>

@@ -21,7 +21,7 @@ trap 'kill -9 $pids 2>/dev/null || true; rm -rf "$work"' EXIT
 trap 'exit 1' HUP INT TERM
 cp -R "$root/examples/plugin" "$root/examples/junit" "$work/"
 cp "$root/packaging/java/ConnectionsTest.java" "$work/junit/src/test/java/example/"
-cp -R "$root/client/src/test" "$work/junit/src/"
+cp -R "$root/clients/java/src/test" "$work/junit/src/"
 cd "$work"
 
 # Runs block $2 of the README in the folder $1.

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.server.auth;
+
+import org.jspecify.annotations.NullMarked;

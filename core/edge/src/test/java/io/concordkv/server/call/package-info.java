@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.server.call;
+
+import org.jspecify.annotations.NullMarked;

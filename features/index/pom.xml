@@ -1,0 +1,32 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.concordkv</groupId>
+    <artifactId>concordkv</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+  <artifactId>index</artifactId>
+
+  <properties>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
+  </properties>
+
+  <dependencies>
+    <dependency><groupId>io.concordkv</groupId><artifactId>edge</artifactId></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>base</artifactId></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>proto</artifactId></dependency>
+    <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-core</artifactId></dependency>
+    <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-analysis-common</artifactId></dependency>
+    <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-analysis-icu</artifactId></dependency>
+    <dependency><groupId>com.ibm.icu</groupId><artifactId>icu4j</artifactId></dependency>
+    <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-queryparser</artifactId></dependency>
+    <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-highlighter</artifactId></dependency>
+    <dependency><groupId>com.datadoghq</groupId><artifactId>sketches-java</artifactId></dependency>
+    <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
+  </dependencies>
+
+</project>

@@ -1,0 +1,143 @@
+package io.concordkv.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.transport.LoopbackPorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The content of the archive of `make dist`, in a directory of its own.
+final class DistributionIT {
+  private static final Path ROOT =
+      Path.of(System.getProperty("concord.root", "../..")).toAbsolutePath().normalize();
+
+  private static final Pattern LINK = Pattern.compile("]\\((?!http)([^)#]+)[^)]*\\)");
+  private static final Pattern CODE = Pattern.compile("(?s)```.*?```");
+
+  @TempDir private static Path directory;
+
+  private static Path home;
+
+  @BeforeAll
+  static void unpack() {
+    home = directory.resolve("a b");
+    var script = ROOT.resolve("packaging").resolve("dist.sh").toString();
+    Ran.program(Map.of(), "", List.of(script, "tree", home.toString())).succeeded();
+  }
+
+  private static Ran run(Map<String, String> environment, String program, String... arguments) {
+    var command = new ArrayList<>(List.of("sh", "-c", "cd / && exec \"$@\"", "sh"));
+    command.add(home.resolve("bin").resolve(program).toString());
+    command.addAll(List.of(arguments));
+    return Ran.program(environment, "", command);
+  }
+
+  @Test
+  void the_programs_run_from_any_directory() {
+    assertThat(run(Map.of(), "concord", "--version").succeeded()).startsWith("concord ");
+    assertThat(run(Map.of(), "etcd", "--version").succeeded()).contains("ConcordKV Version: ");
+  }
+
+  @Test
+  void the_shipped_plugins_load() {
+    assertThat(run(Map.of(), "concord", "plugin", "list").succeeded())
+        .contains("ldap", "oidc", "json-schema");
+  }
+
+  /// Returns the port for clients.
+  private static int configureOneNode() throws IOException {
+    var ports = LoopbackPorts.free(2);
+    var example = Files.readString(home.resolve("config.example.env"));
+    Files.writeString(
+        home.resolve("config.env"),
+        example
+            .replace("SERVER_NODE_COUNT=3", "SERVER_NODE_COUNT=1")
+            .replace("SERVER_CLIENT_PORT_BASE=2379", "SERVER_CLIENT_PORT_BASE=" + ports.get(0))
+            .replace("SERVER_PEER_PORT_BASE=3379", "SERVER_PEER_PORT_BASE=" + ports.get(1)));
+    return ports.get(0);
+  }
+
+  @Test
+  void a_local_cluster_starts_and_serves() throws IOException {
+    var endpoint = "--endpoints=127.0.0.1:" + configureOneNode();
+    try {
+      assertThat(run(Map.of(), "concord", "cluster", "start").succeeded()).contains("Now try:");
+      assertThat(LocalCommand.run(endpoint, "put", "k", "v").succeeded()).isEqualTo("OK\n");
+    } finally {
+      run(Map.of(), "concord", "cluster", "delete");
+      Files.delete(home.resolve("config.env"));
+    }
+  }
+
+  /// The directory of the programs has a blank in its name.
+  @Tag("long")
+  @Test
+  void the_commands_that_a_new_cluster_suggests_work_in_a_shell() throws IOException {
+    var _ = configureOneNode();
+
+    try {
+      var suggested =
+          run(Map.of(), "concord", "cluster", "start")
+              .succeeded()
+              .lines()
+              .dropWhile(line -> !line.equals("Now try:"))
+              .skip(1)
+              .filter(line -> !line.matches(".* shell|\\s*etcdctl .*"))
+              .toList();
+      assertThat(suggested).hasSize(5);
+      var commands = String.join(" &&", suggested);
+      assertThat(Ran.program(Map.of(), "", List.of("sh", "-c", "cd / &&" + commands)).succeeded())
+          .contains("greeting\nhello\n")
+          .endsWith("Stopped 1 nodes.\n");
+    } finally {
+      run(Map.of(), "concord", "cluster", "delete");
+      Files.delete(home.resolve("config.env"));
+    }
+  }
+
+  @Test
+  void an_old_java_is_reported() throws IOException {
+    var old = directory.resolve("jdk-17");
+    var bin = Files.createDirectories(old.resolve("bin"));
+    Files.writeString(old.resolve("release"), "JAVA_VERSION=\"17.0.2\"\n");
+    var java = Files.writeString(bin.resolve("java"), "#!/bin/sh\nexit 1\n");
+    assertThat(java.toFile().setExecutable(true)).isTrue();
+    var ran =
+        run(
+            Map.of(
+                "JAVA_HOME", old.toString(),
+                "PATH", bin + ":/usr/bin:/bin",
+                "CONCORD_JDK_PLACES", directory.toString()),
+            "concord",
+            "--version");
+    assertThat(ran.exit()).isEqualTo(4);
+    assertThat(ran.err())
+        .contains("ConcordKV needs Java 25 or newer")
+        .contains("JAVA_HOME: " + old + " is version 17");
+  }
+
+  @Test
+  void it_has_no_start_up_cache_and_no_broken_link() throws IOException {
+    assertThat(home.resolve("concord.aot")).doesNotExist();
+    assertThat(home.resolve("concord-client.aot")).doesNotExist();
+    try (var files = Files.walk(home)) {
+      for (var page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
+        LINK.matcher(CODE.matcher(Files.readString(page)).replaceAll(""))
+            .results()
+            .forEach(link ->
+                assertThat(page.resolveSibling(link.group(1)))
+                    .as("link in " + home.relativize(page))
+                    .exists());
+      }
+    }
+  }
+}

@@ -1,0 +1,250 @@
+package io.concordkv.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.concordkv.client.ClientException;
+import io.concordkv.client.ClientOptions;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.client.transaction.TransactionIsolation;
+import io.concordkv.client.transaction.TransactionPriority;
+import io.concordkv.proto.v1.KeyspaceSettings;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/// Transactions over several keyspaces of three servers. The tests whose names begin with `example`
+/// contain the examples of `docs/transactions.md`.
+final class TransactionsIT {
+  private static final Path CHECKOUT = Path.of(System.getProperty("concord.root", "../.."));
+  private static final Pattern EXAMPLE = Pattern.compile("(?s)```java\n(.*?)```");
+
+  @RegisterExtension
+  static final RunningCluster NODES = new RunningCluster("transactions", 3, "--bcrypt-cost=4");
+
+  /// Runs `concord` with the words of a command line.
+  private String run(String words) {
+    var arguments = new ArrayList<>(List.of(words.split(" ")));
+    arguments.addFirst("--endpoints=" + NODES.cluster().endpoints());
+    var ran = LocalCommand.run(arguments.toArray(String[]::new));
+    assertThat(ran.exit()).as(words + ": " + ran.err()).isZero();
+    return ran.out();
+  }
+
+  private String plain(int member) {
+    return "127.0.0.1:" + NODES.cluster().clientPort(member - 1);
+  }
+
+  @Test
+  void the_page_contains_the_examples_of_this_class() throws IOException {
+    var source =
+        Files.readString(CHECKOUT.resolve("testing/system/src/test/java/io/concordkv/cli/TransactionsIT.java"))
+            .replaceAll("\\s", "");
+    var page = Files.readString(CHECKOUT.resolve("docs/transactions.md"));
+    var examples = EXAMPLE.matcher(page).results().map(found -> found.group(1)).toList();
+    assertThat(examples).hasSize(3);
+    for (var example : examples) {
+      var body =
+          example
+              .replaceAll("(?s)^import .*\nvoid main\\(\\) throws Exception \\{(.*)}", "$1")
+              .replace("\"127.0.0.1:2379\"", "plain(1)")
+              .replace("\"127.0.0.1:22379\"", "plain(2)")
+              .replace("\"127.0.0.1:32379\"", "plain(3)");
+      assertThat(source).as(example).contains(body.replaceAll("\\s", ""));
+    }
+  }
+
+  @Test
+  void example_of_a_commit_over_two_keyspaces() {
+    assertThat(run("keyspace create orders --transactions")).isEqualTo("Keyspace orders created\n");
+    run("keyspace create shipping --transactions");
+    run("--keyspace=orders put stock/apples 5");
+    try (var client = ConcordClient.open(plain(1), plain(2), plain(3))) {
+      int left =
+          client.transact(
+              TransactionIsolation.SERIALIZABLE,
+              tx -> {
+                int stock = Integer.parseInt(tx.get("orders", "stock/apples").orElse("0"));
+                if (stock > 0) {
+                  tx.put("orders", "stock/apples", Integer.toString(stock - 1));
+                  tx.put("shipping", "parcel/17", "apples");
+                }
+                return stock - 1;
+              });
+      IO.println("apples left: " + left);
+    }
+    assertThat(run("--keyspace=orders get stock/apples")).isEqualTo("stock/apples\n4\n");
+    exampleOfLocks();
+    assertThat(run("--keyspace=orders get stock/apples")).isEqualTo("stock/apples\n3\n");
+    run("--keyspace=orders put stock/apples 4");
+    assertThat(run("--keyspace=shipping get parcel/17")).isEqualTo("parcel/17\napples\n");
+    assertThat(commit("4")).isEqualTo("SUCCESS\n");
+    assertThat(commit("4"))
+        .isEqualTo("FAILURE\ncomparison 1 is false: orders value(\"stock/apples\") = \"4\"\n");
+    assertThat(run("--keyspace=shipping get parcel/18")).isEqualTo("parcel/18\napples\n");
+    Eventually.holds(
+        "the transaction has released its locks",
+        Duration.ofSeconds(20),
+        () -> run("transaction list").isEmpty());
+  }
+
+  @Tag("long")
+  @Test
+  void writers_do_not_starve_a_transaction_that_scans_several_ranges() throws InterruptedException {
+    var keyspaces = List.of("scanned-1", "scanned-2");
+    keyspaces.forEach(name -> run("keyspace create " + name + " --transactions"));
+    try (var client = ConcordClient.open(plain(1), plain(2), plain(3))) {
+      var stop = new AtomicBoolean();
+      var commits = new AtomicInteger();
+      Runnable write =
+          () ->
+              client.transact(
+                  TransactionIsolation.SERIALIZABLE,
+                  tx -> {
+                    var value = Integer.toString(commits.incrementAndGet());
+                    keyspaces.forEach(
+                        name -> List.of("a/1", "b/1").forEach(key -> tx.put(name, key, value)));
+                    return value;
+                  });
+      write.run();
+      var writer =
+          Thread.startVirtualThread(() -> {
+            while (!stop.get()) {
+              write.run();
+            }
+          });
+      try {
+        for (int i = 0; i < 10; i++) {
+          var runs = new AtomicInteger();
+          var values =
+              client.transact(
+                  TransactionIsolation.SERIALIZABLE,
+                  tx -> {
+                    runs.incrementAndGet();
+                    return keyspaces.stream()
+                        .flatMap(
+                            name -> Stream.of("a/", "b/").map(each -> tx.scanPrefix(name, each)))
+                        .map(pairs -> pairs.firstEntry().getValue())
+                        .distinct()
+                        .toList();
+                  });
+          assertThat(values).as("all ranges at one point in time").hasSize(1);
+          assertThat(runs.get())
+              .as("one run for each range, and one if locks failed")
+              .isLessThanOrEqualTo(6);
+        }
+      } finally {
+        stop.set(true);
+        writer.join();
+      }
+    }
+  }
+
+  private void exampleOfLocks() {
+    try (var client = ConcordClient.open(plain(1))) {
+      client.transact(
+          TransactionIsolation.SERIALIZABLE,
+          TransactionPriority.HIGH,
+          tx -> {
+            int stock = Integer.parseInt(tx.getForUpdate("orders", "stock/apples").orElse("0"));
+            tx.put("orders", "stock/apples", Integer.toString(stock - 1));
+            return stock;
+          });
+    }
+  }
+
+  /// The commit of the page, if there are `stock` apples.
+  private String commit(String stock) {
+    var input =
+        """
+        orders value("stock/apples") = "%s"
+
+        orders put stock/apples 3
+        shipping put parcel/18 apples
+        """
+            .formatted(stock);
+    var words = List.of("--endpoints=" + NODES.cluster().endpoints(), "transaction", "commit");
+    var ran = LocalCommand.run(Map.of(), input, words);
+    assertThat(ran.exit()).as(ran.err()).isZero();
+    return ran.out() + ran.err();
+  }
+
+  @Test
+  void each_keyspace_needs_a_user_of_its_own() {
+    create("vault", true);
+    create("journal", true);
+    try (var vault = ConcordClient.open(ClientOptions.of(plain(1)).withKeyspace("vault"))) {
+      vault.auth().addUser("root", "secret");
+      vault.auth().grantRole("root", "root");
+      vault.auth().enable();
+    }
+    var options = ClientOptions.of(plain(1));
+    try (var client = ConcordClient.open(options)) {
+      assertThatThrownBy(() -> move(client))
+          .isInstanceOf(ClientException.Rejected.class)
+          .hasMessageContaining("keyspace vault: etcdserver: user name is empty");
+    }
+    try (var client = ConcordClient.open(options.withUserOf("vault", "root", "secret"))) {
+      move(client);
+      assertThat(
+              client.<String>transact(
+                  TransactionIsolation.SERIALIZABLE, tx -> tx.get("vault", "k").orElse("")))
+          .isEqualTo("v");
+    }
+  }
+
+  private void create(String name, boolean transactions) {
+    try (var client = ConcordClient.open(plain(1))) {
+      var settings = KeyspaceSettings.newBuilder().setTransactions(transactions).build();
+      assertThat(client.keyspaces().create(name, settings).getSettings().getTransactions())
+          .isEqualTo(transactions);
+    }
+  }
+
+  private static void move(ConcordClient client) {
+    client.transact(
+        TransactionIsolation.SERIALIZABLE,
+        tx -> {
+          tx.put("vault", "k", "v");
+          tx.put("journal", "k", "v");
+          return 0;
+        });
+  }
+
+  @Test
+  void example_of_users() {
+    var options =
+        ClientOptions.of(plain(1))
+            .withUserOf("orders", "ann", "secret")
+            .withUserOf("shipping", "ship", "secret");
+    assertThat(options.keyspaceCredentials()).containsOnlyKeys("orders", "shipping");
+    assertThat(options.toString()).doesNotContain("secret");
+  }
+
+  @Test
+  void a_keyspace_without_the_setting_takes_no_part() {
+    create("alone", false);
+    try (var client = ConcordClient.open(plain(1))) {
+      assertThatThrownBy(() ->
+              client.transact(
+                  TransactionIsolation.SERIALIZABLE,
+                  tx -> {
+                    tx.put("alone", "k", "v");
+                    tx.put("default", "k", "v");
+                    return 0;
+                  }))
+          .hasMessageContaining("--transactions");
+    }
+  }
+}

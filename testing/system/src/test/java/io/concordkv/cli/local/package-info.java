@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.cli.local;
+
+import org.jspecify.annotations.NullMarked;

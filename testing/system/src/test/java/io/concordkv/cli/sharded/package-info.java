@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.cli.sharded;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.cli.text;
+
+import org.jspecify.annotations.NullMarked;
