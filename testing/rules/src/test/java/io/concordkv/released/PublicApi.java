@@ -44,11 +44,13 @@ final class PublicApi {
     this.types = types;
   }
 
-  /// Returns all public types of the packages of `samples`, without subpackages.
-  static PublicApi besides(List<Class<?>> samples) {
+  /// Returns all public types of the packages of `samples`, and those of `trees` with their
+  /// subpackages.
+  static PublicApi besides(List<Class<?>> samples, List<Class<?>> trees) {
     return new PublicApi(
-        samples.stream()
-            .flatMap(sample -> classNames(sample).stream())
+        Stream.concat(
+                samples.stream().flatMap(sample -> classNames(sample, 1).stream()),
+                trees.stream().flatMap(sample -> classNames(sample, Integer.MAX_VALUE).stream()))
             .<Class<?>>map(PublicApi::load)
             .filter(PublicApi::visible)
             .sorted(Comparator.comparing(Class::getName))
@@ -80,15 +82,15 @@ final class PublicApi {
   }
 
   /// Returns the classes in the package of `sample`, from its directory or jar.
-  private static List<String> classNames(Class<?> sample) {
+  private static List<String> classNames(Class<?> sample, int depth) {
     try {
       var place = Path.of(sample.getProtectionDomain().getCodeSource().getLocation().toURI());
       var folder = sample.getPackageName().replace('.', '/');
       if (Files.isDirectory(place)) {
-        return classNames(sample, place.resolve(folder));
+        return classNames(sample, place.resolve(folder), depth);
       }
       try (var jar = FileSystems.newFileSystem(place)) {
-        return classNames(sample, jar.getPath(folder));
+        return classNames(sample, jar.getPath(folder), depth);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -97,11 +99,12 @@ final class PublicApi {
     }
   }
 
-  private static List<String> classNames(Class<?> sample, Path folder) throws IOException {
-    try (var files = Files.list(folder)) {
+  private static List<String> classNames(Class<?> sample, Path folder, int depth)
+      throws IOException {
+    try (var files = Files.walk(folder, depth)) {
       return files
-          .map(file -> file.getFileName().toString())
-          .filter(name -> name.endsWith(".class") && !name.equals("package-info.class"))
+          .map(file -> folder.relativize(file).toString().replace('/', '.'))
+          .filter(name -> name.endsWith(".class") && !name.endsWith("package-info.class"))
           .map(name -> sample.getPackageName() + "." + name.substring(0, name.length() - 6))
           .toList();
     }

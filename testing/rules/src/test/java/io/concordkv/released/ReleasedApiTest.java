@@ -10,9 +10,12 @@ import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.PreparedTable;
 import io.concordkv.embedded.Salvage;
 import io.concordkv.embedded.Verification;
+import io.concordkv.junit.ConcordTest;
 import io.concordkv.plugin.PluginSettings;
+import io.concordkv.spring.ConcordProperties;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.lsm.TableBuilder;
+import io.concordkv.tls.TlsSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,11 +32,10 @@ import org.junit.jupiter.api.Test;
 /// Programs that were compiled against a released version must still work: every signature in
 /// `api.txt` must exist. New signatures are always permitted.
 ///
-/// The API consists of all public types of `base`, `plugin`, `storage.engine` and `client`, and of
-/// the reachable types of `embedded`: [#ENTRY_POINTS] and exceptions. Types in their signatures
-/// belong to it, too, such as those of `base.env`, which engines receive, and `TableBuilder`. All
-/// other types of `embedded` (such as `HostedStore`, for the simulator) and of subpackages are
-/// internal, even if they are public in Java: they may change and move.
+/// The API consists of all public types of `base`, `plugin` and `storage.engine`, of those of
+/// [#WHOLE] with their subpackages, and of the reachable types of `embedded`: [#ENTRY_POINTS] and
+/// exceptions. Types in their signatures belong to it, too, such as those of `base.env`, which
+/// engines receive, and `TableBuilder`.
 ///
 /// Before a release, `-Dgolden=write` adds the new signatures to the file. It never removes one.
 class ReleasedApiTest {
@@ -43,16 +45,20 @@ class ReleasedApiTest {
       Set.of(
           ConcordDb.class, Backups.class, PreparedTable.class, Salvage.class, Verification.class);
 
+  /// A type in the top package of each library for clients.
+  private static final List<Class<?>> WHOLE =
+      List.of(ConcordClient.class, TlsSettings.class, ConcordTest.class, ConcordProperties.class);
+
   private static final PublicApi TYPES =
       PublicApi.besides(
           List.of(
               Bytes.class,
               Env.class,
               PluginSettings.class,
-              ConcordClient.class,
               ConcordDb.class,
               Engine.class,
-              TableBuilder.class));
+              TableBuilder.class),
+          WHOLE);
 
   /// Signatures with these types are usable only inside the project.
   private static final Pattern INTERNAL = Pattern.compile("io\\.concordkv\\.embedded\\.[a-z]");
@@ -92,13 +98,12 @@ class ReleasedApiTest {
   private static SortedMap<String, Set<String>> reachable() {
     var packages =
         Set.of(
-            Bytes.class.getPackage(),
-            PluginSettings.class.getPackage(),
-            ConcordClient.class.getPackage(),
-            Engine.class.getPackage());
+            Bytes.class.getPackage(), PluginSettings.class.getPackage(), Engine.class.getPackage());
     var api =
         TYPES.reachableFrom(type ->
             packages.contains(type.getPackage())
+                || WHOLE.stream()
+                    .anyMatch(top -> type.getName().startsWith(top.getPackageName() + "."))
                 || ENTRY_POINTS.contains(type)
                 || Throwable.class.isAssignableFrom(type));
     var all = api.signatures();
