@@ -7,16 +7,15 @@ import io.concordkv.server.arrival.ArrivingCalls;
 import io.concordkv.server.arrival.ConnectionGate;
 import io.concordkv.server.audit.AuditLog;
 import io.concordkv.server.auth.ExternalLogins;
+import io.concordkv.server.call.ProcessLimits;
 import io.concordkv.server.clients.OpenClients;
+import io.concordkv.server.feature.ServerContext;
+import io.concordkv.server.feature.ServerFeature;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.health.StoreHealth;
 import io.concordkv.server.http.HealthChecks;
 import io.concordkv.server.http.HttpPaths;
 import io.concordkv.server.http.HttpService;
-import io.concordkv.server.index.IndexService;
-import io.concordkv.server.index.LocalIndexes;
-import io.concordkv.server.inspection.load.Hotspots;
-import io.concordkv.server.inspection.load.LoadRecorder;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
@@ -26,15 +25,7 @@ import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.LimitTrailer;
 import io.concordkv.server.metrics.CallCounts;
 import io.concordkv.server.metrics.MetricsPage;
-import io.concordkv.server.plugin.KnownValidators;
-import io.concordkv.server.plugin.ValidatorNotices;
-import io.concordkv.server.plugin.ValidatorService;
-import io.concordkv.server.rpc.DeclaredServices;
 import io.concordkv.server.rpc.EtcdServices;
-import io.concordkv.server.series.SeriesService;
-import io.concordkv.server.series.SeriesUpkeep;
-import io.concordkv.server.site.LocalSite;
-import io.concordkv.server.site.PrimaryGate;
 import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.ChannelOption;
@@ -46,6 +37,7 @@ import java.net.SocketAddress;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,36 +52,31 @@ public final class ConcordServer implements AutoCloseable {
 
   private final ServerConfig config;
   private final EtcdServices services;
-  private final LocalIndexes indexes;
+  private final List<ServerFeature> features;
   private final KeyspaceRoutes routes;
   private final MemberConnections others;
   private final GrpcPorts ports;
   private final HttpPorts httpPorts;
   private final Future<?> ticks;
-  private final LoadRecorder load;
-  private final SeriesUpkeep series;
+  private final AtomicBoolean stopped = new AtomicBoolean();
 
   private ConcordServer(
       ServerConfig config,
       EtcdServices services,
-      LocalIndexes indexes,
+      List<ServerFeature> features,
       KeyspaceRoutes routes,
       MemberConnections others,
       GrpcPorts ports,
       HttpPorts httpPorts,
-      Future<?> ticks,
-      SeriesUpkeep series,
-      LoadRecorder load) {
-    this.load = load;
+      Future<?> ticks) {
     this.config = config;
     this.services = services;
-    this.indexes = indexes;
+    this.features = features;
     this.routes = routes;
     this.others = others;
     this.ports = ports;
     this.httpPorts = httpPorts;
     this.ticks = ticks;
-    this.series = series;
   }
 
   /// Binds all ports and starts to serve. Throws [UncheckedIOException] if a port cannot be bound.
@@ -106,47 +93,19 @@ public final class ConcordServer implements AutoCloseable {
     var keyspaces = new HostedKeyspaces(node);
     var methods = new KeyspaceMethods();
     var clients = new OpenClients();
-    var series = new SeriesUpkeep(node);
+    var server =
+        new ServerContext(
+            node, keyspaces, methods, clients, config.limits().within(node.memory()), audit);
     var others = new MemberConnections(node, config, loop);
     var rules = config.httpRules();
     var calls = new CallCounts(rules.extensiveMetrics(), RequestProxy::isPassed);
-    var load = new LoadRecorder(node, rules.metrics(), calls, loop::schedule);
-    var indexes = new LocalIndexes(node);
-    var hotspots = new Hotspots(keyspaces, node.memory());
-    var validators =
-        new ValidatorService(
-            new KnownValidators(node, config.plugins()),
-            node.keyspaces(),
-            new ValidatorNotices(node.id(), others.members(), others.channels()));
-    var declared =
-        DeclaredServices.of(
-            validators,
-            new SeriesService(
-                node, keyspaces, methods, series, config.limits(), config.keyspaces().closeNew()),
-            new IndexService(
-                node,
-                indexes,
-                keyspaces,
-                methods,
-                others.members(),
-                new RequestProxy(
-                    others.channels(),
-                    node.memory(),
-                    others.clients()::describe,
-                    (service, _) -> service)));
+    var assembled = FeatureAssembly.of(server, config, others, calls, loop);
+    var features = assembled.features();
+    var process =
+        ProcessLimits.of(
+            node.memory(), config.auth(), config.slowCalls(), assembled.hotspots(), clients);
     var services =
-        new EtcdServices(
-            node,
-            keyspaces,
-            methods,
-            declared,
-            config.limits().within(node.memory()),
-            config.auth(),
-            config.slowCalls(),
-            hotspots,
-            audit,
-            InspectionAssembly.of(node, config, keyspaces, others, load, hotspots, clients, audit),
-            clients);
+        new EtcdServices(server, features, assembled.validators(), config.auth(), process);
     services.closeNewKeyspaces(config.keyspaces().closeNew());
     node.closeRestoredKeyspaces(config.keyspaces().closeNew());
     var gateway =
@@ -162,23 +121,22 @@ public final class ConcordServer implements AutoCloseable {
     if (gateway != null) {
       gateway.countWith(calls);
     }
-    var site = new LocalSite(node);
-    var primary = new PrimaryGate(node, clients.connections());
     var checks =
         new HealthChecks(
             new StoreHealth(node.defaultShard()),
             page.health(),
-            () -> site.remark(keyspaces.remark()));
+            () -> assembled.site().remark(keyspaces.remark()));
     var browsers = rules.browsers(config.keyspaces().domain(), others.members()::hosts);
     var switches = new HttpPaths.Switches(rules.profiling(), rules.console());
     var paths =
-        new HttpPaths("HTTP pages", node, checks, page, browsers, switches, gateway, arrivals);
+        new HttpPaths(
+            "HTTP pages", node, checks, page, browsers, switches, gateway, arrivals, features);
     var probes =
-        new HttpPaths("HTTP probes", node, checks, page, browsers, switches, null, arrivals);
-    var assembly =
-        new HandlerAssembly(node, keyspaces, services, config, calls, methods, paths, others, loop);
-    page.register(calls, site, primary, indexes, keyspaces, assembly.proxy());
-    page.register(paths.remoteStorage());
+        new HttpPaths(
+            "HTTP probes", node, checks, page, browsers, switches, null, arrivals, features);
+    var assembly = new HandlerAssembly(server, services, config, calls, paths, others, loop);
+    page.register(calls, keyspaces, assembly.proxy());
+    features.forEach(page::register);
     var routes = assembly.routes();
     methods.searchWith(routes);
     try {
@@ -191,15 +149,15 @@ public final class ConcordServer implements AutoCloseable {
           GrpcPorts.open(
               config.listen(),
               loop,
-              first ->
-                  builder(first, paths, routes, config, services, loop)
-                      .channelFactory(gate.listeners(loop.channel(first), first.secure(), false))
-                      .intercept(site)
-                      .intercept(primary)
-                      .intercept(others.clients())
-                      // The last interceptor is the outermost one, so it gets all errors.
-                      .intercept(new LimitTrailer())
-                      .addStreamTracerFactory(new SelectedKeyspace(calls)));
+              first -> {
+                var port =
+                    builder(first, paths, routes, config, services, loop)
+                        .channelFactory(gate.listeners(loop.channel(first), first.secure(), false))
+                        .addStreamTracerFactory(new SelectedKeyspace(calls));
+                features.forEach(feature -> feature.interceptors().forEach(port::intercept));
+                // The last interceptor is the outermost one, so it gets all errors.
+                return port.intercept(others.clients()).intercept(new LimitTrailer());
+              });
       long tickNanos = config.electionTimeout().toNanos();
       var ticks =
           loop.group()
@@ -209,19 +167,15 @@ public final class ConcordServer implements AutoCloseable {
                     services.tick();
                     routes.tick();
                     others.tick();
-                    site.tick();
-                    primary.tick();
+                    features.forEach(ServerFeature::tick);
                     arrivals.tick();
                   },
                   tickNanos,
                   tickNanos,
                   TimeUnit.NANOSECONDS);
       LOG.info("listening addresses={} http={}", ports.addresses(), httpPorts.addresses());
-      load.start();
-      series.start();
-      indexes.start();
-      return new ConcordServer(
-          config, services, indexes, routes, others, ports, httpPorts, ticks, series, load);
+      features.forEach(ServerFeature::start);
+      return new ConcordServer(config, services, features, routes, others, ports, httpPorts, ticks);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -301,11 +255,16 @@ public final class ConcordServer implements AutoCloseable {
   public void drain() {
     LOG.info("stopping addresses={}", ports.addresses());
     ports.shutdown();
-    series.close();
     services.stop();
     routes.stop();
     await();
-    indexes.stop();
+    stopFeatures();
+  }
+
+  private void stopFeatures() {
+    if (!stopped.getAndSet(true)) {
+      features.forEach(ServerFeature::stop);
+    }
   }
 
   /// Call after the node has stopped. Waits a bounded time until all answers are sent, then cancels
@@ -323,7 +282,7 @@ public final class ConcordServer implements AutoCloseable {
     config.listen().forEach(SocketFile::remove);
     config.http().forEach(SocketFile::remove);
     ticks.cancel(false);
-    load.stop();
+    stopFeatures();
   }
 
   private boolean await() {

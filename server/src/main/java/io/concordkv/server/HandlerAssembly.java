@@ -7,6 +7,7 @@ import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.server.call.AuditedCalls;
 import io.concordkv.server.call.RefusedCalls;
 import io.concordkv.server.call.RequestMessages;
+import io.concordkv.server.feature.ServerContext;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.health.KeyspaceHealth;
 import io.concordkv.server.health.PassedHealth;
@@ -53,21 +54,19 @@ final class HandlerAssembly {
   /// @param services those of the default keyspace
   /// @param paths the HTTP paths of the default keyspace
   HandlerAssembly(
-      Node node,
-      HostedKeyspaces keyspaces,
+      ServerContext server,
       EtcdServices services,
       ServerConfig config,
       CallCounts calls,
-      KeyspaceMethods shards,
       HttpPaths paths,
       MemberConnections others,
       IoLoop loop) {
-    this.node = node;
-    this.keyspaces = keyspaces;
+    node = server.node();
+    keyspaces = server.keyspaces();
     this.services = services;
     this.config = config;
     this.calls = calls;
-    this.shards = shards;
+    shards = server.methods();
     this.paths = paths;
     this.loop = loop;
     members = others.members();

@@ -1,8 +1,7 @@
 package io.concordkv.server;
 
 import io.concordkv.node.Node;
-import io.concordkv.server.audit.AuditLog;
-import io.concordkv.server.clients.OpenClients;
+import io.concordkv.server.feature.ServerContext;
 import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.inspection.MemberSurvey;
 import io.concordkv.server.inspection.clients.ConnectionCalls;
@@ -21,28 +20,26 @@ import io.concordkv.server.inspection.load.LoadRecorder;
 import io.concordkv.server.inspection.security.AccessCalls;
 import io.concordkv.server.inspection.security.AuditCalls;
 import io.concordkv.server.inspection.transactions.OpenTransactionCalls;
-import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.MemberQuestions;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /// Assembles the subjects of the service `Inspection` from the parts of a server.
 final class InspectionAssembly {
   private InspectionAssembly() {}
 
-  /// @param audit null for none
   static InspectionCalls of(
-      Node node,
+      ServerContext server,
       ServerConfig config,
-      HostedKeyspaces keyspaces,
       MemberConnections others,
       LoadRecorder load,
-      Hotspots hotspots,
-      OpenClients clients,
-      @Nullable AuditLog audit) {
+      Hotspots hotspots) {
+    var node = server.node();
+    var keyspaces = server.keyspaces();
+    var clients = server.clients();
+    var audit = server.audit();
     var questions = new MemberQuestions(others.channels(), others.clients());
     var survey = new MemberSurvey(node.id(), others.members(), questions, keyspaces::map);
     var subjects = new ArrayList<InspectionCalls>();

@@ -16,6 +16,7 @@ import io.netty.handler.codec.http2.Http2Settings;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -37,7 +38,7 @@ class OnePortIT {
       var arrivals = ArrivalMemory.of(node.memory());
       var http =
           new HttpService(
-              new HttpPaths("test", node, null, null, null, switches, null, arrivals),
+              new HttpPaths("test", node, null, null, null, switches, null, arrivals, List.of()),
               exchange -> exchange.answer(200, Map.of(), new byte[LARGE_BYTES]));
       var listen = ListenAddress.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       var connection = new EmbeddedChannel(OnePort.httpAlone(http, listen, null));

@@ -20,13 +20,16 @@ import io.concordkv.server.auth.CallPermission;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.copy.ProtectedTenants;
+import io.concordkv.server.feature.ServerFeature;
+import io.concordkv.server.feature.ServiceScope;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.wire.BackupMessages;
 import io.grpc.ServerServiceDefinition;
+import java.util.List;
 import java.util.function.Consumer;
 
 /// Serves `concordkv.v1.Backups`.
-public record BackupService(Node node) {
+public record BackupService(Node node) implements ServerFeature {
   private static final MethodSpec<BackupStatusRequest, BackupStatusResponse> STATUS =
       MethodSpec.reads(BackupsGrpc.getStatusMethod(), ROOT).in(CLUSTER);
   private static final MethodSpec<ScheduleBackupRequest, BackupChangeResponse> SCHEDULE =
@@ -48,6 +51,11 @@ public record BackupService(Node node) {
       MethodSpec.writes(BackupsGrpc.getRecordMethod(), CallPermission.LATEST_ROOT)
           .in(CLUSTER)
           .audits("location");
+
+  @Override
+  public List<ServerServiceDefinition> services(ServiceScope scope) {
+    return scope.isCluster() ? List.of(bind(scope.service(BackupsGrpc.SERVICE_NAME))) : List.of();
+  }
 
   public ServerServiceDefinition bind(ServiceBuilder service) {
     return service

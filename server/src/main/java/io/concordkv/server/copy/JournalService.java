@@ -14,14 +14,17 @@ import io.concordkv.proto.v1.JournalsGrpc;
 import io.concordkv.server.auth.CallPermission;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.feature.ServerFeature;
+import io.concordkv.server.feature.ServiceScope;
 import io.concordkv.server.spec.MethodScope;
 import io.concordkv.server.spec.MethodSpec;
 import io.grpc.ServerServiceDefinition;
+import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
 /// Passes the calls of `concordkv.v1.Journals` to the node.
-public final class JournalService {
+public final class JournalService implements ServerFeature {
   private static final MethodSpec<JournalRequest, JournalResponse> READ =
       MethodSpec.reads(JournalsGrpc.getReadMethod(), CallPermission.ROOT)
           .in(MethodScope.CLUSTER)
@@ -35,6 +38,11 @@ public final class JournalService {
 
   public JournalService(Node node) {
     this.node = node;
+  }
+
+  @Override
+  public List<ServerServiceDefinition> services(ServiceScope scope) {
+    return scope.isCluster() ? List.of(bind(scope::service)) : List.of();
   }
 
   /// @param services returns the builder of a service by its name

@@ -1,14 +1,14 @@
 package io.concordkv.server.http;
 
+import io.concordkv.server.feature.ServerFeature.HttpCalls;
 import io.concordkv.server.gateway.GatewayRequest;
 import io.concordkv.server.gateway.JsonGateway;
-import io.concordkv.server.prometheus.BasicLogins;
-import io.concordkv.server.prometheus.RemoteStorage;
 import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.ServerMethodDefinition;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -39,18 +39,12 @@ public final class HttpFront {
   private final BrowserRules rules;
   private final @Nullable JsonGateway gateway;
   private final Paths paths;
-  private final RemoteStorage remote;
-  private final BasicLogins logins;
+  private final List<HttpCalls> features;
 
   /// @param gateway null: only `paths` are served
   HttpFront(
-      BrowserRules rules,
-      @Nullable JsonGateway gateway,
-      Paths paths,
-      RemoteStorage remote,
-      BasicLogins logins) {
-    this.remote = remote;
-    this.logins = logins;
+      BrowserRules rules, @Nullable JsonGateway gateway, Paths paths, List<HttpCalls> features) {
+    this.features = features;
     this.rules = rules;
     this.gateway = gateway;
     this.paths = paths;
@@ -58,9 +52,7 @@ public final class HttpFront {
 
   /// Returns a front whose gateway adds a check to each method.
   public HttpFront guarded(UnaryOperator<ServerMethodDefinition<?, ?>> guard) {
-    return gateway == null
-        ? this
-        : new HttpFront(rules, gateway.guarded(guard), paths, remote, logins);
+    return gateway == null ? this : new HttpFront(rules, gateway.guarded(guard), paths, features);
   }
 
   /// Whether the path and the query of `uri` can be decoded.
@@ -73,7 +65,7 @@ public final class HttpFront {
     return gateway != null
         && (uri.startsWith(GATEWAY)
             || uri.startsWith(OLD_GATEWAY)
-            || uri.startsWith(RemoteStorage.PATHS));
+            || (isValid(uri) && featureAt(new QueryStringDecoder(uri).path()) != null));
   }
 
   /// Limit of the body of one request.
@@ -95,7 +87,7 @@ public final class HttpFront {
     }
     boolean ofEtcd =
         !JsonGateway.isOwn(path)
-            && !RemoteStorage.has(path)
+            && featureAt(path) == null
             && !path.startsWith(ConsoleFiles.PATH)
             && request.parameter("keyspace").isEmpty();
     var origin = rules.allowedOrigin(request.headers().get(HttpHeaderNames.ORIGIN, ""), ofEtcd);
@@ -120,7 +112,7 @@ public final class HttpFront {
               .matcher(clean)
               .replaceAll(each -> "%%%02X".formatted((int) each.group().charAt(0)));
       exchange.answer(redirect(method, query < 0 ? location : location + uri.substring(query)));
-    } else if (gateway == null || !(path.startsWith(GATEWAY) || RemoteStorage.has(path))) {
+    } else if (gateway == null || !(path.startsWith(GATEWAY) || featureAt(path) != null)) {
       paths.answer(request, exchange::answer);
     } else {
       var refusal =
@@ -133,12 +125,17 @@ public final class HttpFront {
     }
   }
 
+  private @Nullable HttpCalls featureAt(String path) {
+    return features.stream().filter(each -> each.has(path)).findFirst().orElse(null);
+  }
+
   private void call(HttpExchange exchange, JsonGateway gateway, String path) {
     var request = exchange.request();
     var method = request.method().name();
     var call = new GatewayRequest(method, path, request.headers().entries(), exchange.connection());
-    if (RemoteStorage.has(path)) {
-      remote.serve(gateway, logins, call, request.body().sharedArray(), exchange);
+    var feature = featureAt(path);
+    if (feature != null) {
+      feature.serve(gateway, call, request.body().sharedArray(), exchange);
     } else if (WebSocketCall.isRequested(request.headers())) {
       exchange.upgrade(gateway, path);
     } else {

@@ -9,10 +9,10 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.NodeStatus;
 import io.concordkv.node.api.Reply;
 import io.concordkv.server.arrival.ArrivalMemory;
+import io.concordkv.server.feature.ServerFeature;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.health.SharedRuns;
 import io.concordkv.server.metrics.MetricsPage;
-import io.concordkv.server.prometheus.BasicLogins;
 import io.concordkv.server.prometheus.RemoteStorage;
 import io.concordkv.server.wire.ApiLevel;
 import java.util.ArrayList;
@@ -52,7 +52,7 @@ public final class HttpPaths {
 
   private final BrowserRules rules;
   private final HttpFront front;
-  private final RemoteStorage remote = new RemoteStorage();
+  private final List<ServerFeature> features;
   private final MemoryBudget memory;
   private final String owner;
   private final ArrivalMemory arrivals;
@@ -68,7 +68,9 @@ public final class HttpPaths {
       BrowserRules rules,
       Switches switches,
       @Nullable JsonGateway gateway,
-      ArrivalMemory arrivals) {
+      ArrivalMemory arrivals,
+      List<ServerFeature> features) {
+    this.features = features;
     this.arrivals = arrivals;
     this.owner = owner;
     memory = node.memory();
@@ -89,6 +91,36 @@ public final class HttpPaths {
     this.front = front(gateway, ofKeyspace(checks));
   }
 
+  /// @deprecated give the features of the server
+  @Deprecated
+  public HttpPaths(
+      String owner,
+      Node node,
+      HealthChecks checks,
+      MetricsPage metrics,
+      BrowserRules rules,
+      Switches switches,
+      @Nullable JsonGateway gateway,
+      ArrivalMemory arrivals) {
+    this(
+        owner,
+        node,
+        checks,
+        metrics,
+        rules,
+        switches,
+        gateway,
+        arrivals,
+        List.of(new OnlyPrometheus(new RemoteStorage())));
+  }
+
+  private record OnlyPrometheus(RemoteStorage remote) implements ServerFeature {
+    @Override
+    public List<HttpCalls> httpCalls() {
+      return List.of(remote.ofKeyspace());
+    }
+  }
+
   /// Adds a route whose answer follows at once from the method and the path.
   private void add(String route, BiFunction<String, String, HttpAnswer> answer) {
     routes.add(
@@ -104,12 +136,21 @@ public final class HttpPaths {
 
   /// The front of another keyspace.
   public HttpFront front(@Nullable JsonGateway gateway, HttpFront.Paths paths) {
-    return new HttpFront(rules, gateway, paths, remote, new BasicLogins());
+    return new HttpFront(
+        rules,
+        gateway,
+        paths,
+        features.stream().flatMap(each -> each.httpCalls().stream()).toList());
   }
 
-  /// Serves the paths of Prometheus in all keyspaces.
+  /// @deprecated the paths of Prometheus belong to the feature for time series
+  @Deprecated
   public RemoteStorage remoteStorage() {
-    return remote;
+    return features.stream()
+        .filter(OnlyPrometheus.class::isInstance)
+        .map(each -> ((OnlyPrometheus) each).remote)
+        .findFirst()
+        .orElseThrow();
   }
 
   /// The memory of requests that have not arrived completely.

@@ -26,6 +26,8 @@ import io.concordkv.proto.v1.ValidatorDefinition;
 import io.concordkv.proto.v1.ValidatorsGrpc;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.feature.ServerFeature;
+import io.concordkv.server.feature.ServiceScope;
 import io.concordkv.server.spec.MethodScope;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.spec.MethodTrait;
@@ -39,7 +41,8 @@ import java.util.function.IntConsumer;
 
 /// The service `Validators` of all keyspaces.
 public record ValidatorService(
-    KnownValidators known, KeyspaceChanges changes, ValidatorNotices notices) {
+    KnownValidators known, KeyspaceChanges changes, ValidatorNotices notices)
+    implements ServerFeature {
   private static final MethodSpec<CreateValidatorRequest, ChangeValidatorResponse> CREATE =
       MethodSpec.writes(ValidatorsGrpc.getCreateMethod(), LATEST_ROOT)
           .audits("name", "prefix", "plugin");
@@ -63,6 +66,16 @@ public record ValidatorService(
           .at();
 
   private static final int MAX_PAIRS = 1024;
+
+  @Override
+  public List<ServerServiceDefinition> services(ServiceScope scope) {
+    var service = scope.service(ValidatorsGrpc.SERVICE_NAME);
+    var replica = scope.replica();
+    return List.of(
+        replica == null
+            ? bind(service, scope.name())
+            : bind(service, new WriteValidation(known, scope.memory().keyspace(), replica)));
+  }
 
   /// The service of a replica.
   public ServerServiceDefinition bind(ServiceBuilder service, WriteValidation writes) {

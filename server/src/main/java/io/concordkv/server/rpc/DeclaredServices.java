@@ -5,6 +5,8 @@ import io.concordkv.proto.v1.IndexesGrpc;
 import io.concordkv.proto.v1.SeriesGrpc;
 import io.concordkv.proto.v1.ValidatorsGrpc;
 import io.concordkv.server.call.ServiceBuilder;
+import io.concordkv.server.feature.ServerFeature;
+import io.concordkv.server.feature.ServiceScope;
 import io.concordkv.server.index.IndexService;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.plugin.KnownValidators;
@@ -17,7 +19,10 @@ import java.util.List;
 import java.util.function.Function;
 
 /// The services for the declarations of a keyspace: validators, time series and indexes.
-public interface DeclaredServices {
+///
+/// @deprecated each of them is a [ServerFeature]
+@Deprecated
+public interface DeclaredServices extends ServerFeature {
   /// The validators that writes must pass, also in a server without these services.
   KnownValidators validators();
 
@@ -38,6 +43,22 @@ public interface DeclaredServices {
       KeyspaceMemory memory,
       ShardedRules rules) {
     return List.of();
+  }
+
+  @Override
+  default List<ServerServiceDefinition> services(ServiceScope scope) {
+    var memory = scope.memory();
+    return switch (scope.data()) {
+      case ServiceScope.OfReplica(var shard) ->
+          ofReplica(
+              scope::service,
+              scope.name(),
+              memory,
+              shard,
+              new WriteValidation(validators(), memory.keyspace(), shard));
+      case ServiceScope.OfShards(var rules, _) ->
+          ofSharded(scope::service, scope.name(), memory, rules);
+    };
   }
 
   static DeclaredServices none(KnownValidators validators) {

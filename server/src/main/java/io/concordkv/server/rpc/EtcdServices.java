@@ -14,8 +14,6 @@ import io.concordkv.proto.etcdserverpb.SnapshotRequest;
 import io.concordkv.proto.etcdserverpb.SnapshotResponse;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
-import io.concordkv.proto.v1.BackupsGrpc;
-import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.KeyspacesGrpc;
 import io.concordkv.proto.v1.MembersGrpc;
 import io.concordkv.proto.v1.PlacementGrpc;
@@ -45,8 +43,10 @@ import io.concordkv.server.call.WaitingCalls;
 import io.concordkv.server.clients.OpenClients;
 import io.concordkv.server.copy.JournalService;
 import io.concordkv.server.copy.ProtectedTenants;
+import io.concordkv.server.feature.ServerContext;
+import io.concordkv.server.feature.ServerFeature;
+import io.concordkv.server.feature.ServiceScope;
 import io.concordkv.server.health.StoreHealth;
-import io.concordkv.server.inspection.InspectedKeyspace;
 import io.concordkv.server.inspection.InspectionCalls;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
@@ -72,8 +72,6 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
-import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -91,9 +89,8 @@ public final class EtcdServices implements KeyspaceStreams {
   private final AuthOptions auth;
   private final @Nullable AuditLog audit;
   private final StoreGateway gateway;
-  private final DeclaredServices declared;
+  private final Shared shared;
   private final Node node;
-  private final InspectionCalls inspection;
   private final List<ServerServiceDefinition> definitions;
   private volatile boolean closeNew;
 
@@ -102,7 +99,16 @@ public final class EtcdServices implements KeyspaceStreams {
     ServerServiceDefinition apply(OpenStreams streams, ServerServiceDefinition service);
   }
 
-  /// The services of the default keyspace, without the [DeclaredServices].
+  /// The parts that the services of all keyspaces share.
+  private record Shared(
+      ServerContext server,
+      List<ServerFeature> features,
+      KnownValidators validators,
+      ProcessLimits process,
+      StoreGateway gateway) {}
+
+  /// @deprecated give the features of the server
+  @Deprecated
   public EtcdServices(
       Node node,
       HostedKeyspaces keyspaces,
@@ -128,10 +134,8 @@ public final class EtcdServices implements KeyspaceStreams {
         clients);
   }
 
-  /// The services of the default keyspace.
-  ///
-  /// @param methods the methods of all keyspaces, which are found later
-  /// @param audit null for none
+  /// @deprecated give the features of the server
+  @Deprecated
   public EtcdServices(
       Node node,
       HostedKeyspaces keyspaces,
@@ -145,46 +149,65 @@ public final class EtcdServices implements KeyspaceStreams {
       InspectionCalls inspection,
       OpenClients clients) {
     this(
-        node,
-        node.defaultShard(),
-        new StoreGateway(node.transactions(), keyspaces, methods, limits),
-        declared,
-        limits,
+        new ServerContext(node, keyspaces, methods, clients, limits, audit),
+        List.of(
+            declared,
+            inspection,
+            new JournalService(node),
+            new StandbyService(node.standby(), new ProtectedTenants(node)::admit),
+            new BackupService(node)),
+        declared.validators(),
         auth,
-        audit,
-        inspection,
-        ProcessLimits.of(node.memory(), auth, slowCalls, observer, clients),
-        services -> services.wholeCluster(node, keyspaces),
-        UnaryOperator.identity(),
+        ProcessLimits.of(node.memory(), auth, slowCalls, observer, clients));
+  }
+
+  /// The services of the default keyspace.
+  ///
+  /// @param validators the rules that writes must pass
+  public EtcdServices(
+      ServerContext server,
+      List<ServerFeature> features,
+      KnownValidators validators,
+      AuthOptions auth,
+      ProcessLimits process) {
+    this(
+        new Shared(
+            server,
+            features,
+            validators,
+            process,
+            new StoreGateway(
+                server.node().transactions(),
+                server.keyspaces(),
+                server.methods(),
+                server.limits())),
+        server.node().defaultShard(),
+        auth,
+        null,
         "",
         (_, service) -> service);
   }
 
-  /// @param others adds the services that differ between keyspaces
-  /// @param complete adds the methods that the keyspace refuses
-  /// @param keyspace empty: the default one
+  /// The differences of a keyspace from the default one.
+  ///
+  /// @param defaults the services of the default keyspace
+  private record Tenant(KeyspaceMembers members, List<ServerServiceDefinition> defaults) {}
+
+  /// @param keyspace empty: the default one, without a `tenant`
   private EtcdServices(
-      Node node,
+      Shared shared,
       HostedShard store,
-      StoreGateway gateway,
-      DeclaredServices declared,
-      RequestLimits limits,
       AuthOptions auth,
-      @Nullable AuditLog audit,
-      InspectionCalls inspection,
-      ProcessLimits process,
-      Function<EtcdServices, List<ServerServiceDefinition>> others,
-      UnaryOperator<List<ServerServiceDefinition>> complete,
+      @Nullable Tenant tenant,
       String keyspace,
       Guard guard) {
-    this.node = node;
-    this.gateway = gateway;
-    this.declared = declared;
-    this.limits = limits;
+    this.shared = shared;
     this.auth = auth;
-    this.audit = audit;
-    this.inspection = inspection;
-    this.process = process;
+    node = shared.server.node();
+    limits = shared.server.limits();
+    audit = shared.server.audit();
+    process = shared.process;
+    gateway = shared.gateway;
     var name = keyspace.isEmpty() ? KeyspaceSelector.DEFAULT : keyspace;
     memory = memoryOf(name);
     slowCalls = process.slowCalls().of(name, true);
@@ -207,7 +230,7 @@ public final class EtcdServices implements KeyspaceStreams {
       store.access().verifyTokens(auth.jwt());
     }
     var logins = new LoginCalls(store.accounts(), process.passwords(), auth, name);
-    var validation = new WriteValidation(declared.validators(), memory.keyspace(), store);
+    var validation = new WriteValidation(shared.validators, memory.keyspace(), store);
     var data =
         List.of(
             new KvService(store, limits, streams, validation).bind(service(KVGrpc.SERVICE_NAME)),
@@ -218,37 +241,43 @@ public final class EtcdServices implements KeyspaceStreams {
                 .build(),
             new LeaseService(store, streams).bind(service(LeaseGrpc.SERVICE_NAME)));
     var waits = new WaitingCalls(new LocalMethods(data), streams, memory.watches());
+    var scope =
+        new ServiceScope(name, new ServiceScope.OfReplica(store), memory, streams, this::service);
     var etcd =
         List.of(
             new LockService(waits).bind(service(LockGrpc.SERVICE_NAME)),
             new ElectionService(waits).bind(service(ElectionGrpc.SERVICE_NAME)),
             new AuthService(store.accounts(), logins).bind(service(AuthGrpc.SERVICE_NAME)),
             new MaintenanceService(store, limits, streams)
-                .bind(inspections(MaintenanceGrpc.SERVICE_NAME)),
+                .bind(scope.operatorService(MaintenanceGrpc.SERVICE_NAME)),
             new StoreService(
                     gateway,
-                    new CommitValidation(declared.validators()),
+                    new CommitValidation(shared.validators),
                     store.access(),
                     limits,
                     streams,
                     memory,
                     keyspace)
                 .bind(service(StoreGrpc.SERVICE_NAME)),
-            inspection.service(
-                inspections(InspectionGrpc.SERVICE_NAME),
-                new InspectedKeyspace(name, store, null, memory.ofOperators(), streams)),
             new HealthService(streams, new StoreHealth(store))
-                .bind(inspections(HealthGrpc.SERVICE_NAME)));
-    var added = declared.ofReplica(this::service, name, memory, store, validation);
-    var own = Stream.of(data, etcd, added, others.apply(this)).flatMap(List::stream).toList();
+                .bind(scope.operatorService(HealthGrpc.SERVICE_NAME)));
+    var added = shared.features.stream().flatMap(each -> each.services(scope).stream()).toList();
+    var members =
+        tenant == null
+            ? wholeCluster(shared.server.keyspaces())
+            : List.of(
+                new KeyspaceClusterService(store.membership(), tenant.members)
+                    .bind(service(ClusterGrpc.SERVICE_NAME)));
+    var own = Stream.of(data, etcd, added, members).flatMap(List::stream).toList();
     definitions =
-        complete.apply(own).stream()
-            .map(service -> guard.apply(streams, service))
-            .map(service -> AuditedCalls.of(service, audit, keyspace))
-            .toList();
+        (tenant == null ? own : ScopedServices.complete(own, tenant.defaults))
+            .stream()
+                .map(service -> guard.apply(streams, service))
+                .map(service -> AuditedCalls.of(service, audit, keyspace))
+                .toList();
   }
 
-  private List<ServerServiceDefinition> wholeCluster(Node node, HostedKeyspaces keyspaces) {
+  private List<ServerServiceDefinition> wholeCluster(HostedKeyspaces keyspaces) {
     var cluster = new ClusterService(node.defaultShard().membership(), keyspaces::map);
     return List.of(
         cluster.bind(service(ClusterGrpc.SERVICE_NAME)),
@@ -261,9 +290,6 @@ public final class EtcdServices implements KeyspaceStreams {
                 () -> closeNew,
                 node.defaultShard().access())
             .bind(service(KeyspacesGrpc.SERVICE_NAME)),
-        new JournalService(node).bind(this::service),
-        new StandbyService(node.standby(), new ProtectedTenants(node)::admit).bind(this::service),
-        new BackupService(node).bind(service(BackupsGrpc.SERVICE_NAME)),
         new PlacementService(node.placement(), node.splits())
             .bind(service(PlacementGrpc.SERVICE_NAME)),
         new SnapshotService(node.defaultShard().snapshots())
@@ -319,20 +345,19 @@ public final class EtcdServices implements KeyspaceStreams {
       String name, ShardRouter router, Node node, KeyspaceMembers members) {
     return new ShardedServices(
         definitions,
-        declared,
+        shared.features,
         new ShardedRules(() -> gateway.keyspaces().router(name, router)),
         node.keyspaces(),
         new ShardedCalls(gateway.methods(), name),
         new KeyspaceClusterService(node.defaultShard().membership(), members),
         new StoreService(
             gateway,
-            new CommitValidation(declared.validators()),
+            new CommitValidation(shared.validators),
             node.defaultShard().access(),
             limits,
             streams,
             memoryOf(name),
             name),
-        inspection,
         name,
         memoryOf(name),
         process,
@@ -368,23 +393,8 @@ public final class EtcdServices implements KeyspaceStreams {
 
   private EtcdServices ofKeyspace(
       String name, HostedShard store, KeyspaceMembers members, Guard guard) {
-    return new EtcdServices(
-        node,
-        store,
-        gateway,
-        declared,
-        limits,
-        auth.ofKeyspace(gateway.keyspaces().tokensOf(name, store)),
-        audit,
-        inspection,
-        process,
-        services ->
-            List.of(
-                new KeyspaceClusterService(store.membership(), members)
-                    .bind(services.service(ClusterGrpc.SERVICE_NAME))),
-        own -> ScopedServices.complete(own, definitions),
-        name,
-        guard);
+    var tokens = auth.ofKeyspace(gateway.keyspaces().tokensOf(name, store));
+    return new EtcdServices(shared, store, tokens, new Tenant(members, definitions), name, guard);
   }
 
   /// The memory for the calls to a keyspace, or to a shard of it.
@@ -394,12 +404,6 @@ public final class EtcdServices implements KeyspaceStreams {
 
   private ServiceBuilder service(String name) {
     return service(name, memory);
-  }
-
-  /// As [#service(String)], for requests of operators. A separate limit lets them pass while
-  /// clients overload the server.
-  private ServiceBuilder inspections(String name) {
-    return service(name, memory.ofOperators());
   }
 
   private ServiceBuilder service(String name, KeyspaceMemory open) {

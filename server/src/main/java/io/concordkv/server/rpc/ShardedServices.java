@@ -8,7 +8,6 @@ import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.health.HealthGrpc;
-import io.concordkv.proto.v1.InspectionGrpc;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.server.call.LeaderRule;
 import io.concordkv.server.call.MemberTypeRule;
@@ -17,8 +16,8 @@ import io.concordkv.server.call.PermissionRule;
 import io.concordkv.server.call.ProcessLimits;
 import io.concordkv.server.call.ScopedServices;
 import io.concordkv.server.call.ServiceBuilder;
-import io.concordkv.server.inspection.InspectedKeyspace;
-import io.concordkv.server.inspection.InspectionCalls;
+import io.concordkv.server.feature.ServerFeature;
+import io.concordkv.server.feature.ServiceScope;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.sharded.ShardedCalls;
@@ -56,13 +55,12 @@ public final class ShardedServices implements KeyspaceStreams {
   /// @param guard adds the checks that all calls need
   ShardedServices(
       List<ServerServiceDefinition> defaults,
-      DeclaredServices declared,
+      List<ServerFeature> features,
       ShardedRules rules,
       KeyspaceChanges keyspaces,
       ShardedCalls calls,
       KeyspaceClusterService members,
       StoreService store,
-      InspectionCalls inspection,
       String name,
       KeyspaceMemory memory,
       ProcessLimits process,
@@ -72,7 +70,11 @@ public final class ShardedServices implements KeyspaceStreams {
     this.memory = memory;
     this.limits = limits;
     var keys = new ShardedKvService(rules, calls, limits, streams, memory);
-    var own = new ArrayList<>(declared.ofSharded(this::service, name, memory, rules));
+    var scope =
+        new ServiceScope(
+            name, new ServiceScope.OfShards(rules, keys), memory, streams, this::service);
+    var own = new ArrayList<ServerServiceDefinition>();
+    features.forEach(feature -> own.addAll(feature.services(scope)));
     own.addAll(
         List.of(
             keys.bind(service(KVGrpc.SERVICE_NAME)),
@@ -87,9 +89,6 @@ public final class ShardedServices implements KeyspaceStreams {
             members.bind(service(ClusterGrpc.SERVICE_NAME)),
             store.bind(service(StoreGrpc.SERVICE_NAME)),
             new ShardedMaintenance(rules, calls).bind(service(MaintenanceGrpc.SERVICE_NAME)),
-            inspection.service(
-                service(InspectionGrpc.SERVICE_NAME, memory.ofOperators()),
-                new InspectedKeyspace(name, null, keys, memory.ofOperators(), streams)),
             EtcdServices.named(HealthGrpc.SERVICE_NAME, defaults)));
     // The guard adds the logins.
     definitions = ScopedServices.complete(own, defaults).stream().map(guard).toList();

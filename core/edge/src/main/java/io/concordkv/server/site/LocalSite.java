@@ -5,18 +5,19 @@ import io.concordkv.node.ReplicaLoad;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.proto.health.HealthGrpc;
+import io.concordkv.server.feature.ServerFeature;
 import io.concordkv.server.metrics.MetricSamples;
-import io.concordkv.server.metrics.MetricSource;
 import io.grpc.ForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 
 /// Reports the datacenter of this member to clients, and to operators the shards whose latest
 /// writes exist only there. Any thread may call it.
-public final class LocalSite implements ServerInterceptor, MetricSource {
+public final class LocalSite implements ServerInterceptor, ServerFeature {
   private static final Metadata.Key<byte[]> HEADER =
       Metadata.Key.of("concord-datacenter-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
@@ -31,6 +32,11 @@ public final class LocalSite implements ServerInterceptor, MetricSource {
       map = next;
       name = next.sites().of(node.id());
     });
+  }
+
+  @Override
+  public List<ServerInterceptor> interceptors() {
+    return List.of(this);
   }
 
   /// Names the datacenter in the answers to health checks, with which clients choose a member.
@@ -55,6 +61,7 @@ public final class LocalSite implements ServerInterceptor, MetricSource {
   }
 
   /// Counts the shards again. Call it about once a second.
+  @Override
   public void tick() {
     if (!name.isEmpty() || exposedShards > 0) {
       node.inspect(

@@ -16,8 +16,8 @@ import io.concordkv.server.call.LeaderRule;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.clients.ClientConnections;
+import io.concordkv.server.feature.ServerFeature;
 import io.concordkv.server.metrics.MetricSamples;
-import io.concordkv.server.metrics.MetricSource;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.ForwardingServerCall;
 import io.grpc.ForwardingServerCallListener;
@@ -27,6 +27,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import java.util.List;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// A client behind a load balancer reaches the other cluster only with a new connection. So all
 /// connections end when this cluster gives up its role, and later each one with a refused call.
-public final class PrimaryGate implements ServerInterceptor, MetricSource {
+public final class PrimaryGate implements ServerInterceptor, ServerFeature {
   /// In answers to health checks: the generation of a primary, or 0 in a cluster that is none. A
   /// detached cluster keeps its generation, since its clients refuse an answer without one.
   private static final Metadata.Key<String> GENERATION =
@@ -102,6 +103,11 @@ public final class PrimaryGate implements ServerInterceptor, MetricSource {
 
   private static boolean isPassive(PairRole role) {
     return role.follows() || role == PairRole.FENCED;
+  }
+
+  @Override
+  public List<ServerInterceptor> interceptors() {
+    return List.of(this);
   }
 
   @Override
@@ -189,6 +195,7 @@ public final class PrimaryGate implements ServerInterceptor, MetricSource {
   }
 
   /// Samples the state of the pair. Call it about once a second.
+  @Override
   public void tick() {
     node.inspect(node.standby()::recentStatus, Reply.from(monitor::sample, _ -> {}));
   }

@@ -14,6 +14,8 @@ import io.concordkv.proto.v1.VerifyStandbyResponse;
 import io.concordkv.server.auth.CallPermission;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.feature.ServerFeature;
+import io.concordkv.server.feature.ServiceScope;
 import io.concordkv.server.spec.MethodScope;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -28,7 +30,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /// Passes the calls of `concordkv.v1.Standby` to the node.
-public final class StandbyService {
+public final class StandbyService implements ServerFeature {
   private static final int MAX_LOST = 1000;
   private static final int MAX_NAME_CHARS = 63;
 
@@ -44,6 +46,11 @@ public final class StandbyService {
   public StandbyService(Standby standby, BiConsumer<UnaryCall<?>, Runnable> tenants) {
     this.standby = standby;
     this.tenants = tenants;
+  }
+
+  @Override
+  public List<ServerServiceDefinition> services(ServiceScope scope) {
+    return scope.isCluster() ? List.of(bind(scope::service)) : List.of();
   }
 
   /// @param services returns the builder of a service by its name

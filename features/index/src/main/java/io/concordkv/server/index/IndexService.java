@@ -29,12 +29,15 @@ import io.concordkv.proto.v1.ShardQueryResponse;
 import io.concordkv.server.auth.CallPermission;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryMethod;
+import io.concordkv.server.feature.ServerFeature;
+import io.concordkv.server.feature.ServiceScope;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KnownMembers;
 import io.concordkv.server.keyspace.RequestProxy;
 import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.LocalMethods;
+import io.concordkv.server.metrics.MetricSamples;
 import io.concordkv.server.sharded.ShardedCalls;
 import io.concordkv.server.sharded.ShardedRules;
 import io.concordkv.server.spec.MethodScope;
@@ -48,7 +51,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 
 /// The service `concordkv.v1.Indexes` of all keyspaces and shards.
-public final class IndexService {
+public final class IndexService implements ServerFeature {
   private static final MethodSpec<CreateIndexRequest, CreateIndexResponse> CREATE =
       MethodSpec.writes(IndexesGrpc.getCreateMethod(), CallPermission.LATEST_ROOT)
           .audits("name", "prefix");
@@ -98,6 +101,31 @@ public final class IndexService {
     return MethodSpec.reads(method, CallPermission.USER)
         .audits("index", "prefix")
         .that(MethodTrait.RESERVES_ANSWER);
+  }
+
+  @Override
+  public List<ServerServiceDefinition> services(ServiceScope scope) {
+    var service = scope.service(IndexesGrpc.SERVICE_NAME);
+    return List.of(
+        switch (scope.data()) {
+          case ServiceScope.OfReplica(var shard) -> bind(service, scope.name(), shard);
+          case ServiceScope.OfShards(var rules, _) -> bind(service, scope.name(), rules);
+        });
+  }
+
+  @Override
+  public void collect(MetricSamples samples) {
+    indexes.collect(samples);
+  }
+
+  @Override
+  public void start() {
+    indexes.start();
+  }
+
+  @Override
+  public void stop() {
+    indexes.stop();
   }
 
   /// The service of an etcd keyspace, or of one shard.

@@ -7,6 +7,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.proto.v1.RemoteReadRequest;
 import io.concordkv.proto.v1.RemoteSeriesList;
+import io.concordkv.server.feature.ServerFeature;
 import io.concordkv.server.gateway.GatewayRequest;
 import io.concordkv.server.gateway.GatewayResponse;
 import io.concordkv.server.gateway.JsonGateway;
@@ -51,6 +52,23 @@ public final class RemoteStorage implements MetricSource {
 
   public static boolean has(String path) {
     return path.equals(WRITE) || path.equals(READ);
+  }
+
+  /// The two paths for one keyspace, with its logins.
+  public ServerFeature.HttpCalls ofKeyspace() {
+    var logins = new BasicLogins();
+    return new ServerFeature.HttpCalls() {
+      @Override
+      public boolean has(String path) {
+        return RemoteStorage.has(path);
+      }
+
+      @Override
+      public void serve(
+          JsonGateway gateway, GatewayRequest request, byte[] body, GatewayResponse response) {
+        RemoteStorage.this.serve(gateway, logins, request, body, response);
+      }
+    };
   }
 
   /// Returns at once.

@@ -31,12 +31,17 @@ import io.concordkv.proto.v1.SeriesKeyspace;
 import io.concordkv.server.auth.CallPermission;
 import io.concordkv.server.call.ServiceBuilder;
 import io.concordkv.server.call.UnaryCall;
+import io.concordkv.server.feature.ServerContext;
+import io.concordkv.server.feature.ServerFeature;
+import io.concordkv.server.feature.ServiceScope;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.metrics.MetricSamples;
 import io.concordkv.server.points.SeriesName;
 import io.concordkv.server.points.SeriesSelector;
+import io.concordkv.server.prometheus.RemoteStorage;
 import io.concordkv.server.sharded.ShardRequests;
 import io.concordkv.server.sharded.ShardedCalls;
 import io.concordkv.server.spec.MethodScope;
@@ -47,12 +52,13 @@ import io.concordkv.server.wire.RequestLimits;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusException;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The service `Series` for all keyspaces of a member.
-public final class SeriesService {
+public final class SeriesService implements ServerFeature {
   private static final MethodSpec<CreateSeriesRequest, SeriesKeyspace> CREATE =
       MethodSpec.writes(SeriesGrpc.getCreateMethod(), CallPermission.LATEST_ROOT)
           .in(MethodScope.CLUSTER)
@@ -87,6 +93,7 @@ public final class SeriesService {
   private final SeriesUpkeep upkeep;
   private final RequestLimits limits;
   private final boolean closeNew;
+  private final RemoteStorage remote = new RemoteStorage();
 
   private interface Work<A> {
     A run() throws StatusException;
@@ -110,6 +117,41 @@ public final class SeriesService {
     this.upkeep = upkeep;
     this.limits = limits;
     this.closeNew = closeNew;
+  }
+
+  public SeriesService(ServerContext server, boolean closeNew) {
+    this(
+        server.node(),
+        server.keyspaces(),
+        server.methods(),
+        new SeriesUpkeep(server.node()),
+        server.limits(),
+        closeNew);
+  }
+
+  @Override
+  public List<ServerServiceDefinition> services(ServiceScope scope) {
+    return List.of(bind(scope.service(SeriesGrpc.SERVICE_NAME), scope.memory(), scope.replica()));
+  }
+
+  @Override
+  public List<HttpCalls> httpCalls() {
+    return List.of(remote.ofKeyspace());
+  }
+
+  @Override
+  public void collect(MetricSamples samples) {
+    remote.collect(samples);
+  }
+
+  @Override
+  public void start() {
+    upkeep.start();
+  }
+
+  @Override
+  public void stop() {
+    upkeep.close();
   }
 
   /// @param replica null: the service of a sharded keyspace

@@ -9,6 +9,7 @@ import io.concordkv.proto.v1.Latency;
 import io.concordkv.proto.v1.LoadSample;
 import io.concordkv.proto.v1.MetricsRequest;
 import io.concordkv.proto.v1.MetricsResponse;
+import io.concordkv.server.feature.ServerFeature;
 import io.concordkv.server.metrics.CallCounts;
 import io.concordkv.server.metrics.MemberMetrics;
 import java.time.Duration;
@@ -22,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /// Reads the counters and the replicas of a member at each full second of the clock, and keeps its
 /// samples and events. It needs no quorum. Any thread may call it.
-public final class LoadRecorder {
+public final class LoadRecorder implements ServerFeature {
   private static final Span ALL_KEYS = Span.prefix(Bytes.EMPTY);
   private static final long SECOND_MILLIS = 1000;
 
@@ -96,6 +97,7 @@ public final class LoadRecorder {
   }
 
   /// Plans the first sample. Each sample plans the next.
+  @Override
   public synchronized void start() {
     if (!stopped) {
       // A timer that is slightly early must not give two samples for one second.
@@ -105,6 +107,7 @@ public final class LoadRecorder {
     }
   }
 
+  @Override
   public synchronized void stop() {
     stopped = true;
   }

@@ -1,0 +1,5 @@
+/// The interface between a server and its features. `CONTRIBUTING.md` says how to add one.
+@NullMarked
+package io.concordkv.server.feature;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,67 @@
+package io.concordkv.server;
+
+import io.concordkv.server.backup.BackupService;
+import io.concordkv.server.copy.JournalService;
+import io.concordkv.server.copy.ProtectedTenants;
+import io.concordkv.server.feature.ServerContext;
+import io.concordkv.server.feature.ServerFeature;
+import io.concordkv.server.index.IndexService;
+import io.concordkv.server.index.LocalIndexes;
+import io.concordkv.server.inspection.load.Hotspots;
+import io.concordkv.server.inspection.load.LoadRecorder;
+import io.concordkv.server.keyspace.RequestProxy;
+import io.concordkv.server.metrics.CallCounts;
+import io.concordkv.server.plugin.KnownValidators;
+import io.concordkv.server.plugin.ValidatorNotices;
+import io.concordkv.server.plugin.ValidatorService;
+import io.concordkv.server.series.SeriesService;
+import io.concordkv.server.site.LocalSite;
+import io.concordkv.server.site.PrimaryGate;
+import io.concordkv.server.site.StandbyService;
+import java.util.List;
+
+/// The list of all features of a server, and their three parts that the core of the server calls.
+///
+/// @param validators check the writes
+/// @param hotspots observe the calls
+/// @param site adds a remark to the health
+record FeatureAssembly(
+    List<ServerFeature> features, KnownValidators validators, Hotspots hotspots, LocalSite site) {
+  static FeatureAssembly of(
+      ServerContext server,
+      ServerConfig config,
+      MemberConnections others,
+      CallCounts calls,
+      IoLoop loop) {
+    var node = server.node();
+    var validators = new KnownValidators(node, config.plugins());
+    var hotspots = new Hotspots(server.keyspaces(), node.memory());
+    var site = new LocalSite(node);
+    var load = new LoadRecorder(node, config.httpRules().metrics(), calls, loop::schedule);
+    var notices = new ValidatorNotices(node.id(), others.members(), others.channels());
+    var queries =
+        new RequestProxy(
+            others.channels(), node.memory(), others.clients()::describe, (service, _) -> service);
+    return new FeatureAssembly(
+        List.of(
+            new ValidatorService(validators, node.keyspaces(), notices),
+            new SeriesService(server, config.keyspaces().closeNew()),
+            new IndexService(
+                node,
+                new LocalIndexes(node),
+                server.keyspaces(),
+                server.methods(),
+                others.members(),
+                queries),
+            load,
+            InspectionAssembly.of(server, config, others, load, hotspots),
+            new BackupService(node),
+            new JournalService(node),
+            new StandbyService(node.standby(), new ProtectedTenants(node)::admit),
+            site,
+            new PrimaryGate(node, server.clients().connections())),
+        validators,
+        hotspots,
+        site);
+  }
+}
