@@ -143,7 +143,8 @@ public final class Watcher implements AutoCloseable {
   /// Returns the next item, or null at `end` or when a check of the member is due.
   private @Nullable Item item(long end) throws InterruptedException {
     if (closed) {
-      throw rejected(Status.CANCELLED.withDescription("the watcher is closed").asRuntimeException());
+      throw rejected(
+          Status.CANCELLED.withDescription("the watcher is closed").asRuntimeException());
     }
     if (calls.closed()) {
       throw CallRouter.closedClient(calls.preferred());
@@ -285,9 +286,7 @@ public final class Watcher implements AutoCloseable {
       throw new ClientException.Compacted(message.getCompactRevision());
     }
     if (message.getCanceled()) {
-      if (refusedTokens < LoginToken.MAX_LOGINS
-          && calls.login().renews(token, ErrorNames.ofText(message.getCancelReason()))) {
-        refusedTokens++;
+      if (renewsLogin(ErrorNames.ofCancelledWatch(message, refusedTokens == 0))) {
         disconnect("the watch needs another login");
         return null;
       }
@@ -437,8 +436,7 @@ public final class Watcher implements AutoCloseable {
         throw new ClientException.Compacted(0);
       }
       default -> {
-        if (refusedTokens < LoginToken.MAX_LOGINS && calls.login().renews(token, failure.name())) {
-          refusedTokens++;
+        if (renewsLogin(failure.name())) {
           return;
         }
         if (!failure.wrongMember()) {
@@ -450,6 +448,12 @@ public final class Watcher implements AutoCloseable {
         }
       }
     }
+  }
+
+  private boolean renewsLogin(String error) {
+    boolean renews = refusedTokens < LoginToken.MAX_LOGINS && calls.login().renews(token, error);
+    refusedTokens += renews ? 1 : 0;
+    return renews;
   }
 
   private ClientException rejected(Throwable failure) {

@@ -76,17 +76,26 @@ final class KeyOwnership {
   /// Returns false if the watch or the hold has ended. The watch begins before the read, so it also
   /// notices a restore after the read.
   private boolean seesDeletion() throws InterruptedException {
-    try (var changes = client.watch().key(candidacy.key(), 0)) {
+    try (var changes = watch()) {
       watcher = changes;
       if (held() && !candidacy.isStored()) {
         return true;
       }
-      return changes.revision() > 0 && awaitDeletion(changes);
+      return changes != null && changes.revision() > 0 && awaitDeletion(changes);
     } catch (ClientException failure) {
       if (!QueuedCandidacy.isTemporary(failure)) {
         throw failure;
       }
       return false;
+    }
+  }
+
+  /// Returns null if the member refuses the watch. Repeated reads then replace it.
+  private @Nullable Watcher watch() {
+    try {
+      return client.watch().key(candidacy.key(), 0);
+    } catch (ClientException.Rejected refused) {
+      return null;
     }
   }
 

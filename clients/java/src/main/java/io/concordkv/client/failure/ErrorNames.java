@@ -1,5 +1,6 @@
 package io.concordkv.client.failure;
 
+import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.util.List;
@@ -73,8 +74,17 @@ public final class ErrorNames {
     return ofText(text);
   }
 
-  /// The name that belongs to a message, such as the reason of a cancelled watch; empty: none.
-  public static String ofText(String message) {
+  /// The name of the reason why a member has cancelled a watch; empty: none.
+  ///
+  /// @param oldToken whether the token may have expired: etcd 3.4 then denies the permission
+  public static String ofCancelledWatch(WatchResponse message, boolean oldToken) {
+    var name = ofText(message.getCancelReason());
+    return oldToken && message.getCreated() && name.equals("PERMISSION_DENIED")
+        ? "INVALID_AUTH_TOKEN"
+        : name;
+  }
+
+  private static String ofText(String message) {
     var text = plain(message);
     if (text.endsWith("may have deleted their keys: repeat the call)")) {
       return "PARTLY_DELETED";
