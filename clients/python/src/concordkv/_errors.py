@@ -7,6 +7,7 @@ from grpc import StatusCode
 
 # The beginnings of the messages, for etcd and for members that send no trailer. No other module compares texts.
 _TEXTS = {
+    "PARTLY_DELETED": r".*\(some shards of the keyspace may have deleted their keys: repeat the call\)$",
     "ANSWER_TOO_LARGE": "concordkv: the answer is larger than",
     "AUTH_NOT_ENABLED": "etcdserver: authentication is not enabled",
     "AUTH_REVISION_OLD": "etcdserver: revision of auth store is old",

@@ -448,9 +448,7 @@ final class ShardedKeyspaceIT {
             .drop(DropKeyspaceRequest.newBuilder().setName("again").build());
     create("again", 2, Partitioning.Input.KEY);
     refused(
-        Status.Code.FAILED_PRECONDITION,
-        "without a cursor",
-        () -> new CursorWatch("again", old).close());
+        Status.Code.OUT_OF_RANGE, "without a cursor", () -> new CursorWatch("again", old).close());
   }
 
   @Test

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
@@ -38,7 +39,7 @@ public final class LocalCopy implements AutoCloseable {
   private volatile boolean closed;
 
   /// Guarded by this. Only the thread of the copy changes it.
-  private TreeMap<ByteString, KeyValue> pairs = empty();
+  private SortedMap<ByteString, KeyValue> pairs = empty();
 
   private long bytes;
 
@@ -61,7 +62,7 @@ public final class LocalCopy implements AutoCloseable {
     return copy;
   }
 
-  private static TreeMap<ByteString, KeyValue> empty() {
+  private static SortedMap<ByteString, KeyValue> empty() {
     return new TreeMap<>(ByteString.unsignedLexicographicalComparator());
   }
 
