@@ -45,7 +45,7 @@ package = { $(maven) -T 2 -Dstyle.color=never -Dmaven.test.skip=true -pl $(1) -a
   case "$$first $$rest" in \
     exit\ *) exit "$$rest" ;; \
     '[INFO] Building '*/*]) echo "  $$rest" ;; \
-    '[INFO] '*) ;; \
+    '[INFO] '* | '[WARNING] Overwriting '*) ;; \
     *) echo "$$first $$rest" ;; \
   esac; done
 java = home=$$(bin/find-jdk) && "$$home/bin/java" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
@@ -161,9 +161,9 @@ check: ## test and lint the modules with uncommitted changes, or else those of t
 	  { $(maven) -T 2 -Dselected -Dlint.selected -Dlint.folder= -pl "$$modules" -am verify; }
 
 # SLICE=2/5 takes every fifth class of long integration tests, from the second one on.
-only-slice = -Dfailsafe.failIfNoSpecifiedTests=false -Dit.test="$$(grep -rlF -e '@Tag("long")' -e '@Tag("scaled")' --include='*IT.java' "$$folder/src/test" | \
+slice = "$$(grep -rlF -e '@Tag("long")' -e '@Tag("scaled")' --include='*IT.java' "$$folder/src/test" | \
   LC_ALL=C sort | awk -F / -v s=$(SLICE) 'split(s, n) && NR % n[2] == n[1] % n[2] {printf "%s,", $$NF}')"
-only-module = -Dselected -pl "$$folder" -am $(if $(SLICE),$(only-slice))
+only-module = -Dselected -pl "$$folder" -am $(if $(SLICE),-Dfailsafe.failIfNoSpecifiedTests=false -Dit.test=$(slice) )
 # The long tests of the commands are in the module `system`.
 select = folder=$$(testing/select.sh '$(patsubst cli,system,$(MODULE))') &&
 

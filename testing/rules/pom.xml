@@ -23,7 +23,10 @@
     <dependency><groupId>io.concordkv</groupId><artifactId>sim</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>junit</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>concordkv-spring-boot-starter</artifactId><version>${project.version}</version><scope>test</scope></dependency>
-    <dependency><groupId>io.concordkv</groupId><artifactId>bench</artifactId><version>${project.version}</version><scope>test</scope></dependency>
+    <dependency>
+      <groupId>io.concordkv</groupId><artifactId>bench</artifactId><version>${project.version}</version><scope>test</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>json-schema</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>kafka</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>webhook</artifactId><version>${project.version}</version><scope>test</scope></dependency>

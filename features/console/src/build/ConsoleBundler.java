@@ -49,7 +49,8 @@ public final class ConsoleBundler {
     }
     var inputs = Files.readString(web.resolve("inputs.json"));
     if (inputs.contains("../node_modules/")) {
-      System.err.println("The console imports a package that features/console/pom.xml does not list.");
+      System.err.println(
+          "The console imports a package that features/console/pom.xml does not list.");
       System.exit(1);
     }
     var page = Files.readString(web.resolve("src/index.html"));

@@ -33,7 +33,8 @@ final class EmbeddedPageIT {
   void the_page_contains_the_examples_of_this_class() throws IOException {
     var source =
         Files.readString(
-            CHECKOUT.resolve("lib/embedded/src/test/java/io/concordkv/embedded/EmbeddedPageIT.java"));
+            CHECKOUT.resolve(
+                "lib/embedded/src/test/java/io/concordkv/embedded/EmbeddedPageIT.java"));
     var page = Files.readString(CHECKOUT.resolve("docs/embedded.md"));
     var examples = EXAMPLE.matcher(page).results().map(found -> found.group(1)).toList();
     assertThat(examples).hasSize(3);

@@ -26,7 +26,9 @@ class HouseTest {
   @TestFactory
   List<DynamicTest> the_house_keeps_its_rules() {
     var classes = ProjectLayout.importBuilt();
-    assertThat(classes).as("the module of each class").allMatch(type -> ProjectLayout.REAL.room(type).isPresent());
+    assertThat(classes)
+        .as("the module of each class")
+        .allMatch(type -> ProjectLayout.REAL.room(type).isPresent());
     return RULES.stream()
         .map(rule ->
             DynamicTest.dynamicTest(

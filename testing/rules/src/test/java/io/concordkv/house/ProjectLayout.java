@@ -1,17 +1,15 @@
 package io.concordkv.house;
 
-import java.io.UncheckedIOException;
-import java.io.IOException;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -180,7 +178,11 @@ record ProjectLayout(String root) {
     try (var files = Files.find(checkout(), 3, (file, _) -> file.endsWith("pom.xml"))) {
       return files
           .map(file -> checkout().relativize(file))
-          .filter(file -> file.getNameCount() > 1 && !file.startsWith("examples") && !file.startsWith("packaging") && !file.startsWith("target"))
+          .filter(file ->
+              file.getNameCount() > 1
+                  && !file.startsWith("examples")
+                  && !file.startsWith("packaging")
+                  && !file.startsWith("target"))
           .map(file -> checkout().resolve(file.getParent()))
           .sorted()
           .toList()

@@ -114,8 +114,7 @@ class ReleasedNamesTest {
   }
 
   private static List<String> lines(String kind) throws IOException {
-    var lines =
-        Files.readString(FILE).lines().filter(line -> line.startsWith(kind)).toList();
+    var lines = Files.readString(FILE).lines().filter(line -> line.startsWith(kind)).toList();
     assertThat(lines).isNotEmpty();
     return lines;
   }

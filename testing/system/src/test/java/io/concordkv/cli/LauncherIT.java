@@ -21,7 +21,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// The launcher scripts. Their jar exists, because tests with processes run after packaging.
 final class LauncherIT {
   private static final Path BIN =
-      Path.of(System.getProperty("concord.root", "../..")).toAbsolutePath().normalize().resolve("bin");
+      Path.of(System.getProperty("concord.root", "../.."))
+          .toAbsolutePath()
+          .normalize()
+          .resolve("bin");
 
   private static Ran run(Map<String, String> environment, String script, String... arguments) {
     var command = new ArrayList<>(List.of(BIN.resolve(script).toString()));

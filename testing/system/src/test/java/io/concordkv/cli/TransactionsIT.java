@@ -49,7 +49,9 @@ final class TransactionsIT {
   @Test
   void the_page_contains_the_examples_of_this_class() throws IOException {
     var source =
-        Files.readString(CHECKOUT.resolve("testing/system/src/test/java/io/concordkv/cli/TransactionsIT.java"))
+        Files.readString(
+                CHECKOUT.resolve(
+                    "testing/system/src/test/java/io/concordkv/cli/TransactionsIT.java"))
             .replaceAll("\\s", "");
     var page = Files.readString(CHECKOUT.resolve("docs/transactions.md"));
     var examples = EXAMPLE.matcher(page).results().map(found -> found.group(1)).toList();

@@ -107,7 +107,8 @@ final class SeriesIT {
             .split("```java|}\n```", -1)[1];
     assertThat(
             Files.readString(
-                DataServer.ROOT.resolve("testing/system/src/test/java/io/concordkv/cli/data/SeriesIT.java")))
+                DataServer.ROOT.resolve(
+                    "testing/system/src/test/java/io/concordkv/cli/data/SeriesIT.java")))
         .containsIgnoringWhitespaces(example);
   }
 

@@ -21,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 final class TlsManifestIT {
   private static final Path MANIFEST =
-      Path.of(System.getProperty("concord.root", "../.."), "deploy/kubernetes/tls/statefulset.yaml");
+      Path.of(
+          System.getProperty("concord.root", "../.."), "deploy/kubernetes/tls/statefulset.yaml");
   private static final Pattern VARIABLE =
       Pattern.compile("name: (CONCORD_\\w+)\\s+value: \"?([^\"\\s]+)");
 

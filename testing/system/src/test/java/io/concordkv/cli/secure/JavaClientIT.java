@@ -73,7 +73,8 @@ final class JavaClientIT {
   void the_page_contains_the_examples_of_this_class() throws IOException {
     var source =
         Files.readString(
-            CHECKOUT.resolve("testing/system/src/test/java/io/concordkv/cli/secure/JavaClientIT.java"));
+            CHECKOUT.resolve(
+                "testing/system/src/test/java/io/concordkv/cli/secure/JavaClientIT.java"));
     var page = Files.readString(CHECKOUT.resolve("docs/java-client.md"));
     var examples = EXAMPLE.matcher(page).results().map(found -> found.group(1)).toList();
     assertThat(examples).hasSizeGreaterThan(9);
