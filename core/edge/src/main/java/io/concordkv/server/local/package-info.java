@@ -1,5 +1,5 @@
 /// Calls of gRPC methods that start in this process. They pass the same checks as calls from the
-/// network.
+/// network. [NodeAnswers] waits for requests that go directly to the node.
 @NullMarked
 package io.concordkv.server.local;
 

@@ -8,6 +8,7 @@ import io.concordkv.index.ReplicaIndex;
 import io.concordkv.node.api.Caller;
 import io.concordkv.proto.v1.IndexDeclaration;
 import io.concordkv.proto.v1.IndexStatus;
+import io.concordkv.server.local.NodeAnswers;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.TreeMap;

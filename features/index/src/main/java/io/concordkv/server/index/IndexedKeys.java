@@ -9,6 +9,7 @@ import io.concordkv.node.Node;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.RequestStep;
 import io.concordkv.proto.v1.IndexDeclaration;
+import io.concordkv.server.local.NodeAnswers;
 import io.concordkv.server.wire.ByteStrings;
 
 /// The keys of an index in one replica. The methods block, and throw the errors of the node.

@@ -6,6 +6,7 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.node.access.ReadableKeys;
 import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.local.CallGroup;
+import io.concordkv.server.local.NodeAnswers;
 import io.concordkv.server.sharded.ShardRequests;
 import io.concordkv.server.sharded.ShardedCalls;
 import io.grpc.Context;
@@ -46,7 +47,7 @@ final class QueryCall {
   }
 
   NodeAnswers answers() {
-    return NodeAnswers.of(client);
+    return new NodeAnswers(client, client::ended, client::whenSent);
   }
 
   /// Runs `work` on a thread for queries when it is the turn of this call. Blocks.

@@ -10,6 +10,7 @@ import io.concordkv.node.Node;
 import io.concordkv.node.api.Answer;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.table.SpaceCost;
+import io.concordkv.server.local.NodeAnswers;
 import io.concordkv.server.points.SeriesPartition;
 import java.util.List;
 import java.util.function.Supplier;
@@ -39,7 +40,8 @@ final class ReplicaStore implements SeriesStore {
 
   @Override
   public Result.Ranged read(RangeQuery query) {
-    return AwaitedReply.<Answer<Result.Ranged>>of(reply -> shard.range(query, true, reply)).value();
+    return NodeAnswers.<Answer<Result.Ranged>>ofCluster(reply -> shard.range(query, true, reply))
+        .value();
   }
 
   @Override
@@ -50,14 +52,15 @@ final class ReplicaStore implements SeriesStore {
     var all = SeriesStore.guarded(queries.stream().<Operation>map(Operation.Range::new).toList());
     var done =
         (Result.Committed)
-            AwaitedReply.<Answer<Result>>of(reply -> shard.readSerializable(all, reply)).value();
+            NodeAnswers.<Answer<Result>>ofCluster(reply -> shard.readSerializable(all, reply))
+                .value();
     return done.results().stream().map(Result.Ranged.class::cast).toList();
   }
 
   @Override
   public Result.Committed commit(Operation.GuardedCommit commit) {
     return (Result.Committed)
-        AwaitedReply.<Answer<Result>>of(reply -> shard.write(commit, reply)).value();
+        NodeAnswers.<Answer<Result>>ofCluster(reply -> shard.write(commit, reply)).value();
   }
 
   @Override
@@ -90,7 +93,8 @@ final class ReplicaStore implements SeriesStore {
   void compact(long revision) {
     try {
       if (revision > inspect(() -> shard.stateMachine().store().compactRevision())) {
-        var _ = AwaitedReply.<Answer<Result>>of(reply -> shard.compact(revision, false, reply));
+        var _ =
+            NodeAnswers.<Answer<Result>>ofCluster(reply -> shard.compact(revision, false, reply));
       }
     } catch (ConcordException e) {
       if (e.code() != ErrorCode.COMPACTED) {
@@ -110,10 +114,10 @@ final class ReplicaStore implements SeriesStore {
   }
 
   void end(Alarm alarm) {
-    var _ = AwaitedReply.<Answer<List<Alarm>>>of(reply -> shard.alarms().end(alarm, reply));
+    var _ = NodeAnswers.<Answer<List<Alarm>>>ofCluster(reply -> shard.alarms().end(alarm, reply));
   }
 
   private <T> T inspect(Supplier<T> onLoop) {
-    return AwaitedReply.<T>of(reply -> node.inspect(onLoop, reply));
+    return NodeAnswers.<T>ofCluster(reply -> node.inspect(onLoop, reply));
   }
 }

@@ -7,6 +7,7 @@ import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.proto.v1.SeriesSettings;
+import io.concordkv.server.local.NodeAnswers;
 import io.concordkv.server.points.ColumnCodec;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -132,7 +133,7 @@ final class SeriesReplica {
           settings.getRetentionMillis() == 0
               ? settings
               : SeriesDeclarations.settings(
-                  AwaitedReply.<ShardMap>of(node.keyspaces()::map), keyspace);
+                  NodeAnswers.<ShardMap>ofCluster(node.keyspaces()::map), keyspace);
       long retention = latest.getRetentionMillis();
       long oldest = SeriesDeclarations.oldestMillis(latest);
       attempt(() -> writer.expire(oldest, full));

@@ -36,6 +36,7 @@ import io.concordkv.server.feature.ServerFeature;
 import io.concordkv.server.feature.ServiceScope;
 import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
+import io.concordkv.server.local.NodeAnswers;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.metrics.MetricSamples;
@@ -324,7 +325,8 @@ public final class SeriesService implements ServerFeature {
     if (settings.getRetentionMillis() > 0
         && firstMillis < SeriesDeclarations.oldestMillis(settings)) {
       settings =
-          SeriesDeclarations.settings(AwaitedReply.<ShardMap>of(node.keyspaces()::map), keyspace);
+          SeriesDeclarations.settings(
+              NodeAnswers.<ShardMap>ofCluster(node.keyspaces()::map), keyspace);
     }
     return SeriesDeclarations.oldestMillis(settings);
   }

@@ -6,6 +6,7 @@ import io.concordkv.node.Node;
 import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.ShardRole;
+import io.concordkv.server.local.NodeAnswers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -66,7 +67,7 @@ public final class SeriesUpkeep implements AutoCloseable {
     try {
       while (!closed.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS)) {
         try {
-          AwaitedReply.<List<Runnable>>of(reply -> node.inspect(this::survey, reply))
+          NodeAnswers.<List<Runnable>>ofCluster(reply -> node.inspect(this::survey, reply))
               .forEach(Runnable::run);
         } catch (ConcordException e) {
           LOG.debug("upkeep of series postponed cause={}", e.getMessage());
