@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class ShardRead implements AutoCloseable {
   private final ShardRequests requests;
   private final long shard;
-  private final ShardRetries attempts;
+  private final SplitRetries attempts;
   private RangeRequest request = RangeRequest.getDefaultInstance();
   private ShardRequests.@Nullable Answers<RangeResponse> sent;
   private AssembledAnswer.@Nullable Part part;
@@ -22,7 +22,7 @@ final class ShardRead implements AutoCloseable {
   ShardRead(ShardRequests requests, long shard) {
     this.requests = requests;
     this.shard = shard;
-    attempts = new ShardRetries(requests, false);
+    attempts = new SplitRetries(requests::ended);
   }
 
   /// @param memory has the answer
@@ -47,7 +47,7 @@ final class ShardRead implements AutoCloseable {
         attempts.succeeded();
         return answer;
       } catch (StatusException e) {
-        attempts.await(e);
+        attempts.awaitShard(e, false);
         send(request, Objects.requireNonNull(part));
       }
     }

@@ -122,7 +122,7 @@ public final class ShardWatches {
 
   /// Passes the responses on until a request fails for good. Blocks, so use it on a virtual thread.
   public void run() throws StatusException {
-    var attempts = new ShardRetries(requests, true);
+    var attempts = new SplitRetries(requests::ended);
     while (!isSplit()) {
       try (var answers = requests.open(shard, WatchGrpc.getWatchMethod())) {
         connect(answers);
@@ -136,7 +136,7 @@ public final class ShardWatches {
           throw ErrorStatuses.of(ErrorCode.LEADER_CHANGED).asException();
         }
         if (!isSplit()) {
-          attempts.await(e);
+          attempts.awaitShard(e, true);
         }
       }
     }

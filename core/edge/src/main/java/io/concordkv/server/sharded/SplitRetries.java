@@ -6,13 +6,16 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 
 /// Lets a call wait for the end of a split. A shard that refuses a request because of a split has
-/// not executed it, so writes may be sent again, too.
+/// not executed it, so writes may be sent again, too. Reads also wait for a shard that is without a
+/// leader, or whose member has just stopped.
 public final class SplitRetries {
   private static final Duration PATIENCE = Duration.ofSeconds(10);
   private static final Duration PAUSE = Duration.ofMillis(20);
+  private static final Duration READ_PAUSE = Duration.ofMillis(100);
 
   /// The last one comes from a half whose replicas have not all applied the end of the copy.
   private static final List<ErrorCode> REFUSALS =
@@ -25,7 +28,7 @@ public final class SplitRetries {
 
   private final BooleanSupplier ended;
 
-  /// The time of the first refusal; 0: there was none.
+  /// The time of the first failure; 0: there was none.
   private long startNanos;
 
   /// @param ended whether the client has ended its call
@@ -41,15 +44,40 @@ public final class SplitRetries {
 
   /// Waits before the next attempt, or throws if there is to be none. Blocks.
   public void await(Status failure) throws StatusException {
-    long now = System.nanoTime();
-    startNanos = startNanos == 0 ? now : startNanos;
     if (!isRefusal(failure) || ended.getAsBoolean()) {
       throw failure.asException();
-    } else if (now - startNanos > PATIENCE.toNanos()) {
+    } else if (!pause(PAUSE)) {
       throw INTERRUPTED.asException();
     }
+  }
+
+  /// As [#await], for a request to one shard that changes nothing.
+  ///
+  /// @param splits whether the caller also waits for the end of a split
+  void awaitShard(StatusException failed, boolean splits) throws StatusException {
+    var status = failed.getStatus();
+    boolean mayPass = status.getCode() == Status.Code.UNAVAILABLE || (splits && isRefusal(status));
+    boolean needsLogin =
+        Objects.equals(ErrorStatuses.SESSION_ENDED.getDescription(), status.getDescription());
+    if (!mayPass || needsLogin || ended.getAsBoolean() || !pause(READ_PAUSE)) {
+      throw failed;
+    }
+  }
+
+  void succeeded() {
+    startNanos = 0;
+  }
+
+  /// False if the failures have lasted for too long.
+  private boolean pause(Duration pause) throws StatusException {
+    long now = System.nanoTime();
+    startNanos = startNanos == 0 ? now : startNanos;
+    if (now - startNanos > PATIENCE.toNanos()) {
+      return false;
+    }
     try {
-      Thread.sleep(PAUSE);
+      Thread.sleep(pause);
+      return true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw ErrorStatuses.of(ErrorCode.CANCELED).asException();
