@@ -10,11 +10,8 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
-import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.FileSystem;
-import io.concordkv.base.env.Scheduler;
-import io.concordkv.base.env.Workers;
+import io.concordkv.base.env.ForwardingEnv;
 import io.concordkv.cli.local.LocalCluster;
 import io.concordkv.cli.print.GoText;
 import java.io.IOException;
@@ -22,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.random.RandomGenerator;
 
 /// Runs the proofs of a member's schedules, one at a time. The temporary node lies in the data
 /// directory, and has half of the memory that is free for keys.
@@ -121,40 +117,6 @@ public final class MemberProver implements RestoreProof.Prover, AutoCloseable {
     thread.close();
   }
 
-  private record LimitedEnv(Env env, MemoryBudget memory, FileBudget fileBudget) implements Env {
-    @Override
-    public Clock clock() {
-      return env.clock();
-    }
-
-    @Override
-    public Scheduler loop() {
-      return env.loop();
-    }
-
-    @Override
-    public Workers workers() {
-      return env.workers();
-    }
-
-    @Override
-    public FileSystem files() {
-      return env.files();
-    }
-
-    @Override
-    public RandomGenerator random(String name) {
-      return env.random(name);
-    }
-
-    @Override
-    public byte[] entropy(int bytes) {
-      return env.entropy(bytes);
-    }
-
-    @Override
-    public boolean fault(String site) {
-      return env.fault(site);
-    }
-  }
+  private record LimitedEnv(Env env, MemoryBudget memory, FileBudget fileBudget)
+      implements ForwardingEnv {}
 }

@@ -2,16 +2,13 @@ package io.concordkv.server.metrics;
 
 import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.budget.MemoryBudget;
-import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.base.env.ForwardingEnv;
 import io.concordkv.base.env.Measure;
-import io.concordkv.base.env.Scheduler;
-import io.concordkv.base.env.Workers;
-import java.util.random.RandomGenerator;
 
 /// An environment that measures the disk, and keeps the events of the node for the metrics.
-public final class MeasuredEnv implements Env {
+public final class MeasuredEnv implements ForwardingEnv {
   private final Env env;
   private final FileSystem files;
   private final MemberMetrics metrics;
@@ -23,18 +20,8 @@ public final class MeasuredEnv implements Env {
   }
 
   @Override
-  public Clock clock() {
-    return env.clock();
-  }
-
-  @Override
-  public Scheduler loop() {
-    return env.loop();
-  }
-
-  @Override
-  public Workers workers() {
-    return env.workers();
+  public Env env() {
+    return env;
   }
 
   @Override
@@ -53,27 +40,7 @@ public final class MeasuredEnv implements Env {
   }
 
   @Override
-  public RandomGenerator random(String name) {
-    return env.random(name);
-  }
-
-  @Override
-  public byte[] entropy(int bytes) {
-    return env.entropy(bytes);
-  }
-
-  @Override
-  public boolean fault(String site) {
-    return env.fault(site);
-  }
-
-  @Override
   public void measure(Measure measure, String label, long value) {
     metrics.measure(measure, label, value);
-  }
-
-  @Override
-  public void reached(String mark) {
-    env.reached(mark);
   }
 }

@@ -1,15 +1,13 @@
 package io.concordkv.embedded.store;
 
-import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
-import io.concordkv.base.env.FileSystem;
+import io.concordkv.base.env.ForwardingEnv;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.Workers;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /// The environment of the engine or the log of a store. It is that of the store, except for work
@@ -19,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// flush meets a full disk, it is abandoned: its result never arrives, as in a crash.
 ///
 /// Owned by the store's loop.
-final class EngineEnv implements Env, Workers {
+final class EngineEnv implements ForwardingEnv, Workers {
   /// Decides when work that failed on a full disk runs again.
   interface DiskFullHandler {
     /// @param retry runs the work once more
@@ -95,42 +93,12 @@ final class EngineEnv implements Env, Workers {
   }
 
   @Override
+  public Env env() {
+    return env;
+  }
+
+  @Override
   public Workers workers() {
     return this;
-  }
-
-  @Override
-  public Clock clock() {
-    return env.clock();
-  }
-
-  @Override
-  public Scheduler loop() {
-    return env.loop();
-  }
-
-  @Override
-  public FileSystem files() {
-    return env.files();
-  }
-
-  @Override
-  public RandomGenerator random(String name) {
-    return env.random(name);
-  }
-
-  @Override
-  public byte[] entropy(int bytes) {
-    return env.entropy(bytes);
-  }
-
-  @Override
-  public boolean fault(String site) {
-    return env.fault(site);
-  }
-
-  @Override
-  public void reached(String mark) {
-    env.reached(mark);
   }
 }
