@@ -1,32 +1,67 @@
 package io.concordkv.node.transaction;
 
+import io.concordkv.base.env.Scheduler;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.transaction.TransactionFrames.Attempt;
+import io.concordkv.node.transaction.TransactionFrames.AttemptLimit;
+import io.concordkv.node.transaction.TransactionFrames.Content;
+import io.concordkv.node.transaction.TransactionFrames.Envelope;
+import io.concordkv.node.transaction.TransactionFrames.ForShard;
+import io.concordkv.node.transaction.TransactionFrames.OfLocks;
+import io.concordkv.node.transaction.TransactionFrames.Result;
+import io.concordkv.transport.Transport;
+import io.concordkv.txn.AttemptResult;
+import io.concordkv.txn.CommitAttempt;
+import io.concordkv.txn.LockAnswer;
+import io.concordkv.txn.ShardTransactions;
+import io.concordkv.txn.StepResult;
+import io.concordkv.txn.TransactionMessage;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The nodes that lead shards, as far as this node knows them. Without a replica of a shard, it
-/// uses the sender of the latest message from the leader, or asks the nodes of the placement in
-/// turn. These pass a message on to the leader.
-final class ShardRoutes {
+/// Sends the messages of transactions to the nodes that lead shards, as far as this node knows
+/// them. Without a replica of a shard, it uses the sender of the latest message from the leader, or
+/// asks the nodes of the placement in turn. These pass a message on to the leader.
+final class ShardRoutes
+    implements CommitGateway.Coordinators, LockGateway.Leaders, LedShard.Sender {
+  private final Scheduler loop;
+  private final long self;
   private final Supplier<ShardMap> map;
   private final LongFunction<@Nullable LocalShard> shards;
+  private final Transport transport;
+  private final long roundTripNanos;
+  private final BiConsumer<Long, Envelope> receiver;
 
   /// The last known leaders of shards without a replica here.
   private final TreeMap<Long, Long> learned = new TreeMap<>();
 
   private int turn;
 
-  ShardRoutes(Supplier<ShardMap> map, LongFunction<@Nullable LocalShard> shards) {
+  /// @param receiver gets the messages to this node, with their shards
+  ShardRoutes(
+      Scheduler loop,
+      long self,
+      Supplier<ShardMap> map,
+      LongFunction<@Nullable LocalShard> shards,
+      Transport transport,
+      long roundTripNanos,
+      BiConsumer<Long, Envelope> receiver) {
+    this.loop = loop;
+    this.self = self;
     this.map = map;
     this.shards = shards;
+    this.transport = transport;
+    this.roundTripNanos = roundTripNanos;
+    this.receiver = receiver;
   }
 
   /// The node to which a message for the leader of `shard` goes; 0: unknown.
-  long leader(long shard) {
+  private long leader(long shard) {
     var local = shards.apply(shard);
     if (local != null && local.steps().leadership().leader() != 0) {
       return local.steps().leadership().leader();
@@ -61,7 +96,8 @@ final class ShardRoutes {
   }
 
   /// Whether the replica here knows another leader than `node`.
-  boolean replaced(long shard, long node) {
+  @Override
+  public boolean replaced(long shard, long node) {
     var local = shards.apply(shard);
     long leader = local == null ? 0 : local.steps().leadership().leader();
     return leader != 0 && leader != node;
@@ -77,7 +113,92 @@ final class ShardRoutes {
   }
 
   /// The known leader did not answer.
-  void forget(long shard) {
+  @Override
+  public void silent(long shard) {
     learned.remove(shard);
+  }
+
+  @Override
+  public long send(long shard, long number, long limitMillis, CommitAttempt attempt) {
+    if (roundTripNanos > 0 || ShardTransactions.isShort(attempt, limitMillis)) {
+      var _ = sendToLeader(shard, new AttemptLimit(number, limitMillis));
+    }
+    return sendToLeader(shard, new Attempt(number, attempt));
+  }
+
+  @Override
+  public void send(long shard, LockMessage message) {
+    var _ = sendToLeader(shard, new OfLocks(message));
+  }
+
+  @Override
+  public void send(LedShard from, long shard, TransactionMessage message) {
+    if (map.get().wasDropped(shard)) {
+      loop.post(() -> answerForDropped(from, shard, message));
+    } else {
+      long node = sendToLeader(shard, new ForShard(message, from.position()));
+      if (node != 0 && node != self && !transport.connected(node)) {
+        silent(shard);
+      }
+    }
+  }
+
+  @Override
+  public void sendToGateway(long from, long node, LockMessage message) {
+    sendToNode(node, from, new OfLocks(message));
+  }
+
+  /// Passes a message on to the leader. Nodes with different knowledge would otherwise send it back
+  /// and forth, so this happens once.
+  void forward(long shard, Envelope envelope) {
+    long leader = leader(shard);
+    if (!envelope.forwarded() && leader != 0 && leader != self) {
+      transport.send(
+          leader,
+          TransactionFrames.encode(
+              shard, new Envelope(envelope.sender(), true, envelope.content())));
+    } else if (envelope.content() instanceof Attempt(var number, _)) {
+      sendToNode(envelope.sender(), shard, new Result(number, new AttemptResult.Again()));
+    } else if (envelope.content() instanceof OfLocks(LockMessage.Request(var lock))) {
+      var moved = new LockMessage.Answer(lock.number(), new LockAnswer.Moved());
+      sendToNode(envelope.sender(), shard, new OfLocks(moved));
+    }
+  }
+
+  /// @return the receiver; 0: no leader is known
+  long sendToLeader(long shard, Content content) {
+    long leader = leader(shard);
+    if (leader != 0) {
+      sendToNode(leader, shard, content);
+    }
+    return leader;
+  }
+
+  void sendToNode(long node, long shard, Content content) {
+    var envelope = new Envelope(self, false, content);
+    if (node == self) {
+      loop.post(() -> receiver.accept(shard, envelope));
+    } else {
+      transport.send(node, TransactionFrames.encode(shard, envelope));
+    }
+  }
+
+  /// A dropped shard cannot answer. It has nothing to resolve, and its transactions are aborted,
+  /// unless other participants may have applied them ([OrphanedCommits]).
+  private void answerForDropped(LedShard from, long shard, TransactionMessage message) {
+    var id = message.transaction();
+    switch (message) {
+      case TransactionMessage.Prepare _ ->
+          from.receive(new TransactionMessage.Vote(id, shard, new StepResult.Moved()));
+      case TransactionMessage.Resolve _ -> from.dropped(id, shard);
+      case TransactionMessage.StatusQuery _ -> {
+        if (!id.hasSeveralWriters()) {
+          from.receive(new TransactionMessage.StatusReply(id, false));
+        }
+      }
+      case TransactionMessage.Vote _,
+          TransactionMessage.Resolved _,
+          TransactionMessage.StatusReply _ -> {}
+    }
   }
 }

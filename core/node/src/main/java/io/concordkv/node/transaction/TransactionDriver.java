@@ -13,7 +13,6 @@ import io.concordkv.node.transaction.ShardPolls.Inquiry;
 import io.concordkv.node.transaction.TransactionFrames.Attempt;
 import io.concordkv.node.transaction.TransactionFrames.AttemptLimit;
 import io.concordkv.node.transaction.TransactionFrames.Barrier;
-import io.concordkv.node.transaction.TransactionFrames.Content;
 import io.concordkv.node.transaction.TransactionFrames.Envelope;
 import io.concordkv.node.transaction.TransactionFrames.ForShard;
 import io.concordkv.node.transaction.TransactionFrames.OfLocks;
@@ -22,13 +21,10 @@ import io.concordkv.node.transaction.TransactionFrames.Revisions;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import io.concordkv.txn.AttemptResult;
-import io.concordkv.txn.CommitAttempt;
 import io.concordkv.txn.DeadlockRule;
 import io.concordkv.txn.LockAnswer;
 import io.concordkv.txn.Priority;
 import io.concordkv.txn.ReadBarrier;
-import io.concordkv.txn.ShardTransactions;
-import io.concordkv.txn.StepResult;
 import io.concordkv.txn.TransactionMessage;
 import io.concordkv.txn.TransactionRank;
 import java.time.Duration;
@@ -61,7 +57,6 @@ public final class TransactionDriver implements Transactions {
   private final long self;
   private final Supplier<ShardMap> map;
   private final LongFunction<@Nullable LocalShard> shards;
-  private final Transport transport;
   private final ShardRoutes routes;
   private final CommitGateway gateway;
   private final CommitAdmission admission;
@@ -103,48 +98,16 @@ public final class TransactionDriver implements Transactions {
     this.self = self;
     this.map = map;
     this.shards = shards;
-    this.transport = transport;
-    routes = new ShardRoutes(map, shards);
-    var coordinators =
-        new CommitGateway.Coordinators() {
-          @Override
-          public long send(long shard, long number, long limitMillis, CommitAttempt attempt) {
-            if (roundTripNanos > 0 || ShardTransactions.isShort(attempt, limitMillis)) {
-              var _ = sendToLeader(shard, new AttemptLimit(number, limitMillis));
-            }
-            return sendToLeader(shard, new Attempt(number, attempt));
-          }
-
-          @Override
-          public boolean replaced(long shard, long node) {
-            return routes.replaced(shard, node);
-          }
-
-          @Override
-          public void silent(long shard) {
-            routes.forget(shard);
-          }
-        };
+    routes =
+        new ShardRoutes(env.loop(), self, map, shards, transport, roundTripNanos, this::receive);
     gateway =
         new CommitGateway(
-            env.clock(), self, env.random("transactions"), map, coordinators, roundTripNanos);
+            env.clock(), self, env.random("transactions"), map, routes, roundTripNanos);
     admission = new CommitAdmission(env.clock(), gateway::commit);
-    var leaders =
-        new LockGateway.Leaders() {
-          @Override
-          public void send(long shard, LockMessage message) {
-            var _ = sendToLeader(shard, new OfLocks(message));
-          }
-
-          @Override
-          public void silent(long shard) {
-            routes.forget(shard);
-          }
-        };
     var outcomes = new LocalOutcomes(env.loop(), shards);
     locks =
         new LockGateway(
-            env.clock(), self, env.random("locks"), map, leaders, outcomes, roundTripNanos);
+            env.clock(), self, env.random("locks"), map, routes, outcomes, roundTripNanos);
     blocked = new BlockedKeys(env.clock().nanos());
     polls = new ShardPolls(env.clock(), env.random("polls").nextLong(), this::inquire);
   }
@@ -208,7 +171,7 @@ public final class TransactionDriver implements Transactions {
 
   private void inquire(long shard, Inquiry inquiry) {
     if (!closed) {
-      routes.candidates(shard).forEach(node -> send(node, shard, inquiry));
+      routes.candidates(shard).forEach(node -> routes.sendToNode(node, shard, inquiry));
     }
   }
 
@@ -219,7 +182,7 @@ public final class TransactionDriver implements Transactions {
       if (local != null && !closed) {
         var rank = new TransactionRank(Priority.HIGH, startMillis, self, read);
         var barrier = new ReadBarrier(rank, local.state().appliedIndex(), spans);
-        var _ = sendToLeader(shard, new Barrier(barrier));
+        var _ = routes.sendToLeader(shard, new Barrier(barrier));
       }
     };
   }
@@ -260,7 +223,7 @@ public final class TransactionDriver implements Transactions {
     }
     var leader = lead(shard);
     if (leader == null) {
-      forward(shard, envelope);
+      routes.forward(shard, envelope);
       return;
     }
     switch (envelope.content()) {
@@ -276,7 +239,7 @@ public final class TransactionDriver implements Transactions {
       case Inquiry inquiry -> {
         var findings = leader.answer(inquiry);
         if (findings != null) {
-          send(envelope.sender(), shard, findings);
+          routes.sendToNode(envelope.sender(), shard, findings);
         }
       }
       case Result _, Revisions _, Findings _ -> {}
@@ -286,9 +249,9 @@ public final class TransactionDriver implements Transactions {
 
   private void answer(long gateway, long shard, long number, AttemptResult result) {
     if (result instanceof AttemptResult.Committed(var revisions) && !revisions.isEmpty()) {
-      send(gateway, shard, new Revisions(number, revisions));
+      routes.sendToNode(gateway, shard, new Revisions(number, revisions));
     }
-    send(gateway, shard, new Result(number, result));
+    routes.sendToNode(gateway, shard, new Result(number, result));
   }
 
   /// Handles a message about locks if it is for the gateway of a client.
@@ -303,7 +266,7 @@ public final class TransactionDriver implements Transactions {
     if (message instanceof LockMessage.Search(var probe, var located) && !located) {
       long place = locks.waitsIn(probe.target());
       if (place != 0) {
-        var _ = sendToLeader(place, new OfLocks(new LockMessage.Search(probe, true)));
+        var _ = routes.sendToLeader(place, new OfLocks(new LockMessage.Search(probe, true)));
       }
       return true;
     }
@@ -323,88 +286,6 @@ public final class TransactionDriver implements Transactions {
     };
   }
 
-  /// Passes a message on to the leader. Nodes with different knowledge would otherwise send it back
-  /// and forth, so this happens once.
-  private void forward(long shard, Envelope envelope) {
-    long leader = routes.leader(shard);
-    if (!envelope.forwarded() && leader != 0 && leader != self) {
-      transport.send(
-          leader,
-          TransactionFrames.encode(
-              shard, new Envelope(envelope.sender(), true, envelope.content())));
-    } else if (envelope.content() instanceof Attempt(var number, _)) {
-      send(envelope.sender(), shard, new Result(number, new AttemptResult.Again()));
-    } else if (envelope.content() instanceof OfLocks(LockMessage.Request(var lock))) {
-      var moved = new LockMessage.Answer(lock.number(), new LockAnswer.Moved());
-      send(envelope.sender(), shard, new OfLocks(moved));
-    }
-  }
-
-  /// @return the receiver; 0: no leader is known
-  private long sendToLeader(long shard, Content content) {
-    long leader = routes.leader(shard);
-    if (leader != 0) {
-      send(leader, shard, content);
-    }
-    return leader;
-  }
-
-  private void send(long node, long shard, Content content) {
-    var envelope = new Envelope(self, false, content);
-    if (node == self) {
-      env.loop().post(() -> receive(shard, envelope));
-    } else {
-      transport.send(node, TransactionFrames.encode(shard, envelope));
-    }
-  }
-
-  private final class ShardSender implements LedShard.Sender {
-    @Override
-    public void send(LedShard from, long shard, TransactionMessage message) {
-      TransactionDriver.this.send(from, shard, message);
-    }
-
-    @Override
-    public void send(long shard, LockMessage message) {
-      var _ = sendToLeader(shard, new OfLocks(message));
-    }
-
-    @Override
-    public void sendToGateway(long from, long node, LockMessage message) {
-      TransactionDriver.this.send(node, from, new OfLocks(message));
-    }
-  }
-
-  private void send(LedShard from, long shard, TransactionMessage message) {
-    if (map.get().wasDropped(shard)) {
-      env.loop().post(() -> answerForDropped(from, shard, message));
-    } else {
-      long receiver = sendToLeader(shard, new ForShard(message, from.position()));
-      if (receiver != 0 && receiver != self && !transport.connected(receiver)) {
-        routes.forget(shard);
-      }
-    }
-  }
-
-  /// A dropped shard cannot answer. It has nothing to resolve, and its transactions are aborted,
-  /// unless other participants may have applied them ([OrphanedCommits]).
-  private void answerForDropped(LedShard from, long shard, TransactionMessage message) {
-    var id = message.transaction();
-    switch (message) {
-      case TransactionMessage.Prepare _ ->
-          from.receive(new TransactionMessage.Vote(id, shard, new StepResult.Moved()));
-      case TransactionMessage.Resolve _ -> from.dropped(id, shard);
-      case TransactionMessage.StatusQuery _ -> {
-        if (!id.hasSeveralWriters()) {
-          from.receive(new TransactionMessage.StatusReply(id, false));
-        }
-      }
-      case TransactionMessage.Vote _,
-          TransactionMessage.Resolved _,
-          TransactionMessage.StatusReply _ -> {}
-    }
-  }
-
   /// The transactions of a shard; null if this node does not lead it, or if it is passive.
   private @Nullable LedShard lead(long shard) {
     var known = led.get(shard);
@@ -420,7 +301,7 @@ public final class TransactionDriver implements Transactions {
       return null;
     }
     long term = local.steps().leadership().term();
-    var started = new LedShard(local, term, env, rules, new ShardSender(), map, polls);
+    var started = new LedShard(local, term, env, rules, routes, map, polls);
     led.put(shard, started);
     return started.isPassive() ? null : started;
   }
