@@ -1,14 +1,12 @@
 package io.concordkv.server.health;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.EtcdStore;
 import io.concordkv.node.api.Answer;
-import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.NodeStatus;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.Alarm;
@@ -106,22 +104,7 @@ public final class StoreHealth implements KeyspaceHealth {
   }
 
   private static <T> Reply<T> reply(Consumer<T> done, Consumer<String> failed) {
-    return new Reply<>() {
-      @Override
-      public void done(T answer) {
-        done.accept(answer);
-      }
-
-      @Override
-      public void failed(ConcordException error) {
-        failed.accept(error.code().message());
-      }
-
-      // Probes have no user. They report whether reads work, never what is stored.
-      @Override
-      public Caller caller() {
-        return Caller.CLUSTER;
-      }
-    };
+    // Probes have no user. They report whether reads work, never what is stored.
+    return Reply.ofCluster(done, error -> failed.accept(error.code().message()));
   }
 }

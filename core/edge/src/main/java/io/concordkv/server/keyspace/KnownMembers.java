@@ -1,9 +1,7 @@
 package io.concordkv.server.keyspace;
 
-import io.concordkv.base.ConcordException;
 import io.concordkv.base.NetworkUrl;
 import io.concordkv.node.api.Answer;
-import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.members.ClusterMembership;
 import io.concordkv.node.table.Member;
@@ -27,27 +25,15 @@ public final class KnownMembers {
 
   /// Reads the local table of members again.
   public void refresh() {
-    membership.list(
-        false,
-        new Reply<>() {
-          @Override
-          public void done(Answer<List<Member>> answer) {
-            if (!answer.value().equals(members)) {
-              members = answer.value();
-              hosts = hosts(members);
-            }
-          }
+    // After a failure, the next refresh may succeed.
+    membership.list(false, Reply.ofCluster(this::update, _ -> {}));
+  }
 
-          @Override
-          public void failed(ConcordException error) {
-            // The next refresh may succeed.
-          }
-
-          @Override
-          public Caller caller() {
-            return Caller.CLUSTER;
-          }
-        });
+  private void update(Answer<List<Member>> answer) {
+    if (!answer.value().equals(members)) {
+      members = answer.value();
+      hosts = hosts(members);
+    }
   }
 
   private static Set<String> hosts(List<Member> members) {

@@ -1,6 +1,5 @@
 package io.concordkv.node.leases;
 
-import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Measure;
@@ -8,7 +7,6 @@ import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.lease.Lessor;
 import io.concordkv.mvcc.store.MvccStore;
-import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.requests.PendingWrites;
@@ -137,33 +135,24 @@ public final class LeaseExpiry implements ShardComponent {
   }
 
   private Reply<Result> ended(long lease, long from) {
-    return new Reply<>() {
-      @Override
-      public Caller caller() {
-        return Caller.CLUSTER;
-      }
-
-      @Override
-      public void done(Result answer) {
-        env.measure(Measure.LEASE_EXPIRED, 1);
-        retryNanosByLease.remove(lease);
-        ended(from);
-      }
-
-      // An alarm stays for longer than a sweep.
-      @Override
-      public void failed(ConcordException error) {
-        if (error.code() != ErrorCode.CORRUPT) {
+    return Reply.ofCluster(
+        _ -> {
+          env.measure(Measure.LEASE_EXPIRED, 1);
           retryNanosByLease.remove(lease);
-        }
-        if (error.code() == ErrorCode.LEASE_NOT_FOUND) {
-          // Another request has revoked it.
           ended(from);
-        } else if (from == batch) {
-          // The next sweep starts another batch.
-          open = 0;
-        }
-      }
-    };
+        },
+        error -> {
+          // An alarm stays for longer than a sweep.
+          if (error.code() != ErrorCode.CORRUPT) {
+            retryNanosByLease.remove(lease);
+          }
+          if (error.code() == ErrorCode.LEASE_NOT_FOUND) {
+            // Another request has revoked it.
+            ended(from);
+          } else if (from == batch) {
+            // The next sweep starts another batch.
+            open = 0;
+          }
+        });
   }
 }

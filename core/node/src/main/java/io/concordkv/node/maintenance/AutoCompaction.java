@@ -1,10 +1,8 @@
 package io.concordkv.node.maintenance;
 
-import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
 import io.concordkv.mvcc.Mutation;
-import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.node.api.HistoryRetention;
 import io.concordkv.node.api.Reply;
@@ -94,21 +92,16 @@ final class AutoCompaction {
     underWay = true;
     writes.submitAsLeader(
         new Command.Change(new Mutation.Compact(revision)),
-        new Reply<Result>() {
-          @Override
-          public void done(Result answer) {
-            succeeded(revision);
-          }
-
-          // Elsewhere than on the leader, and after a failure, it is due again at the next time.
-          @Override
-          public void failed(ConcordException error) {
-            underWay = false;
-            if (error.code() == ErrorCode.COMPACTED) {
-              succeeded(revision);
-            }
-          }
-        });
+        Reply.from(
+            _ -> succeeded(revision),
+            error -> {
+              // Elsewhere than on the leader, and after a failure, it is due again at the next
+              // time.
+              underWay = false;
+              if (error.code() == ErrorCode.COMPACTED) {
+                succeeded(revision);
+              }
+            }));
   }
 
   private void succeeded(long revision) {

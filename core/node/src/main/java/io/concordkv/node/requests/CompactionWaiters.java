@@ -4,9 +4,9 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
 import io.concordkv.mvcc.PurgeStep;
-import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.api.RequestStep;
 import io.concordkv.node.shard.ShardStateMachine;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -37,7 +37,7 @@ public final class CompactionWaiters implements ShardComponent {
   private boolean closed;
 
   /// The reply to a compaction: waits for the deletions before it passes the result on.
-  private final class Compaction<T> implements Reply<T> {
+  private final class Compaction<T> {
     private final Reply<T> reply;
     private @Nullable T result;
 
@@ -45,8 +45,7 @@ public final class CompactionWaiters implements ShardComponent {
       this.reply = reply;
     }
 
-    @Override
-    public void done(T result) {
+    void done(T result) {
       this.result = result;
       if (closed) {
         failed(new ConcordException(ErrorCode.STOPPED));
@@ -64,30 +63,9 @@ public final class CompactionWaiters implements ShardComponent {
       sweep();
     }
 
-    @Override
-    public void failed(ConcordException error) {
+    void failed(ConcordException error) {
       taken--;
       reply.failed(error);
-    }
-
-    @Override
-    public Caller caller() {
-      return reply.caller();
-    }
-
-    @Override
-    public boolean cancelled() {
-      return reply.cancelled();
-    }
-
-    @Override
-    public void whenCancelled(Runnable task) {
-      reply.whenCancelled(task);
-    }
-
-    @Override
-    public void whenSent(Runnable task) {
-      reply.whenSent(task);
     }
 
     void purged() {
@@ -109,7 +87,8 @@ public final class CompactionWaiters implements ShardComponent {
       reply.failed(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));
     } else {
       taken++;
-      propose.accept(new Compaction<>(reply));
+      var compaction = new Compaction<>(reply);
+      propose.accept(new RequestStep<T>(reply, compaction::done, compaction::failed));
     }
   }
 
