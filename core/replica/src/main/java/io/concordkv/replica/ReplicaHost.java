@@ -6,7 +6,8 @@ import io.concordkv.raft.ConfigurationEntry;
 import io.concordkv.raft.Entry;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.replica.memory.LogMemory;
-import io.concordkv.replica.memory.ReplayLimit;
+import io.concordkv.replica.peer.HeartbeatBatcher;
+import io.concordkv.replica.peer.StoreLiveness;
 import io.concordkv.replica.timing.EarlyVotes;
 import io.concordkv.replica.timing.TickTimer;
 import io.concordkv.replica.wire.HeartbeatBatchCodec;
@@ -14,7 +15,6 @@ import io.concordkv.replica.wire.LogRecord;
 import io.concordkv.replica.wire.QuiesceFrame;
 import io.concordkv.storage.wal.Wal;
 import io.concordkv.storage.wal.WalDamage;
-import io.concordkv.storage.wal.WalRecord;
 import io.concordkv.storage.wal.WalScrub;
 import io.concordkv.storage.wal.WalTail;
 import io.concordkv.transport.Frame;
@@ -22,7 +22,6 @@ import io.concordkv.transport.Receiver;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -44,7 +43,7 @@ public final class ReplicaHost implements AutoCloseable {
   private final HostConfig config;
   private final Receiver others;
   private final Wal wal;
-  private final TreeMap<Long, GroupLog> logs = new TreeMap<>();
+  private final RecoveredLogs logs;
   private final TreeSet<Long> known;
   private final ReplicaTombstones tombstones = new ReplicaTombstones();
   private final TreeMap<Long, Replica> replicas = new TreeMap<>();
@@ -54,19 +53,13 @@ public final class ReplicaHost implements AutoCloseable {
   private final QuiesceFrame.Beat beat;
   private final SendBudget budget;
   private final LogMemory memory;
-  private final ReplayLimit replayLimit;
   private final TickTimer ticks;
   private final EarlyVotes earlyVotes = new EarlyVotes();
-  private final List<WalDamage> damages = new ArrayList<>();
   private LongConsumer woken = _ -> {};
-
-  /// The first group that has certainly lost no records; 0: not known yet.
-  private long firstIntact;
 
   private long trimTo;
 
   private boolean freed;
-  private long replayed;
   private int beatTicks;
   private @Nullable Runnable periodicWork;
   private long workTicks;
@@ -82,9 +75,9 @@ public final class ReplicaHost implements AutoCloseable {
     beat = new QuiesceFrame.Beat(env.random("replica/life").nextLong() | 1);
     budget = SendBudget.of(config, env.memory());
     memory = new LogMemory(env.memory());
-    replayLimit = new ReplayLimit(env, config.durableIndex());
-    wal = Wal.openAt(env, config.directory(), config.wal(), this::replay, this::damaged);
-    known = new TreeSet<>(logs.keySet());
+    logs = new RecoveredLogs(env, config, tombstones);
+    wal = Wal.openAt(env, config.directory(), config.wal(), logs::replay, logs::damaged);
+    known = new TreeSet<>(logs.groups());
     ticks =
         new TickTimer(env, config.tick(), config.silentTicks(), quiescedGroups::calm, this::tick);
     transport.onFrame(this::receive);
@@ -104,7 +97,7 @@ public final class ReplicaHost implements AutoCloseable {
   /// The unreadable parts of the log. Groups that started nevertheless do not need them, or get the
   /// entries from other members.
   public List<WalDamage> damages() {
-    return List.copyOf(damages);
+    return logs.damages();
   }
 
   /// Checks the complete segments of the log.
@@ -137,7 +130,7 @@ public final class ReplicaHost implements AutoCloseable {
   /// damage does not concern them. From now on, an earlier group without records starts as a
   /// suspect member after any damage, as after a lost end of the log.
   public void intactFrom(long group) {
-    firstIntact = group;
+    logs.intactFrom(group);
   }
 
   /// Whether the removal of a damaged part is in progress.
@@ -208,30 +201,12 @@ public final class ReplicaHost implements AutoCloseable {
   private ReplicaRecovery recovery(ReplicaConfig config, SnapshotMark applied) {
     Check.that(!replicas.containsKey(config.group()), "a group is started once");
     Check.that(config.raft().id() == this.config.node(), "a member is known by its node's id");
-    long group = config.group();
-    if (removedIn(group) > 0 && !logs.containsKey(group)) {
-      return ReplicaRecovery.returning(removedIn(group));
-    }
-    var log = logs.remove(group);
-    boolean lost = wal.tail() == WalTail.LOST;
-    if (log == null && firstIntact > 0) {
-      lost = group < firstIntact && (lost || !damages.isEmpty());
-    } else if (log == null && !damages.isEmpty()) {
-      log = newLog(group);
-    }
-    return ReplicaRecovery.of(
-        config.raft().id(),
-        config.bootstrap(),
-        log,
-        applied,
-        lost,
-        env.files().describe(this.config.directory()));
+    return logs.take(config, applied, wal.tail());
   }
 
   /// Whether `group`, which is not started yet, has other voters that can send their state.
   public boolean mayRenew(long group) {
-    var log = logs.get(group);
-    return log != null && log.startsWithOtherVoters(config.node());
+    return logs.hasOtherVoters(group);
   }
 
   /// Starts the replica of a group from its log. Once per group, on the loop.
@@ -273,7 +248,7 @@ public final class ReplicaHost implements AutoCloseable {
 
   /// The groups with records in the log whose replica is not started.
   public List<Long> unstarted() {
-    return List.copyOf(logs.keySet());
+    return logs.groups();
   }
 
   /// Ends the replica of `group`, if it is started, and makes its log records void. `then` runs
@@ -287,11 +262,10 @@ public final class ReplicaHost implements AutoCloseable {
       replica.close();
       quiescedGroups.remove(group);
     }
-    logs.remove(group);
+    logs.remove(group, term, wal.end());
     known.remove(group);
     earlyVotes.take(group, (_, _) -> {});
     freed = true;
-    tombstones.add(group, term, wal.end(), damages.size());
     wal.append(new LogRecord.Removed(term, false).encode(group));
     wal.sync(wal.end(), then);
   }
@@ -305,33 +279,6 @@ public final class ReplicaHost implements AutoCloseable {
       replicas.values().forEach(Replica::close);
       wal.close();
     }
-  }
-
-  private void replay(WalRecord record, long end) {
-    var decoded = LogRecord.decode(record);
-    if (decoded instanceof LogRecord.Removed(var term, var copy)) {
-      if (copy) {
-        tombstones.addCopy(record.group(), term, replayed);
-      } else {
-        logs.remove(record.group());
-        tombstones.add(record.group(), term, replayed, damages.size());
-      }
-    } else {
-      var log = logs.computeIfAbsent(record.group(), this::newLog);
-      log.add(log.withoutCommands(decoded, replayLimit.skippedUpTo(record)), replayed);
-    }
-    replayed = end;
-  }
-
-  private GroupLog newLog(long group) {
-    var log = new GroupLog(group);
-    damages.subList(tombstones.damages(group), damages.size()).forEach(log::damaged);
-    return log;
-  }
-
-  private void damaged(WalDamage damage) {
-    damages.add(damage);
-    logs.values().forEach(log -> log.damaged(damage));
   }
 
   private void receive(long from, Frame frame) {

@@ -1,4 +1,4 @@
-package io.concordkv.replica;
+package io.concordkv.replica.peer;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -8,7 +8,7 @@ import java.util.function.LongPredicate;
 
 /// Tracks which other nodes are alive, by their frames, once for all groups (store liveness, as in
 /// CockroachDB). It is only a hint: a group that wakes checks its peers itself.
-final class StoreLiveness {
+public final class StoreLiveness {
   private static final class PeerState {
     long heardAt;
     long life;
@@ -21,17 +21,17 @@ final class StoreLiveness {
   private long now;
 
   /// @param silentTicks ticks without a frame after which a node counts as dead
-  StoreLiveness(int silentTicks) {
+  public StoreLiveness(int silentTicks) {
     this.silentTicks = silentTicks;
   }
 
-  boolean lives(long node) {
+  public boolean lives(long node) {
     var peer = known.get(node);
     return peer != null && peer.lives;
   }
 
   /// Records a frame. Returns whether the node was dead or unknown until now.
-  boolean heard(long node) {
+  public boolean heard(long node) {
     var peer = known.get(node);
     if (peer == null) {
       peer = new PeerState();
@@ -44,7 +44,7 @@ final class StoreLiveness {
   }
 
   /// Records a heartbeat of a node. Returns whether the node has restarted since the last one.
-  boolean beat(long node, long life) {
+  public boolean beat(long node, long life) {
     var peer = known.get(node);
     if (peer == null || peer.life == life) {
       return false;
@@ -55,7 +55,7 @@ final class StoreLiveness {
   }
 
   /// The live nodes that have sent heartbeats. They have or had a quiesced group with this node.
-  List<Long> beating() {
+  public List<Long> beating() {
     return known.entrySet().stream()
         .filter(each -> each.getValue().lives && each.getValue().life != 0)
         .map(Map.Entry::getKey)
@@ -64,7 +64,7 @@ final class StoreLiveness {
 
   /// Counts ticks. Returns the nodes that have just died: silent for too long, or disconnected and
   /// silent since.
-  List<Long> tick(int count, LongPredicate connected) {
+  public List<Long> tick(int count, LongPredicate connected) {
     now += count;
     var died = new ArrayList<Long>();
     known.forEach((node, peer) -> {

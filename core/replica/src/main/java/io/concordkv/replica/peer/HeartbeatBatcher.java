@@ -1,4 +1,4 @@
-package io.concordkv.replica;
+package io.concordkv.replica.peer;
 
 import io.concordkv.replica.wire.HeartbeatBatchCodec;
 import io.concordkv.replica.wire.MessageCodec;
@@ -13,13 +13,13 @@ import java.util.TreeMap;
 /// A transport that combines the control frames of one turn to the same node into one frame. The
 /// heartbeats of many groups thus cost one message, as in the multi-Raft of CockroachDB and TiKV.
 /// Frames of other lanes pass unchanged.
-final class HeartbeatBatcher implements Transport {
+public final class HeartbeatBatcher implements Transport {
   private static final int MAX_FRAMES = 4096;
 
   private final Transport transport;
   private final TreeMap<Long, List<Frame>> waiting = new TreeMap<>();
 
-  HeartbeatBatcher(Transport transport) {
+  public HeartbeatBatcher(Transport transport) {
     this.transport = transport;
   }
 
@@ -42,7 +42,7 @@ final class HeartbeatBatcher implements Transport {
   }
 
   /// Sends the collected frames.
-  void flush() {
+  public void flush() {
     waiting.forEach(this::flush);
   }
 

@@ -1,0 +1,5 @@
+/// The contact with each other node, once for all groups: its liveness, and the heartbeats to it.
+@NullMarked
+package io.concordkv.replica.peer;
+
+import org.jspecify.annotations.NullMarked;
