@@ -7,6 +7,7 @@ import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.index.LiveIndex;
+import io.concordkv.mvcc.lease.LeaseTable;
 import io.concordkv.mvcc.store.KeyspaceFormat.Meta;
 import io.concordkv.mvcc.store.KeyspaceFormat.Version;
 import io.concordkv.storage.engine.Order;

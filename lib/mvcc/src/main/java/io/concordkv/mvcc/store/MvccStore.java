@@ -18,7 +18,6 @@ import io.concordkv.mvcc.Revision;
 import io.concordkv.mvcc.Span;
 import io.concordkv.mvcc.lease.LeasePage;
 import io.concordkv.mvcc.lease.StoredLease;
-import io.concordkv.mvcc.store.KeyspaceFormat.HistoryKey;
 import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.engine.WriteBatch;
 import java.util.ArrayList;
@@ -66,14 +65,7 @@ public final class MvccStore {
   // Whether the content of the engine was replaced and is not in memory yet.
   private boolean reloading;
 
-  // The progress of the current purge.
-  private long purging;
-  private @Nullable HistoryKey purgedTo;
-
-  // Whether all rows that the latest compaction made unreadable are certainly still stored.
-  private boolean unpurged;
-
-  private boolean keepsRows;
+  private final PurgeProgress purge = new PurgeProgress();
   private boolean offersPrevious;
 
   /// @param withKeys false: the rows are unchecked, and the caller will [#suspend] the store
@@ -215,7 +207,9 @@ public final class MvccStore {
           answered || outcome instanceof Outcome.Rejected ? outcome : new Outcome.Unanswered());
     }
     evaluation.end();
-    unpurged |= keyspace.compactRevision != before.compactRevision();
+    if (keyspace.compactRevision != before.compactRevision()) {
+      purge.compacted();
+    }
     if (!keyspace.meta().equals(before)) {
       batch.put(format.metaKey(), format.meta(keyspace.meta()));
     }
@@ -317,14 +311,7 @@ public final class MvccStore {
 
   /// The next step that deletes rows below the last compact revision; null once none are left.
   public @Nullable PurgeStep purgeStep() {
-    long target = keyspace.compactRevision;
-    if (reloading || keepsRows || keyspace.purgedRevision >= target) {
-      return null;
-    }
-    var after = purging == target ? purgedTo : null;
-    return after == null
-        ? new PurgeStep(target, 0, 0, options.purgeBatch())
-        : new PurgeStep(target, after.main(), after.sub(), options.purgeBatch());
+    return reloading ? null : purge.next(keyspace, options.purgeBatch());
   }
 
   /// Returns a supplier that finds the rows to delete in `step`, for a worker. The result depends
@@ -337,27 +324,13 @@ public final class MvccStore {
   /// As [#purge(PurgeStep)]. With `shortens`, long keys end it early: see [PurgeRows#step()].
   public @Nullable Supplier<PurgeRows> purge(PurgeStep step, boolean shortens) {
     Check.that(!reloading, "no row is purged while the store reloads");
-    if (keepsRows
-        || step.target() != keyspace.compactRevision
-        || keyspace.purgedRevision >= step.target()) {
-      return null;
-    }
-    long kept = Math.max(0, Math.max(keyspace.previousCompactRevision, keyspace.purgedRevision));
-    var view = engine.view();
-    var live = keyspace.live.freeze();
-    return () -> {
-      try (view) {
-        return PurgeRows.find(view, live, format, step, kept, shortens);
-      }
-    };
+    return purge.search(this, step, shortens);
   }
 
   /// Adds the deletions of a [#purge(PurgeStep)] to `batch`. Nothing may be written in between.
   public void purged(PurgeRows found, WriteBatch batch) {
     found.deletions.forEach(batch::delete);
-    unpurged = false;
-    purging = found.target;
-    purgedTo = found.last;
+    purge.advance(found);
     if (found.complete) {
       keyspace.purgedRevision = found.target;
       batch.put(format.metaKey(), format.meta(keyspace.meta()));
@@ -420,15 +393,16 @@ public final class MvccStore {
   /// has applied that compaction, and no step of its purge.
   public @Nullable KeyspaceHasher hashBeforeCompaction() {
     long previous = keyspace.previousCompactRevision;
-    return unpurged ? new KeyspaceHasher(engine.view(), format, previous, compactRevision()) : null;
+    return purge.hasAllRows()
+        ? new KeyspaceHasher(engine.view(), format, previous, compactRevision())
+        : null;
   }
 
   /// Stops all reads and changes until the end of a [#reload], so that the rows can be replaced.
   public void suspend() {
     reloading = true;
     era++;
-    unpurged = false;
-    purgedTo = null;
+    purge.reset();
     // Two indexes of a large keyspace do not fit into the heap.
     keyspace.live.removeAll(Span.prefix(Bytes.EMPTY));
   }
@@ -467,7 +441,7 @@ public final class MvccStore {
 
   /// Stops or resumes the purge, for a [PartialCopy]. All replicas must do so at the same entry.
   public void keepRows(boolean keep) {
-    keepsRows = keep;
+    purge.keepRows(keep);
   }
 
   /// A counter that grows whenever the content of the engine is replaced.

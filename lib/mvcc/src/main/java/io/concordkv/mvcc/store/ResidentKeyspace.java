@@ -16,6 +16,7 @@ import io.concordkv.mvcc.index.LiveEntry;
 import io.concordkv.mvcc.index.LiveIndex;
 import io.concordkv.mvcc.index.PairsSize;
 import io.concordkv.mvcc.index.RemainingCounts;
+import io.concordkv.mvcc.lease.LeaseTable;
 import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.mvcc.store.KeyspaceFormat.Meta;
 import io.concordkv.storage.engine.Order;

@@ -1,11 +1,9 @@
-package io.concordkv.mvcc.store;
+package io.concordkv.mvcc.lease;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.InvariantError;
 import io.concordkv.mvcc.Span;
-import io.concordkv.mvcc.lease.LeasePage;
-import io.concordkv.mvcc.lease.StoredLease;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
@@ -14,9 +12,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// The leases and the keys attached to each.
-final class LeaseTable {
+public final class LeaseTable {
   /// The memory for a lease, with its timer on the leader.
-  static final int LEASE_BYTES = 300;
+  public static final int LEASE_BYTES = 300;
 
   /// The memory for an attached key beyond its length.
   private static final long ATTACHED_BYTES = 72;
@@ -33,37 +31,37 @@ final class LeaseTable {
 
   private record Granted(StoredLease lease, TreeSet<Bytes> keys) {}
 
-  void grant(StoredLease lease) {
+  public void grant(StoredLease lease) {
     leases.put(lease.id(), new Granted(lease, new TreeSet<>()));
   }
 
   /// As [#grant]. A known lease keeps its keys.
-  void redefine(StoredLease lease) {
+  public void redefine(StoredLease lease) {
     var known = leases.get(lease.id());
     leases.put(lease.id(), new Granted(lease, known == null ? new TreeSet<>() : known.keys));
   }
 
-  void revoke(long id) {
+  public void revoke(long id) {
     var granted = leases.remove(id);
     attached -= granted == null ? 0 : memoryBytes(granted.keys);
   }
 
-  @Nullable StoredLease get(long id) {
+  public @Nullable StoredLease get(long id) {
     var granted = leases.get(id);
     return granted == null ? null : granted.lease;
   }
 
-  int size() {
+  public int size() {
     return leases.size();
   }
 
   /// The approximate size in memory.
-  long memoryBytes() {
+  public long memoryBytes() {
     return (long) leases.size() * LEASE_BYTES + attached;
   }
 
   /// The memory that attaching `key` takes.
-  static long memoryBytes(Bytes key) {
+  public static long memoryBytes(Bytes key) {
     return ATTACHED_BYTES + key.length();
   }
 
@@ -75,7 +73,7 @@ final class LeaseTable {
     return bytes;
   }
 
-  List<StoredLease> all() {
+  public List<StoredLease> all() {
     var all = new ArrayList<StoredLease>(leases.size());
     for (var granted : leases.values()) {
       all.add(granted.lease);
@@ -83,7 +81,7 @@ final class LeaseTable {
     return all;
   }
 
-  LeasePage page(LeasePage.Query query) {
+  public LeasePage page(LeasePage.Query query) {
     var rows = new ArrayList<LeasePage.Row>();
     int steps = 0;
     long bytes = 0;
@@ -117,13 +115,13 @@ final class LeaseTable {
   }
 
   /// Returns the keys in order.
-  List<Bytes> keys(long id) {
+  public List<Bytes> keys(long id) {
     var granted = leases.get(id);
     return granted == null ? List.of() : List.copyOf(granted.keys);
   }
 
   /// Detaches all keys in `span`.
-  void detachAll(Span span) {
+  public void detachAll(Span span) {
     if (attached == 0) {
       return;
     }
@@ -139,7 +137,7 @@ final class LeaseTable {
   }
 
   /// Moves a key from one lease to another; 0 is none.
-  void move(Bytes key, long from, long to) {
+  public void move(Bytes key, long from, long to) {
     if (from == to) {
       return;
     }
