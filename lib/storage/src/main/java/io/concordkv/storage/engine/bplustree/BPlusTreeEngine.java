@@ -47,6 +47,7 @@ public final class BPlusTreeEngine implements Engine {
   private final AtomicLong nextFile;
   private final AtomicBoolean closed = new AtomicBoolean();
   private final ArrayDeque<Waiting> whenDurable = new ArrayDeque<>();
+  private final TreeReclaimer reclaimer;
   private CheckpointTree tree;
 
   /// The newest first; only that one receives writes.
@@ -74,6 +75,7 @@ public final class BPlusTreeEngine implements Engine {
     this.directory = directory;
     this.options = options;
     this.nextFile = new AtomicLong(nextFile);
+    reclaimer = new TreeReclaimer(env, closed::get, this::resumeShrinking);
     use(file);
     schedule();
   }
@@ -217,7 +219,7 @@ public final class BPlusTreeEngine implements Engine {
               var old = tree;
               use(file);
               old.file.forget();
-              release(old);
+              reclaimer.release(old);
               replacing = false;
               env.reached("bplustree/replaced");
               notifyDurable();
@@ -277,7 +279,7 @@ public final class BPlusTreeEngine implements Engine {
 
   @Override
   public @Nullable Scrub scrub(long file) {
-    return file == tree.file.number ? new TreeScrub(tree, this::releaseFromAnyThread) : null;
+    return file == tree.file.number ? new TreeScrub(tree, reclaimer::releaseFromAnyThread) : null;
   }
 
   @Override
@@ -300,7 +302,7 @@ public final class BPlusTreeEngine implements Engine {
   public void close() {
     if (!closed.getAndSet(true)) {
       tree.file.stop();
-      release(tree);
+      reclaimer.release(tree);
     }
   }
 
@@ -349,7 +351,7 @@ public final class BPlusTreeEngine implements Engine {
     }
     if (closed.get() || job != checkpoint) {
       job.settled = true;
-      release(job.tree);
+      reclaimer.release(job.tree);
     } else if (job.hasFailed()) {
       schedule();
     } else if (step.damage() != null) {
@@ -365,7 +367,7 @@ public final class BPlusTreeEngine implements Engine {
     if (checkpoint != null && checkpoint.hasFailed()) {
       env.reached("bplustree/checkpoint-without-room");
       checkpoint.settled = true;
-      release(checkpoint.tree);
+      reclaimer.release(checkpoint.tree);
       checkpoint = null;
     }
   }
@@ -386,7 +388,7 @@ public final class BPlusTreeEngine implements Engine {
     job.settled = true;
     checkpoint = null;
     damage = met;
-    release(job.tree);
+    reclaimer.release(job.tree);
   }
 
   private void finish(TreeCheckpoint job) {
@@ -400,9 +402,9 @@ public final class BPlusTreeEngine implements Engine {
       durableSequence = job.deltas.getFirst().sequence();
     }
     old.file.space.retire(old.head.generation(), job.dead);
-    release(job.tree);
+    reclaimer.release(job.tree);
     job.settle();
-    release(old);
+    reclaimer.release(old);
     env.reached("bplustree/checkpoint");
     notifyDurable();
     schedule();
@@ -410,7 +412,7 @@ public final class BPlusTreeEngine implements Engine {
 
   private void copied(
       TreeCopy copy, TreeCopy.Step end, Runnable done, Consumer<FileException> refused) {
-    release(copy.tree);
+    reclaimer.release(copy.tree);
     if (end.finished()) {
       done.run();
     } else if (end.refused() != null) {
@@ -440,7 +442,7 @@ public final class BPlusTreeEngine implements Engine {
   }
 
   private TreeView newView() {
-    return new TreeView(deltas, sequence, tree, this::releaseFromAnyThread);
+    return new TreeView(deltas, sequence, tree, reclaimer::releaseFromAnyThread);
   }
 
   /// Switches to the content of `file`.
@@ -456,40 +458,10 @@ public final class BPlusTreeEngine implements Engine {
     deltas = new Memtable[] {newDelta()};
   }
 
-  private void releaseFromAnyThread(CheckpointTree held) {
-    if (held.release()) {
-      env.loop().post(() -> retireAndResume(held));
-    }
-  }
-
-  private void retireAndResume(CheckpointTree gone) {
-    retire(gone);
+  /// Continues to shrink the file if that has waited for readers.
+  private void resumeShrinking() {
     if (checkpoint == null && shrinkPolicy.resume(tree.file.space)) {
       schedule();
     }
-  }
-
-  private void release(CheckpointTree held) {
-    if (held.release()) {
-      retire(held);
-    }
-  }
-
-  /// Frees a tree without readers.
-  private void retire(CheckpointTree gone) {
-    var file = gone.file;
-    if (file.space.end(gone.head.generation())) {
-      file.close();
-      if (!closed.get()) {
-        env.workers().run(Workers.Lane.BACKGROUND, () -> delete(file), env.loop(), _ -> {});
-      }
-    }
-  }
-
-  private boolean delete(TreeFile file) {
-    if (!closed.get()) {
-      file.delete();
-    }
-    return true;
   }
 }
