@@ -6,8 +6,8 @@ import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
 import io.concordkv.embedded.access.CallMeter;
 import io.concordkv.embedded.access.CallMeters;
+import io.concordkv.embedded.access.ExclusiveCalls;
 import io.concordkv.embedded.access.LoopCalls;
-import io.concordkv.embedded.access.ProgressRelay;
 import io.concordkv.embedded.access.SharedView;
 import io.concordkv.embedded.access.StoreRuntime;
 import io.concordkv.embedded.access.TransactionLocks;
@@ -21,9 +21,7 @@ import io.concordkv.embedded.lock.PendingCommit;
 import io.concordkv.embedded.lock.PendingCommit.Outcome;
 import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
 import io.concordkv.embedded.log.LogArchiver;
-import io.concordkv.embedded.store.CheckpointJob;
 import io.concordkv.embedded.store.EngineMigration;
-import io.concordkv.embedded.store.ManualCompaction;
 import io.concordkv.embedded.store.Store;
 import io.concordkv.embedded.store.StoreRemoval;
 import io.concordkv.storage.engine.Cursor;
@@ -31,14 +29,12 @@ import io.concordkv.storage.engine.EngineMetrics;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.WriteBatch;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -89,15 +85,13 @@ public final class ConcordDb implements AutoCloseable {
   private final LoopCalls calls;
   private final SharedView.Latest latest;
   private final TransactionLocks locks;
+  private final ExclusiveCalls exclusive;
   private final CallMeters meters;
   private final TransactionRunner transactions;
   private final AtomicBoolean closing = new AtomicBoolean();
 
   /// The final value of [#replayBytes()].
   private volatile long replayBytesAtClose = -1;
-
-  /// Held during a checkpoint, backup, compaction, migration or ingestion: one at a time.
-  private final ReentrantLock exclusive = new ReentrantLock();
 
   ConcordDb(Options options, StoreRuntime runtime) {
     this.options = options;
@@ -106,6 +100,7 @@ public final class ConcordDb implements AutoCloseable {
     store = runtime.store();
     calls = runtime.calls();
     latest = runtime.views().latest;
+    exclusive = new ExclusiveCalls(runtime);
     meters = new CallMeters(env.clock());
     transactions =
         new TransactionRunner(this, calls, runtime.views().openTransactions, options.attempts());
@@ -296,17 +291,7 @@ public final class ConcordDb implements AutoCloseable {
   /// @param progress receives the estimated bytes left to process, in this thread; an exception
   ///   from it is thrown after the work is done
   public void compact(LongConsumer progress) {
-    exclusive.lock();
-    try {
-      ProgressRelay.<Long>follow(
-          calls,
-          env.loop(),
-          it -> store.compact(new ManualCompaction.Request(it::report, it::complete, it::fail)),
-          progress::accept,
-          () -> {});
-    } finally {
-      exclusive.unlock();
-    }
+    exclusive.compact(progress);
   }
 
   /// The metrics of the engine, and of the calls `get`, `getAll`, `scan` (the creation of the
@@ -333,18 +318,7 @@ public final class ConcordDb implements AutoCloseable {
   /// [CorruptionError] if the engine knows of damage, and a [FileException] for a file error such
   /// as a full disk; the store continues.
   public void checkpoint(Path target) {
-    exclusive.lock();
-    try {
-      if (Files.exists(target)) {
-        throw new FileException(
-            FileException.Kind.EXISTS, "make a checkpoint in", target.toString(), null);
-      }
-      this.<Boolean>run(
-          answer -> store.checkpoint(() -> answer.complete(true), answer::completeExceptionally));
-      CheckpointJob.moveTo(target, runtime.directory());
-    } finally {
-      exclusive.unlock();
-    }
+    exclusive.checkpoint(target);
   }
 
   /// Backs up every acknowledged write to the new directory `target`; later writes may be included.
@@ -368,8 +342,7 @@ public final class ConcordDb implements AutoCloseable {
   }
 
   BackupInfo backup(BackupLocation at, @Nullable String base, Consumer<BackupProgress> progress) {
-    exclusive.lock();
-    try {
+    return exclusive.run(() -> {
       var source = new OpenStoreSource(env, calls, store, latest);
       var pace = new ReadThrottle(env, calls, options.backup().bytesPerSecond());
       var job =
@@ -382,9 +355,7 @@ public final class ConcordDb implements AutoCloseable {
               pace,
               BackupProgress.to(progress));
       return Backups.info(at.name(), job.run(base));
-    } finally {
-      exclusive.unlock();
-    }
+    });
   }
 
   /// The state of the log archive; empty if the log is not archived.
@@ -407,20 +378,11 @@ public final class ConcordDb implements AutoCloseable {
   /// @param progress receives updates in this thread; an exception from it cancels the migration
   public void migrate(
       String engine, Map<String, String> settings, Consumer<MigrationProgress> progress) {
-    exclusive.lock();
-    try {
-      ProgressRelay.<MigrationProgress>follow(
-          calls,
-          env.loop(),
-          it ->
-              store.migrate(
-                  new EngineMigration.Request(
-                      engine, settings, MigrationProgress.to(it::report), it::complete, it::fail)),
-          progress,
-          () -> store.cancelMigration("the progress listener threw an exception"));
-    } finally {
-      exclusive.unlock();
-    }
+    exclusive.migrate(
+        it ->
+            new EngineMigration.Request(
+                engine, settings, MigrationProgress.to(it::report), it::complete, it::fail),
+        progress);
   }
 
   /// Adds prepared tables ([PreparedTable]) as one atomic commit, newer than every earlier write.
@@ -435,16 +397,8 @@ public final class ConcordDb implements AutoCloseable {
   /// a [LockTimeoutException] if a transaction holds locks in their ranges. One ingestion runs at a
   /// time. The log archive lacks the tables: back up the store afterwards.
   public void ingest(List<Path> tables) {
-    exclusive.lock();
-    try {
-      Outcome outcome =
-          calls.call(
-              env.loop(),
-              answer -> store.ingest(PreparedTable.order(tables, transactions.number(), answer)));
-      TransactionRunner.check(outcome);
-    } finally {
-      exclusive.unlock();
-    }
+    TransactionRunner.check(
+        exclusive.ingest(answer -> PreparedTable.order(tables, transactions.number(), answer)));
   }
 
   private <T> void run(Consumer<CompletableFuture<T>> task) {
