@@ -130,7 +130,7 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
         var keyspace = selector.select(header, listen, authority);
         var shard = SelectedKeyspace.shardOfCurrentCall();
         boolean older =
-            SelectedKeyspace.isOlderScan() && OlderScans.knows(keyspaces.map(), keyspace, shard);
+            SelectedKeyspace.isOlderScan() && new OlderScans(keyspaces::map).knows(keyspace, shard);
         var name = keyspaces.name(keyspace, older ? null : shard);
         var found = handlers(name).methods().find(method);
         if (found == null) {

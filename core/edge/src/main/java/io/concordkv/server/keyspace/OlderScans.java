@@ -3,7 +3,11 @@ package io.concordkv.server.keyspace;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerMethodDefinition;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Leads the reads of Java clients that do not know splits to the whole keyspace, which serves them
@@ -11,14 +15,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The shard itself would refuse them after its split. Such a client then repeats its call without
 /// the shard, and its scan would return the keys of the other shards twice.
-public final class OlderScans {
+public record OlderScans(Supplier<ShardMap> map) implements ServerInterceptor {
   private static final Metadata.Key<String> KNOWS_SPLITS = header("concord-splits");
   private static final Metadata.Key<String> AGENT = header("user-agent");
 
   /// Replaces the header of the shard inside this process.
   private static final Metadata.Key<String> SCANNED = header("concord-scanned-shard");
-
-  private OlderScans() {}
 
   private static Metadata.Key<String> header(String name) {
     return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
@@ -34,10 +36,11 @@ public final class OlderScans {
   }
 
   /// Whether the keyspace can tell what has become of a shard. The map may lack a new one.
-  public static boolean knows(ShardMap map, String keyspace, @Nullable String shard) {
-    var known = map.keyspace(keyspace);
+  public boolean knows(String keyspace, @Nullable String shard) {
+    var latest = map.get();
+    var known = latest.keyspace(keyspace);
     long id = id(shard);
-    return known != null && known.isSharded() && id > 0 && id < map.nextShard();
+    return known != null && known.isSharded() && id > 0 && id < latest.nextShard();
   }
 
   /// Returns the method of the whole keyspace for such a call.
@@ -53,6 +56,14 @@ public final class OlderScans {
   /// The shard that a call to the whole keyspace has selected; 0: none.
   public static long shard(Metadata headers) {
     return id(headers.get(SCANNED));
+  }
+
+  /// @deprecated the routes of a server lead these reads, so it only passes the call on
+  @Deprecated
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    return next.startCall(call, headers);
   }
 
   private static long id(@Nullable String shard) {
