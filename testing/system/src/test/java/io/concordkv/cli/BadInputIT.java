@@ -3,6 +3,7 @@ package io.concordkv.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
@@ -23,11 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class BadInputIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
-  @RegisterExtension static final RunningCluster NODE = new RunningCluster("bad-input", 1);
-
-  private ProcessCluster cluster() {
-    return NODE.cluster();
-  }
+  @RegisterExtension static final TestCluster NODE = TestCluster.of("bad-input", 1);
 
   private ConcordClient client() {
     return NODE.client();
@@ -68,7 +65,7 @@ final class BadInputIT {
 
   @Test
   void a_port_in_use_is_named(@TempDir Path directory) {
-    var taken = cluster().clientPort(0);
+    var taken = NODE.clientPort(0);
     var ran =
         concord(
             "server",
@@ -81,7 +78,7 @@ final class BadInputIT {
 
   @Test
   void the_data_of_another_cluster_is_refused() {
-    try (var other = ProcessCluster.inProcess("another-cluster", 1)) {
+    try (var other = TestCluster.inProcess("another-cluster", 1)) {
       other.member(0).stop();
       refused(
           concord(

@@ -2,6 +2,7 @@ package io.concordkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.cli.cluster.TestCluster;
 import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -19,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ClosedOutputIT {
   private static final File FULL_DISK = new File("/dev/full");
 
-  @RegisterExtension static final RunningCluster NODES = new RunningCluster("closed-output", 1);
+  @RegisterExtension static final TestCluster NODES = TestCluster.of("closed-output", 1);
 
   @BeforeAll
   static void put() {
@@ -29,7 +30,7 @@ final class ClosedOutputIT {
   private List<String> command(String line) {
     var words = new ArrayList<>(Arrays.asList(line.split(" ")));
     if (words.remove("@")) {
-      words.add("--endpoints=" + NODES.cluster().endpoints());
+      words.add("--endpoints=" + NODES.endpoints());
     }
     return ServerUnderTest.command(words);
   }

@@ -2,6 +2,7 @@ package io.concordkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -62,11 +63,10 @@ final class CommandBytesIT {
   private static void replay(JsonNode scenario) {
     var flags = scenario.path("flags").valueStream().map(JsonNode::asString);
     try (var cluster =
-        ProcessCluster.inProcess(
-            name(scenario).replace('/', '-'), 1, flags.toArray(String[]::new))) {
+        TestCluster.inProcess(name(scenario).replace('/', '-'), 1, flags.toArray(String[]::new))) {
       var pattern = new RecordedText();
       pattern.bind("endpoint", cluster.endpoints());
-      pattern.replace("golden", ProcessCluster.name(0));
+      pattern.replace("golden", TestCluster.name(0));
       pattern.replace("http://127.0.0.1:27091", "http://127.0.0.1:" + cluster.peerPort(0));
       pattern.replace("http://127.0.0.1:27090", "http://127.0.0.1:" + cluster.clientPort(0));
       pattern.replace("127.0.0.1:27099", "127.0.0.1:" + LoopbackPorts.free(1).getFirst());
@@ -77,8 +77,8 @@ final class CommandBytesIT {
     }
   }
 
-  private static String memberInHex(ProcessCluster cluster) {
-    try (var client = cluster.client(ProcessCluster.READY)) {
+  private static String memberInHex(TestCluster cluster) {
+    try (var client = cluster.client(TestCluster.READY)) {
       var status = client.maintenance().status(cluster.endpoint(0));
       return Long.toHexString(status.getHeader().getMemberId());
     }

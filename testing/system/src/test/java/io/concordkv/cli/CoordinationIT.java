@@ -3,6 +3,7 @@ package io.concordkv.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.coordination.Elections;
 import io.concordkv.client.coordination.HeldLock;
 import io.concordkv.client.coordination.Locks;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 final class CoordinationIT {
   private static final Duration TIME_TO_LIVE = Duration.ofSeconds(30);
 
-  @RegisterExtension static final RunningCluster NODE = new RunningCluster("coordination", 1);
+  @RegisterExtension static final TestCluster NODE = TestCluster.of("coordination", 1);
 
   private static CompletableFuture<HeldLock> acquire(Locks locks, String name) {
     var lock = new CompletableFuture<HeldLock>();

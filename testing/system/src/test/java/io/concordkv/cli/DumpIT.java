@@ -3,6 +3,9 @@ package io.concordkv.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.Load;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.etcdserverpb.Compare;
@@ -119,7 +122,7 @@ final class DumpIT {
 
   @Test
   void the_log_of_a_running_node_has_every_request_in_order_with_its_revision() throws IOException {
-    try (var cluster = ProcessCluster.inProcess("dump", 1);
+    try (var cluster = TestCluster.inProcess("dump", 1);
         var client = cluster.client(PATIENCE)) {
       var data = cluster.dataDirectory(0);
       var expected = act(client);
@@ -193,7 +196,7 @@ final class DumpIT {
   @Test
   void revisions_are_known_after_the_log_was_truncated() {
     try (var cluster =
-            ProcessCluster.start(
+            TestCluster.start(
                 "dump-trimmed", 1, "--snapshot-count=20", "--snapshot-catchup-entries=30");
         var client = cluster.client(PATIENCE)) {
       var data = cluster.dataDirectory(0);
@@ -209,7 +212,7 @@ final class DumpIT {
         }
         cluster.kill(0);
         cluster.restart(0);
-        cluster.server(0).awaitReady(ProcessCluster.READY);
+        cluster.server(0).awaitReady(TestCluster.READY);
       }
       Eventually.holds(
           "the first segment is gone",
@@ -240,7 +243,7 @@ final class DumpIT {
   @Tag("long")
   @Test
   void a_node_under_load_can_be_dumped() {
-    try (var cluster = ProcessCluster.start("dump-live", 3, "--snapshot-count=500")) {
+    try (var cluster = TestCluster.start("dump-live", 3, "--snapshot-count=500")) {
       var load = new Load(cluster);
       try (load) {
         for (int round = 1; round <= 3; round++) {

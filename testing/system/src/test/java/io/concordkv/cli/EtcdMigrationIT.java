@@ -3,6 +3,8 @@ package io.concordkv.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.client.ClientOptions;
@@ -34,9 +36,9 @@ final class EtcdMigrationIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
 
-  private final ProcessCluster source =
-      ProcessCluster.inProcess("migration-source", 1, "--bcrypt-cost=4");
-  private final ProcessCluster target = ProcessCluster.inProcess("migration-target", 1);
+  private final TestCluster source =
+      TestCluster.inProcess("migration-source", 1, "--bcrypt-cost=4");
+  private final TestCluster target = TestCluster.inProcess("migration-target", 1);
   private final ConcordClient from = source.client(LIMIT);
   private final ConcordClient into = target.client(LIMIT);
 

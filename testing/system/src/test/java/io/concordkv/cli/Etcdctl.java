@@ -1,5 +1,6 @@
 package io.concordkv.cli;
 
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.programs.InstalledProgram;
 import java.io.IOException;
 import java.io.UncheckedIOException;

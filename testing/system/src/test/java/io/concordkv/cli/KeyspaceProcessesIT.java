@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -37,12 +39,11 @@ final class KeyspaceProcessesIT {
   private static final ByteSequence KEY = ByteSequence.from("k", UTF_8);
 
   @RegisterExtension
-  static final RunningCluster NODES =
-      new RunningCluster("keyspaces", 3, "--keyspace-domain=kv.example");
+  static final TestCluster NODES = TestCluster.of("keyspaces", 3, "--keyspace-domain=kv.example");
 
   private ConcordClient client(int member, String keyspace) {
     return ConcordClient.open(
-        ClientOptions.of(NODES.cluster().endpoint(member).toString())
+        ClientOptions.of(NODES.endpoint(member).toString())
             .withCallTimeout(Duration.ofSeconds(20))
             .withKeyspace(keyspace));
   }
@@ -160,7 +161,7 @@ final class KeyspaceProcessesIT {
       assertThat(described.getLimitBytes()).isEqualTo(40_000);
       assertThat(described.getUsedPercent()).isEqualTo(name.equals("full") ? 47 : 95);
     }
-    var at = "--endpoints=" + NODES.cluster().endpoint(0);
+    var at = "--endpoints=" + NODES.endpoint(0);
     assertThat(run(at, "keyspace", "describe", "full")).contains("\"Alarms\" : \"NOSPACE\"");
     assertThat(run(at, "keyspace", "list", "-w", "table")).containsPattern("95% . NOSPACE");
     keyspaces.drop("full");
@@ -169,7 +170,7 @@ final class KeyspaceProcessesIT {
 
   /// Returns the status and the body.
   private static String http(int member, String keyspace, String path) {
-    var url = URI.create("http://127.0.0.1:" + NODES.cluster().clientPort(member) + path);
+    var url = URI.create("http://127.0.0.1:" + NODES.clientPort(member) + path);
     var request = HttpRequest.newBuilder(url).header("concord-keyspace", keyspace).build();
     try (var http = HttpClient.newHttpClient()) {
       var response = await(http.sendAsync(request, HttpResponse.BodyHandlers.ofString()));
@@ -186,7 +187,7 @@ final class KeyspaceProcessesIT {
   /// A client of etcd whose endpoint has a host name with the name of the keyspace.
   private Client jetcd(int member, String keyspace) {
     return Client.builder()
-        .endpoints("http://127.0.0.1:" + NODES.cluster().clientPort(member))
+        .endpoints("http://127.0.0.1:" + NODES.clientPort(member))
         .authority(keyspace + ".kv.example")
         .build();
   }
@@ -211,7 +212,7 @@ final class KeyspaceProcessesIT {
 
   @Test
   void commands_create_use_and_drop_a_keyspace() {
-    var endpoints = "--endpoints=" + NODES.cluster().endpoints();
+    var endpoints = "--endpoints=" + NODES.endpoints();
     assertThat(run(endpoints, "keyspace", "create", "team-a", "--quota-bytes=1000000"))
         .isEqualTo("Keyspace team-a created\n");
     assertThat(run(endpoints, "--keyspace=team-a", "put", "k", "v")).isEqualTo("OK\n");
@@ -229,7 +230,7 @@ final class KeyspaceProcessesIT {
 
   @Test
   void commands_show_and_move_replicas() {
-    var endpoints = "--endpoints=" + NODES.cluster().endpoints();
+    var endpoints = "--endpoints=" + NODES.endpoints();
     create("placed", 1);
     var name =
         run(endpoints, "-w", "fields", "node", "list")
@@ -266,7 +267,7 @@ final class KeyspaceProcessesIT {
 
   @Test
   void the_table_of_the_status_has_all_members() {
-    var table = run("--endpoints=" + NODES.cluster().endpoint(0), "status", "-w", "table");
+    var table = run("--endpoints=" + NODES.endpoint(0), "status", "-w", "table");
     assertThat(table.lines()).hasSize(7).allMatch(line -> line.length() <= 100);
     assertThat(table).contains("n1", "n2", "n3", "follower").doesNotContain("QUOTA", "no answer");
   }
@@ -274,7 +275,7 @@ final class KeyspaceProcessesIT {
   @Test
   void a_physical_compaction_keeps_the_hash_at_its_revision() {
     create("hashed", 0);
-    var endpoint = NODES.cluster().endpoint(0);
+    var endpoint = NODES.endpoint(0);
     try (var client = client(0, "hashed")) {
       assertThat(client.maintenance().hashKv(endpoint, 0).getHash()).isEqualTo(1084519789);
       // The hash takes several steps.
@@ -307,7 +308,7 @@ final class KeyspaceProcessesIT {
   @Tag("long")
   @Test
   void scans_and_watches_over_many_shards_outlive_a_member() {
-    NODES.cluster().separate(1);
+    NODES.separate(1);
     createSharded("many", 6, 3);
     var prefix = GetOption.builder().isPrefix(true).build();
     var seen = ConcurrentHashMap.<String>newKeySet();
@@ -330,7 +331,7 @@ final class KeyspaceProcessesIT {
       for (int i = 0; i < 60; i++) {
         if (i == 20) {
           // It leads about two of the shards.
-          NODES.cluster().kill(1);
+          NODES.kill(1);
         }
         var key = ByteSequence.from("k%02d".formatted(i), UTF_8);
         Eventually.holds(
@@ -354,8 +355,8 @@ final class KeyspaceProcessesIT {
           Duration.ofSeconds(30),
           () -> seen.size() == written.size() && seen.containsAll(written));
     } finally {
-      NODES.cluster().restart(1);
-      NODES.cluster().server(1).awaitReady(ProcessCluster.READY);
+      NODES.restart(1);
+      NODES.server(1).awaitReady(TestCluster.READY);
     }
   }
 
@@ -375,12 +376,10 @@ final class KeyspaceProcessesIT {
     for (int i = 0; i < names.size(); i++) {
       listen.add(names.get(i) + "=http://127.0.0.1:" + ports.get(i));
     }
-    NODES.cluster().member(2).stop();
-    NODES
-        .cluster()
-        .settings(2, NODES.cluster().all(), "--keyspace-listen=" + String.join(",", listen));
-    NODES.cluster().restart(2);
-    NODES.cluster().member(2).awaitReady(ProcessCluster.READY);
+    NODES.member(2).stop();
+    NODES.settings(2, NODES.all(), "--keyspace-listen=" + String.join(",", listen));
+    NODES.restart(2);
+    NODES.member(2).awaitReady(TestCluster.READY);
     for (int i = 0; i < names.size(); i++) {
       var endpoint = "127.0.0.1:" + ports.get(i);
       Etcdctl.run(endpoint, "", List.of("put", "k", names.get(i))).succeeded();

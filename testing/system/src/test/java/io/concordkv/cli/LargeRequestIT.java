@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
@@ -18,7 +20,7 @@ final class LargeRequestIT {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
   private static final ByteString VALUE = ByteString.copyFrom(new byte[17_000_000]);
 
-  private static ConcordClient client(ProcessCluster cluster, int index) {
+  private static ConcordClient client(TestCluster cluster, int index) {
     return ConcordClient.open(
         new ClientOptions(
             List.of(cluster.endpoint(index)), Duration.ofSeconds(1), Duration.ofSeconds(30)));
@@ -36,11 +38,11 @@ final class LargeRequestIT {
 
   @Test
   void a_member_with_a_high_limit_accepts_a_request_that_others_refuse() {
-    try (var cluster = ProcessCluster.start("large-requests", 3)) {
+    try (var cluster = TestCluster.start("large-requests", 3)) {
       cluster.kill(0);
       cluster.settings(0, cluster.all(), "--max-request-bytes=1073741824");
       cluster.restart(0);
-      cluster.server(0).awaitReady(ProcessCluster.READY);
+      cluster.server(0).awaitReady(TestCluster.READY);
       try (var high = client(cluster, 0);
           var usual = client(cluster, 1)) {
         assertThatExceptionOfType(ClientException.Rejected.class)

@@ -2,6 +2,7 @@ package io.concordkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;

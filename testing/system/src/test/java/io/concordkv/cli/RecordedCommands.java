@@ -1,5 +1,6 @@
 package io.concordkv.cli;
 
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.print.ResultOutput;

@@ -2,6 +2,8 @@ package io.concordkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,7 +31,7 @@ final class RestorationIT {
       GhEIARABGgsIzdKRi9K4gc+OAQAAAAAA
       """;
 
-  @RegisterExtension static final RunningCluster OLD = new RunningCluster("restoration", 1);
+  @RegisterExtension static final TestCluster OLD = TestCluster.of("restoration", 1);
 
   @TempDir private static Path backups;
   @TempDir private Path directory;
@@ -38,7 +40,7 @@ final class RestorationIT {
 
   private static Ran old(String... words) {
     var all = new ArrayList<>(List.of(words));
-    all.add("--endpoints=" + OLD.cluster().endpoint(0).text());
+    all.add("--endpoints=" + OLD.endpoint(0).text());
     return LocalCommand.run(all.toArray(String[]::new));
   }
 
@@ -55,9 +57,7 @@ final class RestorationIT {
     assertThat(saved.succeeded()).contains("Server version 3.7.0");
     assertThat(saved.err()).contains(LEFT_OUT);
     Eventually.holds(
-        "the server logs it",
-        ProcessCluster.READY,
-        () -> OLD.cluster().member(0).output().contains(LEFT_OUT));
+        "the server logs it", TestCluster.READY, () -> OLD.member(0).output().contains(LEFT_OUT));
   }
 
   /// Starts `bin/etcd` with other addresses and another token than those of the restoration.
@@ -79,7 +79,7 @@ final class RestorationIT {
     arguments.addAll(List.of(flags));
     var server = ServerUnderTest.start(directory.resolve("log"), arguments);
     try {
-      server.awaitReady(ProcessCluster.READY);
+      server.awaitReady(TestCluster.READY);
       assertThat(LocalCommand.run("get", "k", "--endpoints=" + client).succeeded()).contains("v");
     } finally {
       server.kill();
@@ -131,7 +131,7 @@ final class RestorationIT {
   void each_command_for_snapshots_names_the_missing_keyspaces() {
     assertThat(old("snapshot", "save", "mon").err()).contains(LEFT_OUT);
     assertThat(old("snapshot", "save", "tue", "--base=mon").err()).contains(LEFT_OUT);
-    var saved = OLD.cluster().dataDirectory(0).resolve("snapshots/tue").toString();
+    var saved = OLD.dataDirectory(0).resolve("snapshots/tue").toString();
     var restore = "--data-dir=" + directory.resolve("data");
     for (var ran :
         List.of(

@@ -2,6 +2,8 @@ package io.concordkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.cli.cluster.Load;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
@@ -27,14 +29,14 @@ final class RollingUpgradeIT {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final int WRITES = 100;
 
-  private static ProcessCluster start() {
+  private static TestCluster start() {
     var old = System.getProperty("concord.old", "");
     return old.isEmpty()
-        ? ProcessCluster.start("upgrade", 3)
-        : ProcessCluster.startWith(Path.of(old, "bin/concord"), "upgrade", 3);
+        ? TestCluster.start("upgrade", 3)
+        : TestCluster.of("upgrade", 3).withLauncher(Path.of(old, "bin/concord")).found();
   }
 
-  private static ConcordClient keyspace(ProcessCluster cluster) {
+  private static ConcordClient keyspace(TestCluster cluster) {
     return ConcordClient.open(
         ClientOptions.of(cluster.endpoint(0).toString(), cluster.endpoint(1).toString())
             .withCallTimeout(PATIENCE)
@@ -67,7 +69,7 @@ final class RollingUpgradeIT {
           }
           assertThat(cluster.server(member).terminate(PATIENCE)).isIn(0, 143);
           cluster.restart(member);
-          cluster.server(member).awaitReady(ProcessCluster.READY);
+          cluster.server(member).awaitReady(TestCluster.READY);
         }
         load.awaitAcknowledged(load.acknowledged() + WRITES);
         load.close();
@@ -97,7 +99,7 @@ final class RollingUpgradeIT {
       for (int member = 0; member < cluster.size(); member++) {
         assertThat(cluster.server(member).terminate(PATIENCE)).isIn(0, 143);
         cluster.restart(member);
-        cluster.server(member).awaitReady(ProcessCluster.READY);
+        cluster.server(member).awaitReady(TestCluster.READY);
         var made =
             root.series()
                 .create(

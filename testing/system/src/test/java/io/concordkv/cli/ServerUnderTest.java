@@ -18,7 +18,7 @@ import java.util.concurrent.TimeoutException;
 
 /// A process of the program, started by its launcher from the packaged build.
 public final class ServerUnderTest implements StartedServer {
-  static final int HEAP_MEGABYTES = 512;
+  public static final int HEAP_MEGABYTES = 512;
   private static final String READY = "ready to serve client requests";
   public static final Path LAUNCHER =
       Path.of(System.getProperty("concord.root", "../..")).toAbsolutePath().resolve("bin/concord");
@@ -54,7 +54,8 @@ public final class ServerUnderTest implements StartedServer {
   }
 
   /// As [#start(Path, Path, List)], with another heap.
-  static ServerUnderTest start(Path launcher, int heapMegabytes, Path log, List<String> arguments) {
+  public static ServerUnderTest start(
+      Path launcher, int heapMegabytes, Path log, List<String> arguments) {
     return start(command(launcher, heapMegabytes, arguments), log);
   }
 

@@ -2,6 +2,7 @@ package io.concordkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ConcordClient;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,7 +29,7 @@ final class SnapshotIT {
 
   @Test
   void an_incremental_snapshot_founds_a_new_cluster() throws IOException {
-    try (var cluster = ProcessCluster.start("snapshot", 1, 2);
+    try (var cluster = TestCluster.start("snapshot", 1, 2);
         var client = cluster.client(Duration.ofSeconds(5))) {
       fill(client, 0, 50);
       var at = "--endpoints=" + cluster.endpoint(0).text();
@@ -59,7 +60,7 @@ final class SnapshotIT {
           .contains("--initial-cluster-token of its own");
 
       cluster.launch(List.of(member));
-      cluster.server(1).awaitReady(ProcessCluster.READY);
+      cluster.server(1).awaitReady(TestCluster.READY);
       try (var restored = ConcordClient.open(cluster.endpoint(1).text())) {
         var last = restored.kv().get("last").orElseThrow();
         assertThat(last.getModRevision()).isEqualTo(revision);
@@ -70,7 +71,7 @@ final class SnapshotIT {
       }
       cluster.kill(1);
       cluster.restart(1);
-      cluster.server(1).awaitReady(ProcessCluster.READY);
+      cluster.server(1).awaitReady(TestCluster.READY);
 
       damage(snapshots.resolve("full"));
       var broken = concord("snapshot", "verify", more);

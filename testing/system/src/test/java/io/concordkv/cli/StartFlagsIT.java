@@ -2,6 +2,8 @@ package io.concordkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,7 +40,7 @@ final class StartFlagsIT {
   @Tag("long")
   @Test
   void members_find_each_other_in_another_cluster() {
-    try (var registry = ProcessCluster.inProcess("registry", 1);
+    try (var registry = TestCluster.inProcess("registry", 1);
         var client = registry.client(Duration.ofSeconds(10))) {
       var _ = client.kv().put("/_etcd/registry/t1/_config/size", "2");
       var ports = LoopbackPorts.free(6);
@@ -124,7 +126,7 @@ final class StartFlagsIT {
 
   @Test
   void the_log_names_the_address_of_the_console() {
-    try (var cluster = ProcessCluster.start("console-address", 1)) {
+    try (var cluster = TestCluster.start("console-address", 1)) {
       assertThat(cluster.server(0).output())
           .contains("web console url=http://127.0.0.1:" + cluster.clientPort(0) + "/console/");
     }
@@ -132,7 +134,7 @@ final class StartFlagsIT {
 
   @Test
   void the_gateway_forwards_connections_to_a_member_that_works() {
-    try (var cluster = ProcessCluster.inProcess("gateway", 1)) {
+    try (var cluster = TestCluster.inProcess("gateway", 1)) {
       var ports = LoopbackPorts.free(2);
       var gateway =
           ServerUnderTest.start(

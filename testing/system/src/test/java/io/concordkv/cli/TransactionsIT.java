@@ -3,6 +3,8 @@ package io.concordkv.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
@@ -31,19 +33,19 @@ final class TransactionsIT {
   private static final Pattern EXAMPLE = Pattern.compile("(?s)```java\n(.*?)```");
 
   @RegisterExtension
-  static final RunningCluster NODES = new RunningCluster("transactions", 3, "--bcrypt-cost=4");
+  static final TestCluster NODES = TestCluster.of("transactions", 3, "--bcrypt-cost=4");
 
   /// Runs `concord` with the words of a command line.
   private String run(String words) {
     var arguments = new ArrayList<>(List.of(words.split(" ")));
-    arguments.addFirst("--endpoints=" + NODES.cluster().endpoints());
+    arguments.addFirst("--endpoints=" + NODES.endpoints());
     var ran = LocalCommand.run(arguments.toArray(String[]::new));
     assertThat(ran.exit()).as(words + ": " + ran.err()).isZero();
     return ran.out();
   }
 
   private String plain(int member) {
-    return "127.0.0.1:" + NODES.cluster().clientPort(member - 1);
+    return "127.0.0.1:" + NODES.clientPort(member - 1);
   }
 
   @Test
@@ -176,7 +178,7 @@ final class TransactionsIT {
         shipping put parcel/18 apples
         """
             .formatted(stock);
-    var words = List.of("--endpoints=" + NODES.cluster().endpoints(), "transaction", "commit");
+    var words = List.of("--endpoints=" + NODES.endpoints(), "transaction", "commit");
     var ran = LocalCommand.run(Map.of(), input, words);
     assertThat(ran.exit()).as(ran.err()).isZero();
     return ran.out() + ran.err();

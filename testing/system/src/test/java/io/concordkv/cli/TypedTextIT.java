@@ -3,6 +3,7 @@ package io.concordkv.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.cli.text.WordSplitter;
 import io.concordkv.client.ConcordClient;
@@ -53,7 +54,7 @@ final class TypedTextIT {
           "'a b'",
           "\"\\t\"");
 
-  @RegisterExtension static final RunningCluster NODE = new RunningCluster("typed-text", 1);
+  @RegisterExtension static final TestCluster NODE = TestCluster.of("typed-text", 1);
 
   @BeforeEach
   void empty() {
@@ -65,7 +66,7 @@ final class TypedTextIT {
   }
 
   private String endpoints() {
-    return NODE.cluster().endpoints();
+    return NODE.endpoints();
   }
 
   /// Returns the stored keys and values in hex.

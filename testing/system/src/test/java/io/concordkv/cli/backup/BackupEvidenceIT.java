@@ -8,7 +8,7 @@ import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.store.DirectoryStore;
 import io.concordkv.base.env.RealEnv;
-import io.concordkv.cli.Eventually;
+import io.concordkv.cli.cluster.Eventually;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -40,7 +40,7 @@ class BackupEvidenceIT {
 
   private static String history(SingleMember member, String keyspace) throws Exception {
     var request =
-        HttpRequest.newBuilder(URI.create("http://" + member.address + "/v3/kv/range"))
+        HttpRequest.newBuilder(URI.create(member.url(0) + "/v3/kv/range"))
             .header("concord-keyspace", keyspace)
             .POST(HttpRequest.BodyPublishers.ofString("{\"key\":\"YQ==\"}"));
     try (var http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
@@ -101,7 +101,7 @@ class BackupEvidenceIT {
           () -> member.run("backup status --wait=1m").exit() == 0);
 
       assertThat(member.ok("backup status")).contains("ok, with earlier gaps");
-      try (var metrics = URI.create("http://" + member.address + "/metrics").toURL().openStream()) {
+      try (var metrics = URI.create(member.url(0) + "/metrics").toURL().openStream()) {
         assertThat(metrics)
             .asString(StandardCharsets.UTF_8)
             .contains("concordkv_backup_gap_seconds{schedule=\"t\"}");

@@ -3,7 +3,7 @@ package io.concordkv.cli.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.crypt.Encryption;
-import io.concordkv.cli.Eventually;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.process.EncryptionCommand;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.Watcher;
@@ -157,8 +157,7 @@ final class BackupIT {
       assertThat(member.value("team", "k")).isEqualTo("1");
       member.ok("backup status --wait=1m");
       assertThat(member.ok("backup verify --replay", repository)).contains("2 keyspaces, 1 keys");
-      var metrics =
-          HttpRequest.newBuilder(URI.create("http://" + member.address + "/metrics")).build();
+      var metrics = HttpRequest.newBuilder(URI.create(member.url(0) + "/metrics")).build();
       assertThat(http.send(metrics, HttpResponse.BodyHandlers.ofString()).body())
           .containsPattern("\nconcordkv_backup_age_seconds \\d")
           .contains("concordkv_backup_schedules 1");

@@ -2,9 +2,9 @@ package io.concordkv.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Eventually;
-import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.proto.v1.DescribeRequest;
 import io.concordkv.proto.v1.ScheduleBackupRequest;
 import io.concordkv.proto.v1.ShardDescription;
@@ -73,7 +73,7 @@ final class RestoredBankIT {
   /// Returns the number of restored keys.
   private long restore(String url, long millis) {
     var data = directory.resolve("restored");
-    try (var _ = (Closeable) () -> ProcessCluster.delete(data);
+    try (var _ = (Closeable) () -> TestCluster.delete(data);
         var member = new SingleMember(data)) {
       member.environment.putAll(S3Server.CREDENTIALS);
       member.ok("backup restore --allow-gap --time", Instant.ofEpochMilli(millis), url);

@@ -1,7 +1,7 @@
 package io.concordkv.cli.backup;
 
-import io.concordkv.cli.Eventually;
 import io.concordkv.cli.Ran;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.programs.InstalledProgram;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;

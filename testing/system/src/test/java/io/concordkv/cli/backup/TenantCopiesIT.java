@@ -86,7 +86,7 @@ final class TenantCopiesIT {
   }
 
   private static void refusesEachRead(SingleMember member, long shard) {
-    var channel = NettyChannelBuilder.forTarget(member.address).usePlaintext().build();
+    var channel = NettyChannelBuilder.forTarget(member.address(0)).usePlaintext().build();
     var payload =
         ByteString.copyFrom(new ByteWriter().u64(0).varint(shard).varint(0).finish().toArray());
     try {

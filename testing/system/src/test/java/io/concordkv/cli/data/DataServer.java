@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.Ran;
-import io.concordkv.cli.config.ServerSettings;
-import io.concordkv.cli.options.ServerOptions;
-import io.concordkv.cli.process.RunningServer;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
@@ -24,7 +22,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -39,8 +36,7 @@ final class DataServer implements AutoCloseable {
   final ClientOptions options;
   final String url;
   final Path directory;
-  private final RunningServer server;
-  private final List<Object> ends = new CopyOnWriteArrayList<>();
+  private final TestCluster member;
   private final Map<ClientOptions, ConcordClient> clients = new HashMap<>();
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
@@ -52,34 +48,20 @@ final class DataServer implements AutoCloseable {
   /// @param ports for clients and for peers
   DataServer(Path directory, List<Integer> ports, String... more) {
     this.directory = directory;
-
-    url = "http://127.0.0.1:" + ports.getFirst();
+    member = TestCluster.single(directory.resolve("data"), ports, more);
+    url = member.url(0);
     options = new ClientOptions(List.of(Endpoint.parse(url)), PATIENCE, PATIENCE);
-    var flags =
-        List.of(
-            "--data-dir=" + directory.resolve("data"),
-            "--listen-client-urls=" + url,
-            "--advertise-client-urls=" + url,
-            "--listen-peer-urls=http://127.0.0.1:" + ports.getLast(),
-            "--bcrypt-cost=4");
-    server =
-        RunningServer.start(
-            ServerOptions.of(
-                ServerSettings.of(
-                    Stream.concat(flags.stream(), Stream.of(more)).toList(), Map.of(), List.of()),
-                ""),
-            ends::add,
-            ends::add);
+    member.startInProcess(0, "--advertise-client-urls=" + url, "--bcrypt-cost=4");
   }
 
   ConcordClient client(String keyspace) {
-    return clients.computeIfAbsent(options.withKeyspace(keyspace), ConcordClient::open);
+    return clients.computeIfAbsent(options.withKeyspace(keyspace), member::client);
   }
 
   /// The password of a user is its name.
   ConcordClient client(String keyspace, String user) {
     return clients.computeIfAbsent(
-        options.withKeyspace(keyspace).withUser(user, user), ConcordClient::open);
+        options.withKeyspace(keyspace).withUser(user, user), member::client);
   }
 
   Ran run(String input, String... words) {
@@ -131,9 +113,7 @@ final class DataServer implements AutoCloseable {
 
   @Override
   public void close() {
-    clients.values().forEach(ConcordClient::close);
     http.shutdownNow();
-    server.close();
-    assertThat(ends).isEmpty();
+    member.close();
   }
 }

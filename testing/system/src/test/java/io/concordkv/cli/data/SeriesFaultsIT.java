@@ -2,8 +2,8 @@ package io.concordkv.cli.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Eventually;
-import io.concordkv.cli.ProcessCluster;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.transfer.RepeatedWrites;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class SeriesFaultsIT {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
 
-  private static ConcordClient open(ProcessCluster cluster, int shards) {
+  private static ConcordClient open(TestCluster cluster, int shards) {
     try (var root = cluster.client(PATIENCE)) {
       root.series()
           .create(
@@ -54,7 +54,7 @@ final class SeriesFaultsIT {
 
   @Test
   void each_read_has_all_acknowledged_points_while_members_die_and_replicas_move() {
-    try (var cluster = ProcessCluster.start("series-kills", 3);
+    try (var cluster = TestCluster.start("series-kills", 3);
         var client = open(cluster, 3);
         var root = cluster.client(PATIENCE)) {
       var random = new Random(1);
@@ -102,7 +102,7 @@ final class SeriesFaultsIT {
 
   @Test
   void members_that_create_the_same_series_at_once_give_each_one_number() {
-    try (var cluster = ProcessCluster.inProcess("series-race", 3);
+    try (var cluster = TestCluster.inProcess("series-race", 3);
         var client = open(cluster, 2)) {
       IntStream.range(0, 3)
           .mapToObj(member ->
@@ -118,7 +118,7 @@ final class SeriesFaultsIT {
     }
   }
 
-  private static void appendNewSeries(ProcessCluster cluster, int member) {
+  private static void appendNewSeries(TestCluster cluster, int member) {
     try (var client =
         ConcordClient.open(
             new ClientOptions(List.of(cluster.endpoint(member)), PATIENCE, PATIENCE)
@@ -141,7 +141,7 @@ final class SeriesFaultsIT {
 
   @Test
   void the_largest_calls_at_once_fit_into_a_small_heap_and_no_put_fails() {
-    try (var cluster = ProcessCluster.startWithHeap("series-load", 1, 160);
+    try (var cluster = TestCluster.of("series-load", 1).withHeap(160).found();
         var client = open(cluster, 2);
         var root = cluster.client(PATIENCE)) {
       var random = new Random(1);

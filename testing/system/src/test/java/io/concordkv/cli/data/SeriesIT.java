@@ -8,7 +8,7 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnknownFieldSet;
 import io.airlift.compress.v3.snappy.SnappyJavaCompressor;
 import io.airlift.compress.v3.snappy.SnappyJavaDecompressor;
-import io.concordkv.cli.Eventually;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.series.SeriesClient;

@@ -3,8 +3,8 @@ package io.concordkv.cli.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.airlift.compress.v3.snappy.SnappyJavaDecompressor;
-import io.concordkv.cli.Eventually;
-import io.concordkv.cli.ProcessCluster;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
@@ -104,7 +104,7 @@ final class SeriesSpaceIT {
   @Tag("long")
   @Test
   void a_small_heap_answers_a_remote_read_of_a_million_samples() throws IOException {
-    try (var cluster = ProcessCluster.startWithHeap("series-read", 1, 256);
+    try (var cluster = TestCluster.of("series-read", 1).withHeap(256).found();
         var root = cluster.client(DataServer.PATIENCE);
         var client =
             ConcordClient.open(

@@ -2,9 +2,9 @@ package io.concordkv.cli.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Eventually;
-import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.transfer.RepeatedWrites;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
@@ -31,7 +31,7 @@ final class SinkFailoverIT {
 
   @Test
   void receivers_equal_a_scan_after_kills_of_members_and_sinks() throws IOException {
-    try (var cluster = ProcessCluster.start("sinks", 3);
+    try (var cluster = TestCluster.start("sinks", 3);
         var client = cluster.client(PATIENCE);
         var receiver = new WebhookReceiver()) {
       client
@@ -68,7 +68,7 @@ final class SinkFailoverIT {
   }
 
   private void run(
-      ProcessCluster cluster, String keyspace, String text, Supplier<Map<String, String>> received)
+      TestCluster cluster, String keyspace, String text, Supplier<Map<String, String>> received)
       throws IOException {
     var endpoints =
         IntStream.range(0, 3)

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
-import io.concordkv.cli.Eventually;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;

@@ -2,7 +2,7 @@ package io.concordkv.cli.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Eventually;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.history.HistoryGuard;
 import io.concordkv.client.kv.KvBatch;

@@ -2,7 +2,7 @@ package io.concordkv.cli.data;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.concordkv.cli.Eventually;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.rows.RowFields;
 import io.concordkv.client.ConcordClient;
 import java.io.IOException;

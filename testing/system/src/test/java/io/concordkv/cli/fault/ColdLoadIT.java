@@ -3,7 +3,7 @@ package io.concordkv.cli.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.ProcessCluster;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.KvClient;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -28,7 +28,7 @@ final class ColdLoadIT {
   @Tag("long")
   @Test
   void no_request_of_the_first_seconds_fails() throws Exception {
-    try (var cluster = ProcessCluster.start("cold-load", 3);
+    try (var cluster = TestCluster.start("cold-load", 3);
         var client = cluster.client(LIMIT)) {
       var kv = client.kv();
       for (int i = 0; i < REQUESTS; i++) {

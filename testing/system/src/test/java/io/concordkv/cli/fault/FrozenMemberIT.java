@@ -3,9 +3,9 @@ package io.concordkv.cli.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.Eventually;
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.RunningCluster;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Watcher;
@@ -30,21 +30,20 @@ final class FrozenMemberIT {
   private static final ByteString PREFIX = ByteString.copyFromUtf8("w/");
   private static final ByteString PREFIX_END = ByteString.copyFromUtf8("w0");
 
-  @RegisterExtension static final RunningCluster NODES = new RunningCluster("frozen-member", 3);
+  @RegisterExtension static final TestCluster NODES = TestCluster.of("frozen-member", 3);
 
   private int follower() {
-    try (var client = NODES.cluster().client(LIMIT)) {
-      Eventually.holds(
-          "there is a leader", LIMIT, () -> NODES.cluster().leader(client).isPresent());
-      return (NODES.cluster().leader(client).orElseThrow() + 1) % NODES.cluster().size();
+    try (var client = NODES.client(LIMIT)) {
+      Eventually.holds("there is a leader", LIMIT, () -> NODES.leader(client).isPresent());
+      return (NODES.leader(client).orElseThrow() + 1) % NODES.size();
     }
   }
 
   /// Lists the frozen member first, which commands then try first.
   private String endpoints(int frozen) {
     var ports = new ArrayList<String>();
-    for (int i = 0; i < NODES.cluster().size(); i++) {
-      ports.add("127.0.0.1:" + NODES.cluster().clientPort((frozen + i) % NODES.cluster().size()));
+    for (int i = 0; i < NODES.size(); i++) {
+      ports.add("127.0.0.1:" + NODES.clientPort((frozen + i) % NODES.size()));
     }
     return String.join(",", ports);
   }
@@ -63,8 +62,8 @@ final class FrozenMemberIT {
       })
   void every_command_goes_to_another_member(String line) {
     int frozen = follower();
-    NODES.cluster().separate(frozen);
-    NODES.cluster().server(frozen).freeze();
+    NODES.separate(frozen);
+    NODES.server(frozen).freeze();
     try {
       var words = new ArrayList<>(Arrays.asList(line.split(" ")));
       words.addAll(
@@ -72,24 +71,24 @@ final class FrozenMemberIT {
               "--endpoints=" + endpoints(frozen), "--dial-timeout=50s", "--command-timeout=50s"));
       assertThat(LocalCommand.run(words.toArray(new String[0])).err()).isEmpty();
     } finally {
-      NODES.cluster().server(frozen).thaw();
+      NODES.server(frozen).thaw();
     }
   }
 
   @Tag("long")
   @Test
   void a_watch_returns_each_event_once_while_members_freeze_in_turn() throws Exception {
-    IntStream.range(0, NODES.cluster().size()).forEach(NODES.cluster()::separate);
-    try (var client = NODES.cluster().client(Duration.ofSeconds(10));
+    IntStream.range(0, NODES.size()).forEach(NODES::separate);
+    try (var client = NODES.client(Duration.ofSeconds(10));
         var watcher = client.watch().open(all(0))) {
       var told = new ArrayList<String>();
-      for (int frozen = 0; frozen < NODES.cluster().size(); frozen++) {
-        NODES.cluster().server(frozen).freeze();
+      for (int frozen = 0; frozen < NODES.size(); frozen++) {
+        NODES.server(frozen).freeze();
         try {
           write(client, "w/" + frozen);
           collect(watcher, told, "w/" + frozen + "/last@");
         } finally {
-          NODES.cluster().server(frozen).thaw();
+          NODES.server(frozen).thaw();
         }
       }
       var history = new ArrayList<String>();

@@ -2,9 +2,9 @@ package io.concordkv.cli.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Eventually;
-import io.concordkv.cli.Load;
-import io.concordkv.cli.ProcessCluster;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.Load;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import java.time.Duration;
@@ -34,7 +34,7 @@ final class LeaderKillIT {
 
   private static void killLeaders(int kills) {
     var outages = new ArrayList<Duration>();
-    try (var cluster = ProcessCluster.start("leader-kill", 3);
+    try (var cluster = TestCluster.start("leader-kill", 3);
         var client = cluster.client(Duration.ofSeconds(30))) {
       var load = new Load(cluster);
       try (load) {
@@ -51,17 +51,16 @@ final class LeaderKillIT {
   }
 
   /// Returns the time until a write that began after the kill was acknowledged.
-  private static Duration killLeader(ProcessCluster cluster, ConcordClient client, Load load) {
+  private static Duration killLeader(TestCluster cluster, ConcordClient client, Load load) {
     Eventually.holds(
         "somebody leads", Duration.ofSeconds(30), () -> cluster.leader(client).isPresent());
     var leader = cluster.leader(client).orElse(0);
     cluster.kill(leader);
     var killed = System.nanoTime();
     var outage =
-        Eventually.holds(
-            "a new leader serves", ProcessCluster.READY, () -> load.servedSince(killed));
+        Eventually.holds("a new leader serves", TestCluster.READY, () -> load.servedSince(killed));
     cluster.restart(leader);
-    cluster.server(leader).awaitReady(ProcessCluster.READY);
+    cluster.server(leader).awaitReady(TestCluster.READY);
     var committed = committed(cluster, client, (leader + 1) % cluster.size());
     Eventually.holds(
         "the restarted node catches up",
@@ -70,11 +69,11 @@ final class LeaderKillIT {
     return outage;
   }
 
-  private static long committed(ProcessCluster cluster, ConcordClient client, int index) {
+  private static long committed(TestCluster cluster, ConcordClient client, int index) {
     return client.maintenance().status(cluster.endpoint(index)).getRaftIndex();
   }
 
-  private static long applied(ProcessCluster cluster, ConcordClient client, int index) {
+  private static long applied(TestCluster cluster, ConcordClient client, int index) {
     try {
       return client.maintenance().status(cluster.endpoint(index)).getRaftAppliedIndex();
     } catch (ClientException notYet) {
@@ -83,12 +82,12 @@ final class LeaderKillIT {
   }
 
   /// Returns the hashes of all members at one revision.
-  static List<Integer> hashes(ProcessCluster cluster, ConcordClient client) {
+  static List<Integer> hashes(TestCluster cluster, ConcordClient client) {
     return hashes(cluster, client, IntStream.range(0, cluster.size()).boxed().toList());
   }
 
   /// Returns the hashes of some members at one revision.
-  static List<Integer> hashes(ProcessCluster cluster, ConcordClient client, List<Integer> members) {
+  static List<Integer> hashes(TestCluster cluster, ConcordClient client, List<Integer> members) {
     var revision = client.kv().put("end", "of load").getHeader().getRevision();
     var hashes = new ArrayList<Integer>();
     for (var member : members) {

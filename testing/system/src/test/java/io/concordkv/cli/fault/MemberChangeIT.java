@@ -4,12 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.cli.Etcdctl;
-import io.concordkv.cli.Eventually;
-import io.concordkv.cli.Load;
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.Ran;
 import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.Load;
+import io.concordkv.cli.cluster.MemberChanges;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.process.RecoverCommand;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
@@ -30,7 +31,7 @@ final class MemberChangeIT {
   @Tag("long")
   @Test
   void member_changes_lose_no_acknowledged_write() {
-    try (var cluster = ProcessCluster.start("member-change", 3, 5);
+    try (var cluster = TestCluster.start("member-change", 3, 5);
         var client = cluster.client(Duration.ofSeconds(5))) {
       var members = new ArrayList<>(List.of(0, 1, 2));
       var load = new Load(cluster);
@@ -48,9 +49,9 @@ final class MemberChangeIT {
 
         var follower = follower(cluster, client, members);
         cluster.kill(follower);
-        members.add(cluster.replace(id(client, follower)));
+        members.add(MemberChanges.replace(cluster, id(client, follower)));
         members.remove(Integer.valueOf(follower));
-        cluster.server(members.getLast()).awaitReady(ProcessCluster.READY);
+        cluster.server(members.getLast()).awaitReady(TestCluster.READY);
         load.awaitAcknowledged(load.acknowledged() + 100);
 
         cluster.restart(follower);
@@ -64,26 +65,26 @@ final class MemberChangeIT {
     }
   }
 
-  private static int joined(ProcessCluster cluster, ConcordClient client) {
-    int index = cluster.join(client, false);
-    cluster.server(index).awaitReady(ProcessCluster.READY);
+  private static int joined(TestCluster cluster, ConcordClient client) {
+    int index = MemberChanges.join(cluster, client, false);
+    cluster.server(index).awaitReady(TestCluster.READY);
     return index;
   }
 
-  private static int leader(ProcessCluster cluster, ConcordClient client) {
+  private static int leader(TestCluster cluster, ConcordClient client) {
     Eventually.holds(
         "somebody leads", Duration.ofSeconds(30), () -> cluster.leader(client).isPresent());
     return cluster.leader(client).orElseThrow();
   }
 
-  private static int follower(ProcessCluster cluster, ConcordClient client, List<Integer> members) {
+  private static int follower(TestCluster cluster, ConcordClient client, List<Integer> members) {
     int leader = leader(cluster, client);
     return members.stream().filter(member -> member != leader).findFirst().orElseThrow();
   }
 
   private static long id(ConcordClient client, int index) {
     return client.cluster().members(true).getMembersList().stream()
-        .filter(member -> member.getName().equals(ProcessCluster.name(index)))
+        .filter(member -> member.getName().equals(TestCluster.name(index)))
         .mapToLong(Member::getID)
         .findFirst()
         .orElseThrow();
@@ -109,11 +110,11 @@ final class MemberChangeIT {
   @Tag("long")
   @Test
   void a_learner_serves_local_requests_and_is_promoted() {
-    try (var cluster = ProcessCluster.start("learner", 1, 2);
+    try (var cluster = TestCluster.start("learner", 1, 2);
         var client = cluster.client(Duration.ofSeconds(5))) {
       client.kv().put("k", "v");
-      int learner = cluster.join(client, true);
-      cluster.server(learner).awaitReady(ProcessCluster.READY);
+      int learner = MemberChanges.join(cluster, client, true);
+      cluster.server(learner).awaitReady(TestCluster.READY);
       try (var there = ConcordClient.open(cluster.endpoint(learner).text())) {
         assertThatThrownBy(() -> there.kv().put("k", "w"))
             .hasMessage("etcdserver: rpc not supported for learner");
@@ -138,27 +139,27 @@ final class MemberChangeIT {
   @Tag("long")
   @Test
   void a_member_that_lost_its_data_must_rejoin_with_a_new_id() throws IOException {
-    try (var cluster = ProcessCluster.start("wiped", 3);
+    try (var cluster = TestCluster.start("wiped", 3);
         var client = cluster.client(Duration.ofSeconds(5))) {
       client.kv().put("k", "v");
       long old = id(client, 2);
       cluster.kill(2);
-      ProcessCluster.delete(cluster.dataDirectory(2));
+      TestCluster.delete(cluster.dataDirectory(2));
       cluster.restart(2);
       assertThat(cluster.server(2).awaitExit(EXIT)).isEqualTo(1);
       assertThat(cluster.server(2).output()).contains("know this member with other data");
 
-      ProcessCluster.delete(cluster.dataDirectory(2));
+      TestCluster.delete(cluster.dataDirectory(2));
       cluster.settings(2, cluster.all(), "--initial-cluster-state=existing");
       cluster.restart(2);
       assertThat(cluster.server(2).awaitExit(EXIT)).isEqualTo(1);
       assertThat(cluster.server(2).output()).contains("has taken part already");
 
       remove(client, 2);
-      var added = cluster.add(client, 2, false);
+      var added = MemberChanges.add(cluster, client, 2, false);
       assertThat(added.getMember().getID()).isNotEqualTo(old);
       cluster.restart(2);
-      cluster.server(2).awaitReady(ProcessCluster.READY);
+      cluster.server(2).awaitReady(TestCluster.READY);
       assertThat(LeaderKillIT.hashes(cluster, client)).hasSize(3);
       assertThat(client.cluster().members(true).getMembersList())
           .extracting(Member::getID)
@@ -169,18 +170,18 @@ final class MemberChangeIT {
 
   @Test
   void one_member_continues_alone_after_a_permanent_loss_of_the_quorum() {
-    recoverFirstMember(ProcessCluster.inProcess("recover", 3));
+    recoverFirstMember(TestCluster.inProcess("recover", 3));
   }
 
   @Tag("long")
   @Test
   void one_member_continues_alone_after_all_were_killed() {
-    recoverFirstMember(ProcessCluster.start("recover-killed", 3));
+    recoverFirstMember(TestCluster.start("recover-killed", 3));
   }
 
-  private static void recoverFirstMember(ProcessCluster cluster) {
+  private static void recoverFirstMember(TestCluster cluster) {
     try (cluster;
-        var client = cluster.client(ProcessCluster.READY);
+        var client = cluster.client(TestCluster.READY);
         var inKeyspace =
             ConcordClient.open(
                 ClientOptions.of(cluster.endpoint(0).text())
@@ -227,7 +228,7 @@ final class MemberChangeIT {
           .contains("is now the only member of cluster " + id);
 
       cluster.restart(0);
-      cluster.member(0).awaitReady(ProcessCluster.READY);
+      cluster.member(0).awaitReady(TestCluster.READY);
       client.kv().put("m", "x");
       assertThat(client.cluster().members(true).getMembersList()).hasSize(1);
       assertThat(client.kv().get("k").orElseThrow().getValue().toStringUtf8()).isEqualTo("v");
@@ -247,7 +248,7 @@ final class MemberChangeIT {
   @Tag("long")
   @Test
   void a_node_that_was_not_added_cannot_join() {
-    try (var cluster = ProcessCluster.start("uninvited", 1, 2);
+    try (var cluster = TestCluster.start("uninvited", 1, 2);
         var client = cluster.client(Duration.ofSeconds(5))) {
       cluster.launch(List.of(cluster.all(), "--initial-cluster-state=existing"));
       assertThat(cluster.server(1).awaitExit(EXIT)).isEqualTo(1);
@@ -259,7 +260,7 @@ final class MemberChangeIT {
   @Test
   void etcdctl_changes_the_members() {
     Etcdctl.assumePresent();
-    try (var cluster = ProcessCluster.inProcess("etcdctl-members", 1, 2);
+    try (var cluster = TestCluster.of("etcdctl-members", 2).found(1);
         var client = cluster.client(Duration.ofSeconds(5))) {
       var at = cluster.endpoint(0).text();
       var added =
@@ -279,7 +280,7 @@ final class MemberChangeIT {
       assertThat(Etcdctl.run(at, "", List.of("member", "promote", id)).err())
           .contains("can only promote a learner member which is in sync with leader");
       cluster.launch(List.of(cluster.all(), "--initial-cluster-state=existing"));
-      cluster.server(1).awaitReady(ProcessCluster.READY);
+      cluster.server(1).awaitReady(TestCluster.READY);
       assertThat(Etcdctl.run(at, "", List.of("member", "promote", id)).succeeded())
           .contains("promoted in cluster");
       Eventually.holds(

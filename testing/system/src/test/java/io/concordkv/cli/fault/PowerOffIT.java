@@ -2,8 +2,8 @@ package io.concordkv.cli.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Load;
-import io.concordkv.cli.ProcessCluster;
+import io.concordkv.cli.cluster.Load;
+import io.concordkv.cli.cluster.TestCluster;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class PowerOffIT {
   @Test
   void a_power_failure_loses_no_acknowledged_write() {
-    try (var cluster = ProcessCluster.start("power-off", 3);
+    try (var cluster = TestCluster.start("power-off", 3);
         var client = cluster.client(Duration.ofSeconds(10))) {
       var load = new Load(cluster);
       try (load) {
@@ -27,7 +27,7 @@ final class PowerOffIT {
         cluster.restart(i);
       }
       for (var i = 0; i < cluster.size(); i++) {
-        cluster.server(i).awaitReady(ProcessCluster.READY);
+        cluster.server(i).awaitReady(TestCluster.READY);
       }
       assertThat(load.wrong(client)).isEmpty();
       var hashes = LeaderKillIT.hashes(cluster, client);

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
-import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
@@ -73,7 +73,7 @@ final class ReleasedNodeIT {
     var endpoint = "127.0.0.1:" + ports.get(0);
     var server = start(directory, endpoint, ports.get(1), "http://127.0.0.1:27111");
     try (var client = ConcordClient.open(endpoint)) {
-      server.awaitReady(ProcessCluster.READY);
+      server.awaitReady(TestCluster.READY);
 
       var now = client.kv().range(ALL);
       assertThat(now.getHeader().getRevision()).isEqualTo(68);
@@ -113,14 +113,14 @@ final class ReleasedNodeIT {
     var endpoint = "127.0.0.1:" + ports.get(0);
     var keys = "--encryption-key-file=" + directory.resolve("keys");
     var server = start(directory, endpoint, ports.get(1), "http://127.0.0.1:27121", keys);
-    var options = ClientOptions.of(endpoint).withCallTimeout(ProcessCluster.READY);
+    var options = ClientOptions.of(endpoint).withCallTimeout(TestCluster.READY);
     var team = options.withKeyspace("team-a");
     try (var client = ConcordClient.open(options);
         var orders = ConcordClient.open(options.withKeyspace("orders"));
         var root = ConcordClient.open(team.withUser("root", "pw-a"));
         var app = ConcordClient.open(team.withUser("app", "pw-app"));
         var nobody = ConcordClient.open(team)) {
-      server.awaitReady(ProcessCluster.READY);
+      server.awaitReady(TestCluster.READY);
 
       assertThat(client.kv().range(ALL).getKvsList()).isEqualTo(answers.get(0));
       assertThat(root.kv().range(ALL).getKvsList()).isEqualTo(answers.get(1));

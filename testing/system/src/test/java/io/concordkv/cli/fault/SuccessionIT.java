@@ -3,8 +3,8 @@ package io.concordkv.cli.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.Eventually;
-import io.concordkv.cli.ProcessCluster;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.PutRequest;
@@ -26,17 +26,17 @@ final class SuccessionIT {
   private static final Duration TTL = Duration.ofSeconds(3);
   private static final String KEY = "leased";
 
-  private static ProcessCluster cluster;
+  private static TestCluster cluster;
   private static ConcordClient client;
 
   @BeforeAll
   static void start() {
-    cluster = ProcessCluster.start("succession", 0, 3);
+    cluster = TestCluster.start("succession", 0, 3);
     for (int priority : PRIORITIES) {
       cluster.launch(List.of(cluster.all(), "--election-priority=" + priority));
     }
     for (int member = 0; member < PRIORITIES.size(); member++) {
-      cluster.server(member).awaitReady(ProcessCluster.READY);
+      cluster.server(member).awaitReady(TestCluster.READY);
     }
     client = cluster.client(Duration.ofSeconds(2));
   }
@@ -86,7 +86,7 @@ final class SuccessionIT {
 
   private static void restart(int member) {
     cluster.restart(member);
-    cluster.server(member).awaitReady(ProcessCluster.READY);
+    cluster.server(member).awaitReady(TestCluster.READY);
   }
 
   private static int awaitLeader() {

@@ -3,10 +3,10 @@ package io.concordkv.cli.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.cli.Eventually;
-import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.Ran;
 import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ConcordClient;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /// The members use gRPC.
 @Tag("long")
 final class WitnessIT {
-  private static Ran concord(ProcessCluster cluster, int at, String... words) {
+  private static Ran concord(TestCluster cluster, int at, String... words) {
     var all = new ArrayList<>(List.of("--endpoints=" + cluster.endpoint(at).text()));
     all.addAll(List.of(words));
     return Ran.program(Map.of(), "", ServerUnderTest.command(all));
@@ -27,7 +27,7 @@ final class WitnessIT {
 
   @Test
   void a_witness_keeps_the_quorum_when_one_of_two_members_is_lost() {
-    try (var cluster = ProcessCluster.start("witness", 2, 3, "--peer-transport=grpc");
+    try (var cluster = TestCluster.start("witness", 2, 3, "--peer-transport=grpc");
         var client = cluster.client(Duration.ofSeconds(5))) {
       client.kv().put("k", "v");
       Eventually.holds(
@@ -46,7 +46,7 @@ final class WitnessIT {
             return ran.exit() == 0 && ran.out().contains("added as witness to cluster");
           });
       cluster.launch(List.of(cluster.all(), "--initial-cluster-state=existing"));
-      cluster.server(2).awaitReady(ProcessCluster.READY);
+      cluster.server(2).awaitReady(TestCluster.READY);
       assertThat(
               concord(cluster, 2, "member", "list", "--consistency=s", "-w", "table").succeeded())
           .contains("IS WITNESS")

@@ -2,8 +2,8 @@ package io.concordkv.cli.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Eventually;
-import io.concordkv.cli.ProcessCluster;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
@@ -36,13 +36,13 @@ final class IndexFaultsIT {
   private static final int KEYS = Integer.getInteger("index.keys", 60_000);
   private static final Duration PATIENCE = IndexedServer.PATIENCE.multipliedBy(1 + KEYS / 500_000);
 
-  private static ConcordClient client(ProcessCluster cluster, int member, String keyspace) {
+  private static ConcordClient client(TestCluster cluster, int member, String keyspace) {
     return ConcordClient.open(
         new ClientOptions(List.of(cluster.endpoint(member)), PATIENCE, PATIENCE)
             .withKeyspace(keyspace));
   }
 
-  private static void restart(ProcessCluster cluster, int member) {
+  private static void restart(TestCluster cluster, int member) {
     cluster.restart(member);
     cluster.server(member).awaitReady(PATIENCE);
   }
@@ -65,7 +65,7 @@ final class IndexFaultsIT {
 
   @Test
   void queries_equal_a_scan_through_kills_moves_and_damage() throws IOException {
-    try (var cluster = ProcessCluster.start("index-faults", 3);
+    try (var cluster = TestCluster.start("index-faults", 3);
         var admin = cluster.client(PATIENCE);
         var writer = client(cluster, 0, "parts");
         var reader = client(cluster, 1, "parts")) {
@@ -102,10 +102,10 @@ final class IndexFaultsIT {
     }
   }
 
-  private static void anotherReplicaAnswers(ProcessCluster cluster) throws IOException {
+  private static void anotherReplicaAnswers(TestCluster cluster) throws IOException {
     cluster.kill(2);
     var indexes = cluster.dataDirectory(2).resolve("indexes");
-    ProcessCluster.delete(indexes);
+    TestCluster.delete(indexes);
     Files.writeString(indexes, "no directory");
     restart(cluster, 2);
     try (var healthy = client(cluster, 0, "default");
@@ -159,7 +159,9 @@ final class IndexFaultsIT {
   @Test
   void the_heaviest_queries_and_damage_fail_no_put_on_a_small_heap() throws Exception {
     try (var cluster =
-            ProcessCluster.startWithHeap("index-heap", 1, Integer.getInteger("index.heap", 128));
+            TestCluster.of("index-heap", 1)
+                .withHeap(Integer.getInteger("index.heap", 128))
+                .found();
         var client = cluster.client(PATIENCE);
         var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var index = client.index("all");

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.concordkv.base.crypt.Encryption;
 import io.concordkv.base.crypt.EncryptionKey;
 import io.concordkv.base.crypt.EncryptionKeys;
-import io.concordkv.cli.Eventually;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.index.FieldConditions;
 import io.concordkv.client.index.IndexAggregation;

@@ -1,17 +1,11 @@
 package io.concordkv.cli.index;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.Ran;
-import io.concordkv.cli.config.ServerSettings;
-import io.concordkv.cli.options.ServerOptions;
-import io.concordkv.cli.process.RunningServer;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.text.WordSplitter;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
-import io.concordkv.client.Endpoint;
-import io.concordkv.transport.LoopbackPorts;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,10 +13,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -30,44 +22,21 @@ import java.util.stream.Stream;
 final class IndexedServer implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofMinutes(2);
 
-  private final Path directory;
-  private final List<Integer> ports = LoopbackPorts.free(2);
-  private final List<Object> ends = new CopyOnWriteArrayList<>();
-  private final List<ConcordClient> clients = new ArrayList<>();
-  private RunningServer server;
+  private final TestCluster member;
 
-  IndexedServer(Path directory, String... flags) throws Exception {
-    this.directory = directory;
-    server = start(flags);
-  }
-
-  private RunningServer start(String... more) {
-    var flags =
-        Stream.of(
-            "--data-dir=" + directory,
-            "--bcrypt-cost=4",
-            "--listen-client-urls=http://" + address(),
-            "--listen-peer-urls=http://127.0.0.1:" + ports.get(1));
-    return RunningServer.start(
-        ServerOptions.of(
-            ServerSettings.of(Stream.concat(flags, Stream.of(more)).toList(), Map.of(), List.of()),
-            ""),
-        ends::add,
-        ends::add);
+  IndexedServer(Path directory, String... flags) {
+    member = TestCluster.single(directory, "--bcrypt-cost=4");
+    restart(flags);
   }
 
   String address() {
-    return "127.0.0.1:" + ports.getFirst();
-  }
-
-  ClientOptions options() {
-    return new ClientOptions(List.of(Endpoint.parse(address())), PATIENCE, PATIENCE);
+    return member.address(0);
   }
 
   /// It is closed with the server.
   ConcordClient client(UnaryOperator<ClientOptions> change) {
-    clients.add(ConcordClient.open(change.apply(options())));
-    return clients.getLast();
+    var options = new ClientOptions(List.of(member.endpoint(0)), PATIENCE, PATIENCE);
+    return member.client(change.apply(options));
   }
 
   ConcordClient client() {
@@ -83,7 +52,7 @@ final class IndexedServer implements AutoCloseable {
 
   /// Starts it again after [#close].
   void restart(String... flags) {
-    server = start(flags);
+    member.startInProcess(0, flags);
   }
 
   static List<Path> indexFiles(Path dataDirectory) {
@@ -111,9 +80,6 @@ final class IndexedServer implements AutoCloseable {
 
   @Override
   public void close() {
-    clients.forEach(ConcordClient::close);
-    clients.clear();
-    server.close();
-    assertThat(ends).isEmpty();
+    member.close();
   }
 }

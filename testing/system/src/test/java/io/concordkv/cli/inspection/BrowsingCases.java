@@ -4,7 +4,7 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.cli.ProcessCluster;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.authpb.Permission;
@@ -56,12 +56,12 @@ interface BrowsingCases extends InspectedCluster {
       auth.enable();
 
       for (int member = 0; member < 3; member++) {
-        var options = ClientOptions.of(running().cluster().endpoint(member).text());
+        var options = ClientOptions.of(running().endpoint(member).text());
         try (var ann =
             ConcordClient.open(
                 options
                     .withKeyspace("browsed")
-                    .withCallTimeout(ProcessCluster.READY)
+                    .withCallTimeout(TestCluster.READY)
                     .withUser("ann", "secret"))) {
           assertThat(rows(ann, folder("a/"))).containsExactly("a/1 0", "a/b/ 2");
           assertThat(rows(ann, folder("").setKey(own.getKey()).setRangeEnd(own.getRangeEnd())))

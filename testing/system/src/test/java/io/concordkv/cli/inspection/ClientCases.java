@@ -1,6 +1,6 @@
 package io.concordkv.cli.inspection;
 
-import static io.concordkv.cli.inspection.InspectedCluster.until;
+import static io.concordkv.cli.cluster.Eventually.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -31,7 +31,7 @@ interface ClientCases extends InspectedCluster {
   }
 
   private ManagedChannel channel(int member, String agent) {
-    var endpoint = running().cluster().endpoint(member);
+    var endpoint = running().endpoint(member);
     return NettyChannelBuilder.forAddress(endpoint.host(), endpoint.port())
         .usePlaintext()
         .userAgent(agent)

@@ -1,6 +1,6 @@
 package io.concordkv.cli.inspection;
 
-import io.concordkv.cli.RunningCluster;
+import io.concordkv.cli.cluster.TestCluster;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Runs the cases of all subjects on one cluster of three members without authentication. Each
@@ -15,8 +15,8 @@ class InspectionIT
         LeaseCases,
         SecurityCases {
   @RegisterExtension
-  static final RunningCluster RUNNING =
-      new RunningCluster(
+  static final TestCluster RUNNING =
+      TestCluster.of(
           "inspection",
           3,
           "--cors=none",
@@ -25,7 +25,7 @@ class InspectionIT
           "--warning-unary-request-duration=1us");
 
   @Override
-  public RunningCluster running() {
+  public TestCluster running() {
     return RUNNING;
   }
 }

@@ -1,6 +1,6 @@
 package io.concordkv.cli.inspection;
 
-import static io.concordkv.cli.inspection.InspectedCluster.until;
+import static io.concordkv.cli.cluster.Eventually.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.proto.v1.ClusterEvent;

@@ -1,11 +1,11 @@
 package io.concordkv.cli.inspection;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
-import static io.concordkv.cli.inspection.InspectedCluster.until;
+import static io.concordkv.cli.cluster.Eventually.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.cli.ProcessCluster;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.authpb.Permission;
@@ -24,10 +24,10 @@ import org.junit.jupiter.api.Test;
 interface SecurityCases extends InspectedCluster {
   private ConcordClient guardedAs(String user) {
     return ConcordClient.open(
-        ClientOptions.of(running().cluster().endpoint(1).text())
+        ClientOptions.of(running().endpoint(1).text())
             .withKeyspace("guarded")
             .withUser(user, "secret")
-            .withCallTimeout(ProcessCluster.READY));
+            .withCallTimeout(TestCluster.READY));
   }
 
   /// The entries of all pages.

@@ -2,7 +2,7 @@ package io.concordkv.cli.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Eventually;
+import io.concordkv.cli.cluster.Eventually;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import io.concordkv.cli.ProcessCluster;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthRoleAddRequest;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
@@ -38,11 +38,11 @@ final class SmallMembers implements AutoCloseable {
   private static final int VALUES = 110;
   private static final ByteString VALUE = ByteString.copyFrom(new byte[500_000]);
 
-  final ProcessCluster cluster;
+  final TestCluster cluster;
   private final RawCalls calls;
 
   SmallMembers(String name, int size) {
-    cluster = ProcessCluster.startWithHeap(name, size, HEAP_MEGABYTES, "--bcrypt-cost=4");
+    cluster = TestCluster.of(name, size, "--bcrypt-cost=4").withHeap(HEAP_MEGABYTES).found();
     calls = connect();
   }
 

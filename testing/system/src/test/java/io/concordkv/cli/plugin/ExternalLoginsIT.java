@@ -20,7 +20,7 @@ import com.nimbusds.jwt.SignedJWT;
 import com.sun.net.httpserver.HttpServer;
 import com.unboundid.ldap.listener.InMemoryDirectoryServer;
 import io.concordkv.cli.Etcdctl;
-import io.concordkv.cli.Eventually;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Credentials;
 import io.concordkv.client.transaction.TransactionIsolation;
@@ -404,7 +404,7 @@ class ExternalLoginsIT {
       })
   void a_wrong_setting_prevents_the_start(String settings, String expected) {
     assertThatThrownBy(
-            () -> members.settings(0, "--authenticators=a: {roles: {k: {g: r}}, " + settings + "}"))
+            () -> members.parse(0, "--authenticators=a: {roles: {k: {g: r}}, " + settings + "}"))
         .hasMessageContainingAll("--authenticators: a", expected);
   }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.Eventually;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.KvBatch;
@@ -294,11 +294,11 @@ class ValidatorsIT {
   void a_member_that_was_down_learns_a_validator_before_its_first_write() {
     // The first declaration of a cluster needs all members.
     members.run("validator create early --prefix=early/" + NUMBERS).succeeded();
-    members.stop(2);
+    members.member(2).stop();
     assertThat(members.run("validator create late --prefix=late/" + NUMBERS).err())
         .contains("member n2 did not confirm");
-    members.stop(1);
-    members.stop(0);
+    members.member(1).stop();
+    members.member(0).stop();
     members.start(2);
     var channel =
         NettyChannelBuilder.forTarget(URI.create(members.url(2)).getAuthority())

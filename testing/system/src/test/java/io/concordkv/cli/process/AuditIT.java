@@ -2,9 +2,9 @@ package io.concordkv.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Eventually;
-import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,13 +18,13 @@ final class AuditIT {
   @Test
   void writes_are_logged_and_the_chain_survives_a_kill() throws IOException {
     var log = directory.resolve("audit");
-    try (var cluster = ProcessCluster.start("audit", 1, "--audit-log-dir=" + log);
-        var client = cluster.client(ProcessCluster.READY)) {
+    try (var cluster = TestCluster.start("audit", 1, "--audit-log-dir=" + log);
+        var client = cluster.client(TestCluster.READY)) {
       client.kv().put("audited-key", "hidden-value");
       client.kv().get("audited-key");
       Eventually.holds(
           "the entry is written",
-          ProcessCluster.READY,
+          TestCluster.READY,
           () -> text(log).contains("\"keys\":[{\"key\":\"audited-key\"}]"));
       assertThat(text(log))
           .contains("\"rpc\":\"KV/Put\"")
@@ -34,7 +34,7 @@ final class AuditIT {
           .doesNotContain("KV/Range");
       cluster.kill(0);
       cluster.restart(0);
-      cluster.server(0).awaitReady(ProcessCluster.READY);
+      cluster.server(0).awaitReady(TestCluster.READY);
       client.kv().put("second", "1");
       var verified = ServerUnderTest.run("audit", "verify", log.toString());
       assertThat(verified.succeeded()).contains("entries 1 to").contains("are unchanged");

@@ -3,9 +3,9 @@ package io.concordkv.cli.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.Ran;
 import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.cluster.TestCluster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -36,8 +36,8 @@ final class EncryptionIT {
     var keys = directory.resolve("keys");
     Files.writeString(
         keys, LocalCommand.printing(EncryptionCommand::run, "new-key", "first").succeeded());
-    try (var cluster = ProcessCluster.start("encryption", 1, "--encryption-key-file=" + keys);
-        var client = cluster.client(ProcessCluster.READY)) {
+    try (var cluster = TestCluster.start("encryption", 1, "--encryption-key-file=" + keys);
+        var client = cluster.client(TestCluster.READY)) {
       for (int i = 0; i < 100; i++) {
         client.kv().put("hidden-key-" + i, "hidden-value-" + i);
       }
@@ -67,7 +67,7 @@ final class EncryptionIT {
 
       cluster.settings(0, "--force-new-cluster");
       cluster.restart(0);
-      cluster.server(0).awaitReady(ProcessCluster.READY);
+      cluster.server(0).awaitReady(TestCluster.READY);
       assertThat(cluster.server(0).output()).contains("made this member the only one");
       assertThat(client.kv().get("hidden-key-7")).isPresent();
       assertNothingIsRevealed(data);

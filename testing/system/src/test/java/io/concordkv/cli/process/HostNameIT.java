@@ -2,9 +2,9 @@ package io.concordkv.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.Ran;
 import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.cluster.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +19,7 @@ final class HostNameIT {
   void commands_reach_a_host_with_an_underscore(@TempDir Path directory) throws IOException {
     var hosts = directory.resolve("hosts");
     Files.writeString(hosts, "127.0.0.1 stack_etcd_1\n");
-    try (var cluster = ProcessCluster.inProcess("host-names", 1)) {
+    try (var cluster = TestCluster.inProcess("host-names", 1)) {
       var endpoint = "--endpoints=http://stack_etcd_1:" + cluster.clientPort(0);
       assertThat(run(hosts, "put", "a", "b", endpoint)).isEqualTo("OK\n");
       assertThat(run(hosts, "get", "a", endpoint)).isEqualTo("a\nb\n");

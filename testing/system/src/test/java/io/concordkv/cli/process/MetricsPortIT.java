@@ -2,7 +2,7 @@ package io.concordkv.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.ProcessCluster;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
@@ -24,7 +24,7 @@ final class MetricsPortIT {
   void the_port_serves_probes_but_no_data() throws IOException, InterruptedException {
     var port = LoopbackPorts.free(1).getFirst();
     var url = "http://127.0.0.1:" + port;
-    try (var _ = ProcessCluster.inProcess("metrics-port", 1, "--listen-metrics-urls=" + url);
+    try (var _ = TestCluster.inProcess("metrics-port", 1, "--listen-metrics-urls=" + url);
         var http = HttpClient.newHttpClient()) {
       for (var path : List.of("/health", "/metrics", "/livez", "/readyz")) {
         var request = HttpRequest.newBuilder(URI.create(url + path)).build();

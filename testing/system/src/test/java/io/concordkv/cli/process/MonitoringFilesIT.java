@@ -2,7 +2,7 @@ package io.concordkv.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.ProcessCluster;
+import io.concordkv.cli.cluster.TestCluster;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -48,7 +48,7 @@ final class MonitoringFilesIT {
         .forEach(name -> labels.put("concordkv_standby_" + name, ADDED));
     // Only a schedule has this. BackupEvidenceIT reads it.
     labels.put("concordkv_backup_gap_seconds", Set.of("job", "instance", "schedule"));
-    try (var cluster = ProcessCluster.inProcess("monitoring", 2);
+    try (var cluster = TestCluster.inProcess("monitoring", 2);
         var http = HttpClient.newHttpClient()) {
       for (int i = 0; i < cluster.size(); i++) {
         var url = URI.create("http://127.0.0.1:" + cluster.clientPort(i) + "/metrics");

@@ -2,11 +2,11 @@ package io.concordkv.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Eventually;
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.Ran;
 import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.transaction.TransactionIsolation;
@@ -254,7 +254,7 @@ final class PassedCallsIT {
                 .matches("(?s).*was not sent.*revoked.*"));
     Eventually.holds(
         "the cause is logged",
-        ProcessCluster.READY,
+        TestCluster.READY,
         () -> servers.getFirst().output().contains("cannot pass calls on to member=etcd_1"));
   }
 }

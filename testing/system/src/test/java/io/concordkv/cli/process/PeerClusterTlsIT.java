@@ -2,9 +2,9 @@ package io.concordkv.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.cli.Eventually;
-import io.concordkv.cli.config.ServerSettings;
-import io.concordkv.cli.options.ServerOptions;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.InProcessServer;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
@@ -12,7 +12,6 @@ import io.concordkv.transport.LoopbackPorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,12 +27,12 @@ final class PeerClusterTlsIT {
     return "https://127.0.0.1:" + ports.get(site);
   }
 
-  private RunningServer start(int site, TestAuthority files, String certificate) {
-    var flags =
-        List.of(
-            "--data-dir=" + directory.resolve("site" + site),
+  private InProcessServer start(int site, TestAuthority files, String certificate) {
+    return TestCluster.single(
+            directory.resolve("site" + site), List.of(ports.get(site), ports.get(site + 2)))
+        .startInProcess(
+            0,
             "--listen-client-urls=" + url(site),
-            "--listen-peer-urls=http://127.0.0.1:" + ports.get(site + 2),
             "--cert-file=" + files.path("own.pem"),
             "--key-file=" + files.path("own.key"),
             "--trusted-ca-file=" + files.path("authority.pem"),
@@ -42,8 +41,6 @@ final class PeerClusterTlsIT {
             "--peer-cluster-ca-file=" + files.path("authority.pem"),
             "--peer-cluster-cert-file=" + files.path(certificate + ".pem"),
             "--peer-cluster-key-file=" + files.path(certificate + ".key"));
-    return RunningServer.start(
-        ServerOptions.of(ServerSettings.of(flags, Map.of(), List.of()), ""), _ -> {}, _ -> {});
   }
 
   @Test

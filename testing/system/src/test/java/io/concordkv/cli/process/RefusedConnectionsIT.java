@@ -6,28 +6,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
-import io.concordkv.cli.Eventually;
-import io.concordkv.cli.config.ServerSettings;
-import io.concordkv.cli.options.ServerOptions;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.InProcessServer;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsSettings;
-import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -59,7 +52,6 @@ final class RefusedConnectionsIT {
           .parseHex("16030100310100002d0302" + "5a".repeat(32) + "000006c013c014002f0100");
 
   private @TempDir Path directory;
-  private final List<RunningServer> servers = new ArrayList<>();
   private final Log log = new Log();
 
   /// The log lines of all members.
@@ -91,31 +83,14 @@ final class RefusedConnectionsIT {
     }
   }
 
-  /// The ports of the members: first all for clients, then all for members.
-  private final List<Integer> ports = LoopbackPorts.free(6);
-
   private TestAuthority files;
+  private TestCluster cluster;
 
-  private static RunningServer open(List<String> flags) {
-    var options = ServerOptions.of(ServerSettings.of(flags, Map.of(), List.of("ETCD_")), "data");
-    return RunningServer.start(
-        options,
-        failure -> LoggerFactory.getLogger(RefusedConnectionsIT.class).error("stopped", failure),
-        _ -> {});
-  }
-
-  private List<String> flags(int index, String wire) {
-    var members =
-        IntStream.range(0, 3)
-            .mapToObj(i -> "n" + i + "=https://127.0.0.1:" + ports.get(3 + i))
-            .collect(Collectors.joining(","));
-    return List.of(
-        "--name=n" + index,
-        "--data-dir=" + directory.resolve("n" + index),
+  private InProcessServer start(int index, String wire) {
+    return cluster.startInProcess(
+        index,
+        cluster.all(),
         "--peer-transport=" + wire,
-        "--listen-client-urls=https://127.0.0.1:" + ports.get(index),
-        "--listen-peer-urls=https://127.0.0.1:" + ports.get(3 + index),
-        "--initial-cluster=" + members,
         "--cert-file=" + files.path("member" + index + ".pem"),
         "--key-file=" + files.path("member" + index + ".key"),
         "--trusted-ca-file=" + files.path("authority.pem"),
@@ -131,6 +106,7 @@ final class RefusedConnectionsIT {
   @BeforeEach
   void issue() throws Exception {
     log.open();
+    cluster = TestCluster.in(directory, 3).withNames("n0", "n1", "n2").withHttps();
     files = new TestAuthority(directory);
     for (var name : List.of("member0", "member1", "member2", "good")) {
       files.issue(name, "member", HOSTS);
@@ -147,8 +123,8 @@ final class RefusedConnectionsIT {
 
   @AfterEach
   void stop() {
-    servers.forEach(RunningServer::close);
     log.close();
+    cluster.close();
   }
 
   /// Sends a request and returns the first bytes of the answer.
@@ -204,21 +180,7 @@ final class RefusedConnectionsIT {
 
   private ConcordClient client(int index) {
     return ConcordClient.open(
-        ClientOptions.of("https://127.0.0.1:" + ports.get(index))
-            .withCallTimeout(LIMIT)
-            .withTls(files.client("good")));
-  }
-
-  private CountDownLatch start(int index, String wire) {
-    var ready = new CountDownLatch(1);
-    var server = open(flags(index, wire));
-    servers.add(server);
-    server.whenReady(ready::countDown);
-    return ready;
-  }
-
-  private static void await(CountDownLatch ready) throws InterruptedException {
-    assertThat(ready.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        ClientOptions.of(cluster.url(index)).withCallTimeout(LIMIT).withTls(files.client("good")));
   }
 
   @Test
@@ -233,30 +195,30 @@ final class RefusedConnectionsIT {
   }
 
   private void checkCluster(String wire) throws Exception {
-    for (var ready : List.of(start(0, wire), start(1, wire), start(2, wire))) {
-      await(ready);
+    for (var server : List.of(start(0, wire), start(1, wire), start(2, wire))) {
+      server.awaitReady(LIMIT);
     }
     checkPort(
-        ports.get(0),
+        cluster.clientPort(0),
         "GET /health HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n".getBytes(US_ASCII),
         "must be for localhost",
         "");
     checkPort(
-        ports.get(3),
+        cluster.peerPort(0),
         wire.equals("tcp") ? "GET /members HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(US_ASCII) : HTTP_2,
         "but the connection comes from 127.0.0.1",
         "its common name must be member");
 
-    servers.removeLast().close();
+    cluster.member(2).stop();
     files.issue("member2", "member", "other.example");
     var joined = start(2, wire);
-    log.says("127.0.0.1:" + ports.get(5), "is for other.example, not for 127.0.0.1");
+    log.says("127.0.0.1:" + cluster.peerPort(2), "is for other.example, not for 127.0.0.1");
     try (var writer = client(0)) {
       writer.kv().put("a", "without the third member");
     }
-    assertThat(joined.getCount()).isEqualTo(1);
+    assertThat(joined.isReady()).isFalse();
     files.issue("member2", "member", HOSTS);
-    await(joined);
+    joined.awaitReady(LIMIT);
     try (var reader = client(2)) {
       assertThat(reader.kv().get("a").orElseThrow().getValue().toStringUtf8())
           .isEqualTo("without the third member");
@@ -267,19 +229,15 @@ final class RefusedConnectionsIT {
   void a_connection_with_tls_to_a_port_without_it_is_named() throws IOException {
     files.issue("plain", "member", HOSTS);
     for (var wire : List.of("tcp", "grpc")) {
-      var free = LoopbackPorts.free(2);
-      servers.add(
-          open(
-              List.of(
-                  "--name=" + wire,
-                  "--data-dir=" + directory.resolve(wire),
-                  "--peer-transport=" + wire,
-                  "--listen-client-urls=http://127.0.0.1:" + free.get(0),
-                  "--listen-peer-urls=http://127.0.0.1:" + free.get(1),
-                  "--initial-cluster=" + wire + "=http://127.0.0.1:" + free.get(1))));
-      for (int port : free) {
-        check(
-            files.client("good"), port, HTTP_2, "the other side uses TLS, but this port does not");
+      try (var plain = TestCluster.in(directory, 1, "--peer-transport=" + wire).withNames(wire)) {
+        plain.startInProcess(0, plain.all());
+        for (int port : List.of(plain.clientPort(0), plain.peerPort(0))) {
+          check(
+              files.client("good"),
+              port,
+              HTTP_2,
+              "the other side uses TLS, but this port does not");
+        }
       }
     }
   }

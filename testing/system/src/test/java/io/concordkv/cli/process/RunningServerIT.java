@@ -3,9 +3,9 @@ package io.concordkv.cli.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.config.ConfigException;
-import io.concordkv.cli.config.ServerSettings;
-import io.concordkv.cli.options.ServerOptions;
+import io.concordkv.cli.programs.InProcessServer;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;
@@ -13,10 +13,7 @@ import io.concordkv.transport.LoopbackPorts;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,15 +21,10 @@ final class RunningServerIT {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir Path directory;
-  private final List<Object> ends = new CopyOnWriteArrayList<>();
 
-  private RunningServer start(String name, int port, int peerPort, String... more) {
-    var flags = new ArrayList<>(List.of(more));
-    flags.add("--data-dir=" + directory.resolve(name));
-    flags.add("--listen-client-urls=http://127.0.0.1:" + port);
-    flags.add("--listen-peer-urls=http://127.0.0.1:" + peerPort);
-    var options = ServerOptions.of(ServerSettings.of(flags, Map.of(), List.of()), "");
-    return RunningServer.start(options, ends::add, ends::add);
+  private InProcessServer start(String name, int port, int peerPort, String... more) {
+    return TestCluster.single(directory.resolve(name), List.of(port, peerPort))
+        .startInProcess(0, more);
   }
 
   private static ConcordClient client(int port) {
@@ -58,7 +50,6 @@ final class RunningServerIT {
         var again = client(ports.get(0))) {
       assertThat(again.kv().get("key").orElseThrow().getValue().toStringUtf8()).isEqualTo("a");
     }
-    assertThat(ends).isEmpty();
   }
 
   @Test

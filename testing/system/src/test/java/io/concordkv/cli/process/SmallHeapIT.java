@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.Ran;
 import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.cluster.TestCluster;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,14 +43,14 @@ final class SmallHeapIT {
   void it_serves_restarts_and_saves_a_snapshot_that_the_same_heap_restores(@TempDir Path directory)
       throws IOException {
     var file = directory.resolve("saved.db");
-    try (var cluster = ProcessCluster.startWithHeap("small-heap", 1, HEAP_MEGABYTES);
+    try (var cluster = TestCluster.of("small-heap", 1).withHeap(HEAP_MEGABYTES).found();
         var client = cluster.client(PATIENCE)) {
       for (int i = 0; i < VALUES; i++) {
         client.kv().put(key(i), value(i));
       }
       cluster.kill(0);
       cluster.restart(0);
-      cluster.server(0).awaitReady(ProcessCluster.READY);
+      cluster.server(0).awaitReady(TestCluster.READY);
 
       for (int i = 0; i < VALUES; i += 7) {
         assertThat(client.kv().get(key(i)).orElseThrow().getValue()).isEqualTo(value(i));

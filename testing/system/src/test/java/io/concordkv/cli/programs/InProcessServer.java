@@ -35,11 +35,26 @@ public final class InProcessServer implements StartedServer {
 
   /// @param flags those of `concord server`, without the ones for the log and for encryption
   public InProcessServer(List<String> flags) {
-    var options = ServerOptions.of(ServerSettings.of(flags, Map.of(), List.of()), "");
-    server = RunningServer.start(options, ends::add, ends::add);
+    server = RunningServer.start(options(flags), ends::add, ends::add);
     log.start();
     root.addAppender(log);
     server.whenReady(() -> ready.complete(true));
+  }
+
+  public static ServerOptions options(List<String> flags) {
+    return ServerOptions.of(ServerSettings.of(flags, Map.of(), List.of()), "");
+  }
+
+  public long member() {
+    return server.member();
+  }
+
+  public long cluster() {
+    return server.cluster();
+  }
+
+  public boolean isReady() {
+    return ready.isDone();
   }
 
   @Override

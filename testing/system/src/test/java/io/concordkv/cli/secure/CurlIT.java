@@ -52,12 +52,12 @@ final class CurlIT {
     assertThat(
             curl(
                 "--cacert",
-                servers.file("authority.pem"),
+                servers.certificates().file("authority.pem"),
                 "--cert",
-                servers.file("client.pem"),
+                servers.certificates().file("client.pem"),
                 "--key",
-                servers.file("client.key"),
-                servers.clientUrl(1) + "/health"))
+                servers.certificates().file("client.key"),
+                servers.url(1) + "/health"))
         .contains("\"health\":\"true\"");
   }
 }

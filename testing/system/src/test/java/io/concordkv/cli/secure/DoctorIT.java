@@ -3,9 +3,8 @@ package io.concordkv.cli.secure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.Ran;
-import io.concordkv.cli.inspection.InspectedCluster;
+import io.concordkv.cli.cluster.Eventually;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -28,16 +27,11 @@ class DoctorIT {
   @Test
   void the_doctor_explains_dead_members_to_each_kind_of_user(@TempDir Path directory)
       throws Exception {
-    try (var cluster = new SecureCluster(directory, 3, true)) {
-      for (int i = 0; i < 3; i++) {
-        cluster.startProcess(i, cluster.members(3), "new");
-      }
-      for (int i = 0; i < 3; i++) {
-        cluster.server(i).awaitReady(ProcessCluster.READY);
-      }
+    try (var cluster = new SecureCluster(directory, 3, SecureCluster.ALSO_PLAIN)) {
+      cluster.withProcesses().found();
       var plain = List.of("--endpoints=" + cluster.plainUrl(0));
-      var certificate = new ArrayList<>(cluster.clientFlags());
-      certificate.add("--endpoints=" + cluster.clientUrl(0));
+      var certificate = new ArrayList<>(cluster.certificates().clientFlags());
+      certificate.add("--endpoints=" + cluster.url(0));
       assertThat(doctor(plain, "open-to-web-pages", "-w", "json").exit()).isZero();
       var token = enableUsers(cluster);
 
@@ -71,7 +65,7 @@ class DoctorIT {
 
   /// Returns a token of root. The certificate of the client has the name `client`.
   private static String enableUsers(SecureCluster cluster) throws Exception {
-    try (var client = cluster.client(0)) {
+    try (var client = cluster.clientAt(0)) {
       var auth = client.auth();
       for (var user : List.of("root", "client")) {
         var _ = auth.addUser(user, "secret");
@@ -94,7 +88,7 @@ class DoctorIT {
   private static Ran doctor(List<String> connection, String expected, String... flags) {
     var words =
         Stream.of(List.of("doctor"), connection, List.of(flags)).flatMap(List::stream).toList();
-    return InspectedCluster.until(
+    return Eventually.until(
         () -> LocalCommand.run(Map.of(), "", words),
         ran -> Pattern.compile(expected).matcher(ran.out() + ran.err()).find());
   }

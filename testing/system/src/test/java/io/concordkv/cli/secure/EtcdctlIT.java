@@ -26,7 +26,7 @@ final class EtcdctlIT {
   }
 
   private Ran piped(String input, String... arguments) {
-    return Etcdctl.run(CLUSTER.servers().clientUrls(), input, withFlags(arguments));
+    return Etcdctl.run(CLUSTER.servers().endpoints(), input, withFlags(arguments));
   }
 
   private static List<String> withFlags(String... arguments) {
@@ -39,9 +39,10 @@ final class EtcdctlIT {
     run("role", "add", "pages").succeeded();
     run("role", "grant-permission", "pages", "readwrite", "pages/", "--prefix").succeeded();
     run("user", "grant-role", "web", "pages").succeeded();
-    for (var url : List.of(CLUSTER.servers().clientUrl(0), CLUSTER.servers().plainUrl(1))) {
+    for (var url : List.of(CLUSTER.servers().url(0), CLUSTER.servers().plainUrl(1))) {
       var flags = new ArrayList<>(List.of("--user=web:pw"));
-      flags.addAll(url.startsWith("https") ? CLUSTER.servers().clientFlags() : List.of());
+      flags.addAll(
+          url.startsWith("https") ? CLUSTER.servers().certificates().clientFlags() : List.of());
       assertThat(as(flags, url, "put", "pages/a", url).succeeded()).isEqualTo("OK\n");
       assertThat(as(flags, url, "get", "pages/a", "--print-value-only").succeeded())
           .isEqualTo(url + "\n");
@@ -93,7 +94,7 @@ final class EtcdctlIT {
     run("del", "w").succeeded();
     var told =
         Etcdctl.until(
-            CLUSTER.servers().clientUrls(),
+            CLUSTER.servers().endpoints(),
             "DELETE\nw\n2\nw\n\n",
             withFlags("watch", "w", "--rev=" + revision, "--prev-kv").toArray(String[]::new));
     assertThat(told).isEqualTo("PUT\nw\n1\nPUT\nw\n1\nw\n2\nDELETE\nw\n2\nw\n\n");

@@ -60,11 +60,11 @@ final class JavaClientIT {
   }
 
   private static String secure(int member) {
-    return CLUSTER.servers().clientUrl(member - 1);
+    return CLUSTER.servers().url(member - 1);
   }
 
   private static String file(String name) {
-    return CLUSTER.servers().file(name.equals("ca.pem") ? "authority.pem" : name);
+    return CLUSTER.servers().certificates().file(name.equals("ca.pem") ? "authority.pem" : name);
   }
 
   /// Each example of the page is a part of this file or of `examples/junit`, except for spaces,

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.cli.Eventually;
+import io.concordkv.cli.cluster.Eventually;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.ClientBuilder;
@@ -43,12 +43,14 @@ final class JetcdIT {
     var servers = CLUSTER.servers();
     var tls =
         GrpcSslContexts.forClient()
-            .trustManager(new File(servers.file("authority.pem")))
-            .keyManager(new File(servers.file("client.pem")), new File(servers.file("client.key")))
+            .trustManager(new File(servers.certificates().file("authority.pem")))
+            .keyManager(
+                new File(servers.certificates().file("client.pem")),
+                new File(servers.certificates().file("client.key")))
             .build();
     connected =
         withUser(Client.builder())
-            .endpoints(servers.clientUrls().split(","))
+            .endpoints(servers.endpoints().split(","))
             .sslContext(tls)
             .build();
   }

@@ -2,9 +2,9 @@ package io.concordkv.cli.secure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Eventually;
 import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.client.ConcordClient;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,7 +28,7 @@ final class MirrorIT {
                 "make-mirror",
                 "--prefix=from/",
                 "--dest-prefix=to/",
-                "--endpoints=" + CLUSTER.servers().clientUrls()));
+                "--endpoints=" + CLUSTER.servers().endpoints()));
     words.addAll(CLUSTER.flags());
     words.addAll(List.of(options));
     return words;
@@ -40,10 +40,10 @@ final class MirrorIT {
     var command =
         command(
             "--dest-user=" + SharedCluster.USER + ":" + SharedCluster.PASSWORD,
-            "--dest-cacert=" + servers.file("authority.pem"),
-            "--dest-cert=" + servers.file("client.pem"),
-            "--dest-key=" + servers.file("client.key"),
-            servers.clientUrl(1).substring("https://".length()));
+            "--dest-cacert=" + servers.certificates().file("authority.pem"),
+            "--dest-cert=" + servers.certificates().file("client.pem"),
+            "--dest-key=" + servers.certificates().file("client.key"),
+            servers.url(1).substring("https://".length()));
     try (var client =
         ConcordClient.open(
             CLUSTER.options().withUser(SharedCluster.USER, SharedCluster.PASSWORD))) {
@@ -61,7 +61,7 @@ final class MirrorIT {
 
   @Test
   void a_wrong_destination_is_reported_at_once() {
-    var ran = LocalCommand.run(command(CLUSTER.servers().clientUrl(1)).toArray(String[]::new));
+    var ran = LocalCommand.run(command(CLUSTER.servers().url(1)).toArray(String[]::new));
     assertThat(ran.exit()).isNotZero();
     assertThat(ran.err()).contains("signed by an unknown authority");
   }

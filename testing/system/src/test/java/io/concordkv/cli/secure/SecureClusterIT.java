@@ -3,10 +3,10 @@ package io.concordkv.cli.secure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.Etcdctl;
-import io.concordkv.cli.Eventually;
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.Ran;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,21 +33,16 @@ final class SecureClusterIT {
   @Test
   void certificates_of_a_running_cluster_can_be_replaced() {
     try (var cluster = new SecureCluster(directory, 3)) {
-      for (int i = 0; i < 3; i++) {
-        cluster.startProcess(i, cluster.members(3), "new");
-      }
-      for (int i = 0; i < 3; i++) {
-        cluster.server(i).awaitReady(ProcessCluster.READY);
-      }
-      try (var client = cluster.client(0)) {
+      cluster.withProcesses().found();
+      try (var client = cluster.clientAt(0)) {
         client.kv().put("a", "1");
       }
       cluster.server(2).stop();
-      cluster.replaceCertificates();
-      cluster.startProcess(2, cluster.members(3), "new");
-      cluster.server(2).awaitReady(ProcessCluster.READY);
+      cluster.certificates().replace();
+      cluster.restart(2);
+      cluster.server(2).awaitReady(TestCluster.READY);
       for (int i = 0; i < 3; i++) {
-        try (var client = cluster.client(i)) {
+        try (var client = cluster.clientAt(i)) {
           client.kv().put("a", "from " + i);
           assertThat(client.kv().get("a").orElseThrow().getValue().toStringUtf8())
               .isEqualTo("from " + i);
@@ -69,19 +64,19 @@ final class SecureClusterIT {
 
   private void join(String transport) {
     try (var cluster = new SecureCluster(directory, 2, "--peer-transport=" + transport)) {
-      cluster.start(0, cluster.members(1), "new");
-      cluster.server(0).awaitReady(ProcessCluster.READY);
+      cluster.found(1);
       concord(
-              cluster.clientUrl(0),
-              cluster.clientFlags(),
+              cluster.url(0),
+              cluster.certificates().clientFlags(),
               "member",
               "add",
               "n1",
               "--peer-urls=" + cluster.peerUrl(1))
           .succeeded();
-      cluster.start(1, cluster.members(2), "existing");
-      cluster.server(1).awaitReady(ProcessCluster.READY);
-      try (var client = cluster.client(1)) {
+      cluster
+          .startInProcess(1, cluster.all(), "--initial-cluster-state=existing")
+          .awaitReady(TestCluster.READY);
+      try (var client = cluster.clientAt(1)) {
         client.kv().put("a", "1");
       }
     }
@@ -90,11 +85,10 @@ final class SecureClusterIT {
   @Test
   void client_programs_connect_and_name_the_cause_of_a_failure() {
     try (var cluster = new SecureCluster(directory, 1)) {
-      cluster.start(0, cluster.members(1), "new");
-      cluster.server(0).awaitReady(ProcessCluster.READY);
-      var url = cluster.clientUrl(0);
+      cluster.found(1);
+      var url = cluster.url(0);
       var bare = url.substring("https://".length());
-      var all = cluster.clientFlags();
+      var all = cluster.certificates().clientFlags();
       assertThat(concord(url, all, "put", "a", "1").succeeded()).isEqualTo("OK\n");
       assertThat(concord(bare, all, "get", "a").succeeded()).isEqualTo("a\n1\n");
       assertThat(concord("http://" + bare, all, "get", "a").err())
@@ -130,19 +124,18 @@ final class SecureClusterIT {
             "--advertise-client-urls=" + socket)) {
       for (int run = 0; run < 2; run++) {
         // The killed process leaves the files of its sockets to the second run.
-        cluster.startProcess(0, cluster.members(1), "new");
-        cluster.server(0).awaitReady(ProcessCluster.READY);
+        cluster.withProcesses().found();
         var ran = concord(socket, List.of(), "put", "a", "1");
         assertThat(ran.succeeded()).isEqualTo("OK\n");
         assertThat(ran.err()).isEmpty();
-        assertThat(concord(secure, cluster.clientFlags(), "get", "a").succeeded())
+        assertThat(concord(secure, cluster.certificates().clientFlags(), "get", "a").succeeded())
             .isEqualTo("a\n1\n");
         // A Unix socket may lose the TLS alert that the server sends before it closes.
         assertThat(concord(secure.replace("unixs", "unix"), List.of(), "get", "a").err())
             .contains("the server speaks TLS", "use unixs://");
         Eventually.holds(
             "the refusal is logged",
-            ProcessCluster.READY,
+            TestCluster.READY,
             () -> cluster.server(0).output().contains("rejected client=" + directory.resolve("t")));
         assertThat(cluster.server(0).output()).doesNotContain("SO_KEEPALIVE");
         cluster.server(0).stop();

@@ -15,9 +15,8 @@ final class SecureDiscoveryIT {
   @Test
   void a_member_registers_in_a_cluster_with_tls(@TempDir Path directory) {
     try (var registry = new SecureCluster(directory, 1)) {
-      registry.start(0, registry.members(1), "new");
-      registry.server(0).awaitReady(LIMIT);
-      try (var client = registry.client(0)) {
+      registry.found(1);
+      try (var client = registry.clientAt(0)) {
         var _ = client.kv().put("/_etcd/registry/t1/_config/size", "1");
       }
       var ports = LoopbackPorts.free(2);
@@ -32,13 +31,13 @@ final class SecureDiscoveryIT {
                   "--initial-advertise-peer-urls=http://127.0.0.1:" + ports.get(1),
                   "--discovery-token=t1",
                   "--discovery-dial-timeout=30s",
-                  "--discovery-endpoints=" + registry.clientUrl(0)));
-      registry.clientFlags().forEach(flag -> flags.add(flag.replace("--", "--discovery-")));
-      var member = new InProcessServer(flags);
-      try {
+                  "--discovery-endpoints=" + registry.url(0)));
+      registry
+          .certificates()
+          .clientFlags()
+          .forEach(flag -> flags.add(flag.replace("--", "--discovery-")));
+      try (var member = new InProcessServer(flags)) {
         member.awaitReady(LIMIT);
-      } finally {
-        member.stop();
       }
     }
   }

@@ -1,13 +1,8 @@
 package io.concordkv.cli.secure;
 
-import io.concordkv.cli.ProcessCluster;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
-import io.concordkv.tls.TlsSettings;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,23 +44,11 @@ final class SharedCluster implements BeforeAllCallback, AfterAllCallback {
   }
 
   private static SecureCluster start() {
-    try {
-      // Several processes run tests.
-      var name = "shared-" + ProcessHandle.current().pid();
-      var directory = Path.of("target", "clusters", name).toAbsolutePath();
-      ProcessCluster.delete(directory);
-      var cluster =
-          new SecureCluster(Files.createDirectories(directory), SIZE, true, "--bcrypt-cost=4");
-      for (int i = 0; i < SIZE; i++) {
-        cluster.start(i, cluster.members(SIZE), "new");
-      }
-      for (int i = 0; i < SIZE; i++) {
-        cluster.server(i).awaitReady(ProcessCluster.READY);
-      }
-      return cluster;
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    // Several processes run tests.
+    var directory = TestCluster.fresh("shared-" + ProcessHandle.current().pid());
+    var cluster = new SecureCluster(directory, SIZE, SecureCluster.ALSO_PLAIN, "--bcrypt-cost=4");
+    cluster.found();
+    return cluster;
   }
 
   /// Adds the user [#USER] and requires a login from then on.
@@ -99,18 +82,15 @@ final class SharedCluster implements BeforeAllCallback, AfterAllCallback {
 
   /// Returns the options of a client with TLS and all endpoints.
   ClientOptions options() {
-    var urls = IntStream.range(0, SIZE).mapToObj(servers()::clientUrl).toArray(String[]::new);
+    var urls = IntStream.range(0, SIZE).mapToObj(servers()::url).toArray(String[]::new);
     return ClientOptions.of(urls)
         .withCallTimeout(LIMIT)
-        .withTls(
-            TlsSettings.DEFAULT
-                .withAuthorities(servers().file("authority.pem"))
-                .withCertificate(servers().file("client.pem"), servers().file("client.key")));
+        .withTls(servers().certificates().clientSettings());
   }
 
   /// Returns the flags of a client program, with the user.
   List<String> flags() {
-    var flags = new ArrayList<>(servers().clientFlags());
+    var flags = new ArrayList<>(servers().certificates().clientFlags());
     flags.add("--user=" + USER + ":" + PASSWORD);
     return flags;
   }

@@ -2,7 +2,7 @@ package io.concordkv.cli.sharded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.RunningCluster;
+import io.concordkv.cli.cluster.TestCluster;
 import java.nio.file.Path;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 final class GrowingClusterIT extends GrowingShardsContract {
   @RegisterExtension
-  static final RunningCluster NODES = new RunningCluster("growing-cluster", 3, "--bcrypt-cost=4");
+  static final TestCluster NODES = TestCluster.of("growing-cluster", 3, "--bcrypt-cost=4");
 
   GrowingClusterIT() {
     super(NODES, 2);

@@ -5,9 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.ProcessCluster;
 import io.concordkv.cli.Ran;
-import io.concordkv.cli.RunningCluster;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.KvBatch;
@@ -40,18 +39,18 @@ import org.junit.jupiter.api.Test;
 abstract class GrowingShardsContract {
   static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  private final ProcessCluster cluster;
+  private final TestCluster cluster;
   private final int replicas;
   private final List<ConcordClient> clients = new ArrayList<>();
   private final ConcordClient root;
 
-  GrowingShardsContract(RunningCluster nodes, int replicas) {
-    cluster = nodes.cluster();
+  GrowingShardsContract(TestCluster nodes, int replicas) {
+    cluster = nodes;
     this.replicas = replicas;
     root = client("root", "default");
   }
 
-  static void addUsers(RunningCluster nodes) {
+  static void addUsers(TestCluster nodes) {
     var auth = nodes.client().auth();
     for (var name : List.of("root", "ann", "bob")) {
       auth.addUser(name, "secret");

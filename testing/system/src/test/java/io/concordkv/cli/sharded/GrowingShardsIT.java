@@ -2,8 +2,8 @@ package io.concordkv.cli.sharded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Eventually;
-import io.concordkv.cli.RunningCluster;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -12,8 +12,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /// One server, which also splits shards by their size.
 final class GrowingShardsIT extends GrowingShardsContract {
   @RegisterExtension
-  static final RunningCluster NODE =
-      new RunningCluster(
+  static final TestCluster NODE =
+      TestCluster.of(
           "growing-shards",
           1,
           "--bcrypt-cost=4",

@@ -4,9 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.Eventually;
-import io.concordkv.cli.ProcessCluster;
-import io.concordkv.cli.RunningCluster;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
@@ -39,12 +38,12 @@ final class ShardedClientIT {
   private static final int SHARDS = 8;
   private static final String PASSED_ON = "concordkv_server_proxied_calls_total ";
 
-  @RegisterExtension static final RunningCluster NODES = new RunningCluster("sharded-client", 3);
+  @RegisterExtension static final TestCluster NODES = TestCluster.of("sharded-client", 3);
 
   private ClientOptions options() {
     return ClientOptions.of(
             IntStream.range(0, 3)
-                .mapToObj(i -> "127.0.0.1:" + NODES.cluster().clientPort(i))
+                .mapToObj(i -> "127.0.0.1:" + NODES.clientPort(i))
                 .toArray(String[]::new))
         .withCallTimeout(Duration.ofSeconds(20));
   }
@@ -66,7 +65,7 @@ final class ShardedClientIT {
     return IntStream.range(0, 3)
         .mapToLong(i -> {
           try (var http = HttpClient.newHttpClient()) {
-            var url = URI.create("http://127.0.0.1:" + NODES.cluster().clientPort(i) + "/metrics");
+            var url = URI.create("http://127.0.0.1:" + NODES.clientPort(i) + "/metrics");
             return http.send(
                     HttpRequest.newBuilder(url).build(), HttpResponse.BodyHandlers.ofLines())
                 .body()
@@ -138,8 +137,8 @@ final class ShardedClientIT {
   @Tag("long")
   @Test
   void a_watch_continues_exactly_after_a_lost_member() throws InterruptedException {
-    NODES.cluster().separate(1);
-    NODES.cluster().separate(2);
+    NODES.separate(1);
+    NODES.separate(2);
     try (var client = create("watched", 0)) {
       client.kv().put("app/0", "before");
       var pairs = client.kv().scanPrefix("app/");
@@ -151,7 +150,7 @@ final class ShardedClientIT {
           }
           // The next round is written while this member is away.
           if (round < 3) {
-            NODES.cluster().kill(round);
+            NODES.kill(round);
           }
           while (seen.values().stream().mapToInt(List::size).sum() < 100 * round) {
             for (var event : watcher.next().getEventsList()) {
@@ -161,8 +160,8 @@ final class ShardedClientIT {
             }
           }
           if (round < 3) {
-            NODES.cluster().restart(round);
-            NODES.cluster().server(round).awaitReady(ProcessCluster.READY);
+            NODES.restart(round);
+            NODES.server(round).awaitReady(TestCluster.READY);
           }
         }
         assertThat(seen).hasSize(100);

@@ -3,7 +3,7 @@ package io.concordkv.cli.sharded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.Eventually;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Watcher;
 import io.concordkv.client.kv.PrefixRange;

@@ -2,7 +2,7 @@ package io.concordkv.cli.site;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Eventually;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.client.ConcordClient;
 import java.io.IOException;
 import java.nio.file.Path;

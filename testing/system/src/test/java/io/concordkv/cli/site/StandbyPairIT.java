@@ -7,12 +7,11 @@ import com.google.protobuf.ByteString;
 import io.concordkv.base.crypt.Encryption;
 import io.concordkv.base.crypt.EncryptionKey;
 import io.concordkv.base.crypt.EncryptionKeys;
-import io.concordkv.cli.Eventually;
 import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.Ran;
-import io.concordkv.cli.config.ServerSettings;
-import io.concordkv.cli.options.ServerOptions;
-import io.concordkv.cli.process.RunningServer;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.InProcessServer;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.kv.PrefixRange;
@@ -39,9 +38,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,7 +51,6 @@ final class StandbyPairIT {
   private static final int WITNESS = 4;
 
   private final List<Integer> ports = LoopbackPorts.free(7);
-  private final List<Object> ends = new CopyOnWriteArrayList<>();
 
   @TempDir Path directory;
 
@@ -62,22 +58,14 @@ final class StandbyPairIT {
     return "http://127.0.0.1:" + ports.get(port);
   }
 
-  private RunningServer start(int site, String... more) {
-    var flags =
-        List.of(
-            "--data-dir=" + directory.resolve("site" + site),
-            "--listen-client-urls=" + url(site),
-            "--listen-peer-urls=" + url(site + 2),
+  private InProcessServer start(int site, String... more) {
+    return TestCluster.single(
+            directory.resolve("site" + site), List.of(ports.get(site), ports.get(site + 2)), more)
+        .startInProcess(
+            0,
             "--peer-cluster=East=" + url(EAST) + ", west=" + url(WEST),
             "--peer-cluster-user=root:secret",
             "--bcrypt-cost=4");
-    return RunningServer.start(
-        ServerOptions.of(
-            ServerSettings.of(
-                Stream.concat(flags.stream(), Stream.of(more)).toList(), Map.of(), List.of()),
-            ""),
-        ends::add,
-        ends::add);
   }
 
   private Ran concord(int site, String line) {
@@ -154,7 +142,6 @@ final class StandbyPairIT {
       assertThat(concord(EAST, "doctor").out()).contains("has no current copy");
       client.kv().put("k", "3");
     }
-    assertThat(ends).isEmpty();
   }
 
   private void checkRefusalsOfTheStandby() {
@@ -257,7 +244,6 @@ final class StandbyPairIT {
         }
       }
     }
-    assertThat(ends).isEmpty();
     try (var files = Files.walk(directory)) {
       for (var file : files.filter(Files::isRegularFile).toList()) {
         assertThat(Files.readString(file, StandardCharsets.ISO_8859_1).contains("zeppelin"))
@@ -267,7 +253,7 @@ final class StandbyPairIT {
     }
   }
 
-  private RunningServer startWitness() {
+  private InProcessServer startWitness() {
     concord(WEST, "member add w --witness --peer-urls=" + url(WITNESS + 2)).succeeded();
     return start(
         WITNESS,

@@ -2,10 +2,10 @@ package io.concordkv.cli.site;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Eventually;
 import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.Ran;
 import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.transport.LoopbackPorts;

@@ -3,13 +3,14 @@ package io.concordkv.cli.site;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.cli.Eventually;
 import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.Ran;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.local.SiteRelay;
 import io.concordkv.cli.options.ServerOptions;
-import io.concordkv.cli.process.RunningServer;
+import io.concordkv.cli.programs.InProcessServer;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.transport.LoopbackPorts;
@@ -18,7 +19,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 /// One member in each of two datacenters, in this process.
 final class TwoSitesIT {
   private final List<Integer> ports = LoopbackPorts.free(6);
-  private final List<Object> ends = new CopyOnWriteArrayList<>();
 
   @TempDir Path directory;
 
@@ -38,21 +37,17 @@ final class TwoSitesIT {
     return ServerOptions.of(ServerSettings.of(List.of(flags), Map.of(), List.of()), "data");
   }
 
-  private RunningServer start(int number, String site) {
-    return start(number, site, url(number + 2), "east=" + url(2) + ",west=" + url(3));
+  private InProcessServer start(int number, String site) {
+    return start(number, site, number + 2, "east=" + url(2) + ",west=" + url(3));
   }
 
-  private RunningServer start(int number, String site, String peerUrl, String cluster) {
-    return RunningServer.start(
-        options(
+  private InProcessServer start(int number, String site, int peer, String cluster) {
+    return TestCluster.single(directory.resolve(site), List.of(ports.get(number), ports.get(peer)))
+        .startInProcess(
+            0,
             "--name=" + site,
-            "--data-dir=" + directory.resolve(site),
-            "--listen-client-urls=" + url(number),
-            "--listen-peer-urls=" + peerUrl,
             "--initial-cluster=" + cluster,
-            "--node-labels=datacenter=" + site),
-        ends::add,
-        ends::add);
+            "--node-labels=datacenter=" + site);
   }
 
   private Ran concord(String line) {
@@ -93,10 +88,9 @@ final class TwoSitesIT {
       assertThat(concord("--keyspace=k get a --max-staleness=1ms --command-timeout=300ms").exit())
           .isNotZero();
     }
-    assertThat(ends).isEmpty();
   }
 
-  private static void expectCallsAt(RunningServer server, ClientOptions options) {
+  private static void expectCallsAt(InProcessServer server, ClientOptions options) {
     try (var client = ConcordClient.open(options.withCallTimeout(Trial.PATIENCE))) {
       Eventually.holds(
           "calls arrive there",
@@ -139,11 +133,10 @@ final class TwoSitesIT {
                 () -> client.kv().put("a", "b").getHeader().getMemberId() == server.member());
           });
     }
-    assertThat(ends).isEmpty();
   }
 
-  private RunningServer startOfThree(int number, String site) {
+  private InProcessServer startOfThree(int number, String site) {
     return start(
-        number, site, url(number + 3), "east=" + url(3) + ",west=" + url(4) + ",north=" + url(5));
+        number, site, number + 3, "east=" + url(3) + ",west=" + url(4) + ",north=" + url(5));
   }
 }

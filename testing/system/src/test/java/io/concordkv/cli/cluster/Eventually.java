@@ -1,9 +1,13 @@
-package io.concordkv.cli;
+package io.concordkv.cli.cluster;
 
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /// Waits for conditions that depend on other processes.
 public final class Eventually {
@@ -24,5 +28,22 @@ public final class Eventually {
       }
     }
     return Duration.ofNanos(System.nanoTime() - begun);
+  }
+
+  /// Repeats a call until its answer matches. A failure shows the last answer.
+  public static <A> A until(Supplier<A> call, Predicate<A> matches) {
+    var last = new AtomicReference<A>();
+    try {
+      holds(
+          "the answer",
+          TestCluster.READY,
+          () -> {
+            last.set(call.get());
+            return matches.test(last.get());
+          });
+    } catch (AssertionError late) {
+      throw new AssertionError("the last answer: " + last.get(), late);
+    }
+    return Objects.requireNonNull(last.get());
   }
 }

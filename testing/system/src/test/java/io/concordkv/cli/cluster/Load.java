@@ -1,4 +1,4 @@
-package io.concordkv.cli;
+package io.concordkv.cli.cluster;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.client.ClientException;
@@ -24,14 +24,14 @@ public final class Load implements AutoCloseable {
   /// long timeout would hide that a new leader already serves.
   private static final Duration PATIENCE = Duration.ofMillis(300);
 
-  private final ProcessCluster cluster;
+  private final TestCluster cluster;
   private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
   private final Set<String> attempted = ConcurrentHashMap.newKeySet();
   private final AtomicLong lastBegunOfAcknowledged = new AtomicLong(System.nanoTime());
   private final CountDownLatch stop = new CountDownLatch(1);
   private final List<Thread> writers = new ArrayList<>();
 
-  public Load(ProcessCluster cluster) {
+  public Load(TestCluster cluster) {
     this.cluster = cluster;
     for (var writer = 0; writer < WRITERS; writer++) {
       var number = writer;

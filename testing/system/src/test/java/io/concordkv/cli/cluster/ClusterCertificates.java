@@ -1,0 +1,85 @@
+package io.concordkv.cli.cluster;
+
+import io.concordkv.tls.IssuedCertificate;
+import io.concordkv.tls.TlsSettings;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The files of an authority, of a certificate for all servers, and of one for the name `client`.
+public final class ClusterCertificates {
+  private final Path directory;
+
+  ClusterCertificates(Path directory) {
+    this.directory = directory;
+    issueAll("authority");
+  }
+
+  /// Replaces all certificates by those of another authority, and trusts only that one.
+  public void replace() {
+    issueAll("other authority");
+  }
+
+  private void issueAll(String authorityName) {
+    var authority = issue(authorityName, null);
+    write("authority", authority);
+    write("server", issue("server", authority));
+    write("client", issue("client", authority));
+  }
+
+  private static IssuedCertificate issue(String name, @Nullable IssuedCertificate issuer) {
+    var now = Instant.now();
+    return IssuedCertificate.issue(
+        new IssuedCertificate.Request(
+            name,
+            "test",
+            List.of("127.0.0.1", "localhost"),
+            now.minus(Duration.ofHours(1)),
+            now.plus(Duration.ofHours(1)),
+            issuer == null),
+        issuer);
+  }
+
+  private void write(String name, IssuedCertificate issued) {
+    try {
+      Files.writeString(directory.resolve(name + ".pem"), issued.pem());
+      Files.writeString(directory.resolve(name + ".key"), issued.keyPem());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  public String file(String name) {
+    return directory.resolve(name).toString();
+  }
+
+  List<String> serverFlags() {
+    var flags = new ArrayList<>(List.of("--client-cert-auth", "--peer-client-cert-auth"));
+    for (var prefix : List.of("--", "--peer-")) {
+      flags.add(prefix + "cert-file=" + file("server.pem"));
+      flags.add(prefix + "key-file=" + file("server.key"));
+      flags.add(prefix + "trusted-ca-file=" + file("authority.pem"));
+    }
+    return flags;
+  }
+
+  /// Returns the flags of a client program.
+  public List<String> clientFlags() {
+    return List.of(
+        "--cacert=" + file("authority.pem"),
+        "--cert=" + file("client.pem"),
+        "--key=" + file("client.key"));
+  }
+
+  public TlsSettings clientSettings() {
+    return TlsSettings.DEFAULT
+        .withAuthorities(file("authority.pem"))
+        .withCertificate(file("client.pem"), file("client.key"));
+  }
+}
