@@ -2,6 +2,7 @@ package io.concordkv.cli;
 
 import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.print.ResultOutput;
+import io.concordkv.cli.programs.Ran;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -40,7 +41,7 @@ public final class LocalCommand {
   }
 
   /// Returns the help of a command.
-  static String help(String command) {
+  public static String help(String command) {
     return printing(words -> run(Map.of(), "", words).exit(), (command + " --help").split(" "))
         .succeeded();
   }
@@ -54,9 +55,14 @@ public final class LocalCommand {
             new ResultOutput(out),
             new PrintStream(err, true, StandardCharsets.UTF_8),
             environment)) {
-      int exit = Concord.execute(session, words.toArray(String[]::new));
+      int exit = execute(session, words);
       return new Ran(
           exit, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
     }
+  }
+
+  /// Runs a command with the streams of the caller, and returns its exit code.
+  public static int execute(CommandSession session, List<String> words) {
+    return Concord.execute(session, words.toArray(String[]::new));
   }
 }

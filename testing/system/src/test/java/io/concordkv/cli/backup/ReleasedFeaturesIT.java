@@ -2,8 +2,8 @@ package io.concordkv.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Ran;
 import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.programs.Ran;
 import io.concordkv.released.ReleasedData;
 import java.io.IOException;
 import java.nio.file.Files;

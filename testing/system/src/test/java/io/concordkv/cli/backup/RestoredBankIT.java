@@ -2,9 +2,9 @@ package io.concordkv.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.ServerUnderTest;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.proto.v1.DescribeRequest;
 import io.concordkv.proto.v1.ScheduleBackupRequest;
 import io.concordkv.proto.v1.ShardDescription;

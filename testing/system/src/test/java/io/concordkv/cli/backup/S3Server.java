@@ -1,8 +1,8 @@
 package io.concordkv.cli.backup;
 
-import io.concordkv.cli.Ran;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.programs.InstalledProgram;
+import io.concordkv.cli.programs.Ran;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.net.InetAddress;

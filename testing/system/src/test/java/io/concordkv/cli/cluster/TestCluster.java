@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.Ran;
-import io.concordkv.cli.ServerUnderTest;
 import io.concordkv.cli.programs.InProcessServer;
+import io.concordkv.cli.programs.Ran;
+import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.cli.programs.StartedServer;
 import io.concordkv.cli.text.WordSplitter;
 import io.concordkv.client.ClientException;

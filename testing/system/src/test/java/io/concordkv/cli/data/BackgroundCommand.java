@@ -3,7 +3,7 @@ package io.concordkv.cli.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.Ran;
+import io.concordkv.cli.programs.Ran;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;

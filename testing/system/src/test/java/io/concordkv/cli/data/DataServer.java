@@ -3,8 +3,8 @@ package io.concordkv.cli.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.Ran;
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.Ran;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.client.Endpoint;

@@ -1,6 +1,6 @@
 package io.concordkv.cli.data;
 
-import io.concordkv.cli.Ran;
+import io.concordkv.cli.programs.Ran;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;

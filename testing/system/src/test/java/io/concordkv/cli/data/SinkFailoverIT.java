@@ -2,9 +2,9 @@ package io.concordkv.cli.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.ServerUnderTest;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.cli.transfer.RepeatedWrites;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;

@@ -3,8 +3,8 @@ package io.concordkv.cli.discovery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.Ran;
 import io.concordkv.cli.discovery.NameServer.Target;
+import io.concordkv.cli.programs.Ran;
 import io.concordkv.tls.TlsFailure;
 import java.io.IOException;
 import java.net.InetAddress;

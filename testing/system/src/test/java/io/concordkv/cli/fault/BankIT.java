@@ -2,7 +2,7 @@ package io.concordkv.cli.fault;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.sim.chaos.BankRun;
 import java.nio.file.Path;
 import java.time.Duration;

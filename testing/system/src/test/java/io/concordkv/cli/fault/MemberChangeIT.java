@@ -3,15 +3,15 @@ package io.concordkv.cli.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.cli.Etcdctl;
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.Ran;
-import io.concordkv.cli.ServerUnderTest;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.Load;
 import io.concordkv.cli.cluster.MemberChanges;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.process.RecoverCommand;
+import io.concordkv.cli.programs.Etcdctl;
+import io.concordkv.cli.programs.Ran;
+import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;

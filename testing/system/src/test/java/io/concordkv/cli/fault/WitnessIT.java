@@ -3,10 +3,10 @@ package io.concordkv.cli.fault;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.cli.Ran;
-import io.concordkv.cli.ServerUnderTest;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.Ran;
+import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.client.ConcordClient;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.concordkv.cli.inspection;
 
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.Ran;
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.Ran;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.concordkv.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Ran;
+import io.concordkv.cli.programs.Ran;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,9 +2,9 @@ package io.concordkv.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Ran;
-import io.concordkv.cli.ServerUnderTest;
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.Ran;
+import io.concordkv.cli.programs.ServerUnderTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

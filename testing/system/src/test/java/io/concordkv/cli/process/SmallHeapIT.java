@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.Ran;
-import io.concordkv.cli.ServerUnderTest;
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.Ran;
+import io.concordkv.cli.programs.ServerUnderTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

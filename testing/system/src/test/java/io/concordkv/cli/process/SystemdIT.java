@@ -2,8 +2,8 @@ package io.concordkv.cli.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Ran;
-import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.programs.Ran;
+import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.transport.LoopbackPorts;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.ChannelHandlerContext;

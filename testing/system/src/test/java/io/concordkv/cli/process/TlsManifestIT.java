@@ -3,7 +3,7 @@ package io.concordkv.cli.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.ServerUnderTest;
+import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.concordkv.cli.rows;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.Ran;
+import io.concordkv.cli.programs.Ran;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;

@@ -2,8 +2,8 @@ package io.concordkv.cli.secure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Ran;
 import io.concordkv.cli.programs.InstalledProgram;
+import io.concordkv.cli.programs.Ran;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -3,8 +3,8 @@ package io.concordkv.cli.secure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.Ran;
 import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.programs.Ran;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

@@ -3,8 +3,8 @@ package io.concordkv.cli.secure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.ServerUnderTest;
 import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.client.ConcordClient;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,11 +2,11 @@ package io.concordkv.cli.secure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Etcdctl;
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.Ran;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.Etcdctl;
+import io.concordkv.cli.programs.Ran;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.Ran;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.local.SiteRelay;
 import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.cli.programs.InProcessServer;
+import io.concordkv.cli.programs.Ran;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.transport.LoopbackPorts;

@@ -2,7 +2,7 @@ package io.concordkv.cli.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.Ran;
+import io.concordkv.cli.programs.Ran;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -1,11 +1,13 @@
-package io.concordkv.cli;
+package io.concordkv.cli.dump;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.Load;
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.Ran;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
 import io.concordkv.proto.etcdserverpb.Compare;

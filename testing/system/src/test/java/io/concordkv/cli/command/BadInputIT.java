@@ -1,9 +1,12 @@
-package io.concordkv.cli;
+package io.concordkv.cli.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.Ran;
+import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;

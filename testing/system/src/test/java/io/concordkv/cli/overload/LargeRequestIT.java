@@ -1,4 +1,4 @@
-package io.concordkv.cli;
+package io.concordkv.cli.overload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;

@@ -1,4 +1,4 @@
-package io.concordkv.cli;
+package io.concordkv.cli.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.concordkv.cli;
+package io.concordkv.cli.programs;
 
 import java.io.IOException;
 import java.io.InputStream;

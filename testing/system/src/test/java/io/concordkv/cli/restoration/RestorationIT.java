@@ -1,9 +1,12 @@
-package io.concordkv.cli;
+package io.concordkv.cli.restoration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.Ran;
+import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;

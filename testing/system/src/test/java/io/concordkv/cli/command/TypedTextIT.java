@@ -1,10 +1,14 @@
-package io.concordkv.cli;
+package io.concordkv.cli.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.print.GoText;
+import io.concordkv.cli.programs.Etcdctl;
+import io.concordkv.cli.programs.Ran;
+import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.cli.text.WordSplitter;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;

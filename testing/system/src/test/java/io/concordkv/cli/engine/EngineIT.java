@@ -1,9 +1,11 @@
-package io.concordkv.cli;
+package io.concordkv.cli.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
+import io.concordkv.cli.LocalCommand;
+import io.concordkv.cli.programs.Ran;
 import io.concordkv.embedded.BackupOptions;
 import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Options;

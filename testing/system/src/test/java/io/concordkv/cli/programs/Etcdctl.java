@@ -1,7 +1,6 @@
-package io.concordkv.cli;
+package io.concordkv.cli.programs;
 
 import io.concordkv.cli.cluster.Eventually;
-import io.concordkv.cli.programs.InstalledProgram;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

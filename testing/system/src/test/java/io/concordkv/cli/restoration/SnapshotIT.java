@@ -1,8 +1,10 @@
-package io.concordkv.cli;
+package io.concordkv.cli.restoration;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.Ran;
+import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.client.ConcordClient;
 import java.io.IOException;
 import java.nio.file.Files;

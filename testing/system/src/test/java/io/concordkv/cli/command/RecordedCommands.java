@@ -1,9 +1,8 @@
-package io.concordkv.cli;
+package io.concordkv.cli.command;
 
 import io.concordkv.cli.cluster.Eventually;
-import io.concordkv.cli.command.CommandSession;
-import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.print.ResultOutput;
+import io.concordkv.cli.programs.Ran;
 import io.concordkv.cli.shell.SharedCommands;
 import io.concordkv.cli.text.WordSplitter;
 import java.io.ByteArrayInputStream;

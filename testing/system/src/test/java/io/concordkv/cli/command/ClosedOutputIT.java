@@ -1,8 +1,9 @@
-package io.concordkv.cli;
+package io.concordkv.cli.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.ServerUnderTest;
 import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

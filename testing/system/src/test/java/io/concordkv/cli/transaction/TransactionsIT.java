@@ -1,8 +1,9 @@
-package io.concordkv.cli;
+package io.concordkv.cli.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
@@ -53,7 +54,7 @@ final class TransactionsIT {
     var source =
         Files.readString(
                 CHECKOUT.resolve(
-                    "testing/system/src/test/java/io/concordkv/cli/TransactionsIT.java"))
+                    "testing/system/src/test/java/io/concordkv/cli/transaction/TransactionsIT.java"))
             .replaceAll("\\s", "");
     var page = Files.readString(CHECKOUT.resolve("docs/transactions.md"));
     var examples = EXAMPLE.matcher(page).results().map(found -> found.group(1)).toList();

@@ -1,12 +1,14 @@
-package io.concordkv.cli;
+package io.concordkv.cli.migrate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.print.ResultOutput;
+import io.concordkv.cli.programs.ServerUnderTest;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.authpb.Permission;
@@ -73,7 +75,7 @@ final class EtcdMigrationIT {
                 try (var session =
                     new CommandSession(
                         InputStream.nullInputStream(), new ResultOutput(out), printed, Map.of())) {
-                  exit = Concord.execute(session, words.toArray(String[]::new));
+                  exit = LocalCommand.execute(session, words);
                 }
               });
     }
@@ -275,7 +277,7 @@ final class EtcdMigrationIT {
             "--listen-peer-urls=http://127.0.0.1:" + port.get(1),
             "--initial-advertise-peer-urls=" + source.peerUrl(0));
     var log = target.dataDirectory(1).resolveSibling("twin.log");
-    var twin = ServerUnderTest.start(ServerUnderTest.LAUNCHER, log, arguments);
+    var twin = ServerUnderTest.start(log, arguments);
     try (var client = ConcordClient.open("127.0.0.1:" + port.get(0))) {
       twin.awaitReady(LIMIT);
       assertThat(client.lease().list().getHeader().getClusterId())

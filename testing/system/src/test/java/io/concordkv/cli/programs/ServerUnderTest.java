@@ -1,6 +1,5 @@
-package io.concordkv.cli;
+package io.concordkv.cli.programs;
 
-import io.concordkv.cli.programs.StartedServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -133,11 +132,11 @@ public final class ServerUnderTest implements StartedServer {
     return String.join("\n", output);
   }
 
-  long pid() {
+  public long pid() {
     return process.pid();
   }
 
-  boolean alive() {
+  public boolean alive() {
     return process.isAlive();
   }
 
@@ -172,7 +171,7 @@ public final class ServerUnderTest implements StartedServer {
   }
 
   /// Sends SIGTERM and returns the exit code.
-  int terminate(Duration limit) {
+  public int terminate(Duration limit) {
     process.destroy();
     return awaitExit(limit);
   }

@@ -1,7 +1,9 @@
-package io.concordkv.cli;
+package io.concordkv.cli.installation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.cli.LocalCommand;
+import io.concordkv.cli.programs.Ran;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package io.concordkv.cli;
+package io.concordkv.cli.command;
 
 import java.util.HashMap;
 import java.util.LinkedHashMap;

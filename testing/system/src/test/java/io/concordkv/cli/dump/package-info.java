@@ -1,0 +1,5 @@
+/// Tests of `concord dump`.
+@NullMarked
+package io.concordkv.cli.dump;
+
+import org.jspecify.annotations.NullMarked;
