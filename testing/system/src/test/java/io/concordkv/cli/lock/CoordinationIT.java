@@ -55,7 +55,9 @@ final class CoordinationIT {
     var locks = new Locks(NODE.client());
     var lock = locks.acquire("lost", Duration.ofSeconds(3));
     NODE.client().lease().revoke(Long.parseLong(lock.key().substring("lost/".length()), 16));
-    assertThat(lock.lost().get(60, TimeUnit.SECONDS)).hasMessageContaining("lease not found");
+    // The watch of the key or the next renewal notices it first.
+    assertThat(lock.lost().get(60, TimeUnit.SECONDS))
+        .hasMessageMatching(".*(the key lost/\\w+ was deleted|lease not found).*");
     assertThat(lock.held()).isFalse();
     locks.acquire("lost", TIME_TO_LIVE).close();
   }

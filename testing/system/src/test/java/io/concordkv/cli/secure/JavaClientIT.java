@@ -124,6 +124,7 @@ final class JavaClientIT {
     for (var pair : kv.scanPrefix("app/")) {
       IO.println(pair.getKey().toStringUtf8() + " = " + pair.getValue().toStringUtf8());
     }
+    kv.put("app/session", "open", Duration.ofMinutes(30));
     kv.delete("app/a");
     kv.deletePrefix("app/");
     assertThat(kv.scanPrefix("app/")).isEmpty();
@@ -208,6 +209,10 @@ final class JavaClientIT {
     }
     seen.set(true);
     writer.join();
+    try (var services = client.watch().copy("services/")) {
+      services.onChange(() -> IO.println(services.pairs().size() + " services"));
+      IO.println("the copy is stale: " + services.stale());
+    }
   }
 
   @Test
@@ -265,14 +270,17 @@ final class JavaClientIT {
 
   @Test
   void example_of_locks_and_elections() throws Exception {
+    var kv = client.kv();
     try (var lock = new Locks(client).acquire("jobs", Duration.ofSeconds(10))) {
       IO.println("one client at a time is here: " + lock.held());
+      kv.txn(new KvBatch().ifTrue(lock.guard()).put("last-job", "17"));
     }
     var address = ByteString.copyFromUtf8("10.0.0.7");
     try (var leadership =
         new Elections(client).campaign("scheduler", address, Duration.ofSeconds(10))) {
       IO.println("this client leads: " + leadership.held());
     }
+    assertThat(values("last-job")).containsExactly("17");
     assertThat(client.kv().scanPrefix("scheduler/")).isEmpty();
   }
 

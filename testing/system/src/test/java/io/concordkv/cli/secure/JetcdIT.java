@@ -125,12 +125,12 @@ final class JetcdIT {
 
   @Test
   void reads_ranges() {
-    IntStream.range(0, 5).forEach(i -> put("range/" + i, "v" + i));
+    IntStream.range(0, 5).forEach(i -> put("limited/" + i, "v" + i));
     var answer =
         await(
             client()
                 .getKVClient()
-                .get(bytes("range/"), GetOption.builder().isPrefix(true).withLimit(3).build()));
+                .get(bytes("limited/"), GetOption.builder().isPrefix(true).withLimit(3).build()));
     assertThat(answer.getCount()).isEqualTo(5);
     assertThat(answer.isMore()).isTrue();
     assertThat(answer.getKvs()).hasSize(3);
