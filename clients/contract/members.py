@@ -1,5 +1,6 @@
 """Servers of gRPC for answers that a real cluster gives only by chance. They work on encoded messages."""
 
+import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
@@ -42,10 +43,13 @@ def plain_answer(method: str) -> bytes:
 
 
 class LaggingMember(ScriptedMember):
-    """Passes calls on to a real member. Its first watch begins as on a member that has applied nothing yet."""
+    """Passes calls on to a real member.
 
-    def __init__(self, target: str, old_history: bool) -> None:
-        self.lagged = False
+    Its first watch begins as on a member that has applied nothing yet, and its first renewal of a lease takes 1.5 s.
+    """
+
+    def __init__(self, target: str, old_history: bool = False) -> None:
+        self.lagged = self.delayed = False
         self._old_history = old_history
         self._channel = grpc.insecure_channel(target, [("grpc.enable_http_proxy", 0)])
         super().__init__(self._pass_on)
@@ -60,6 +64,9 @@ class LaggingMember(ScriptedMember):
             if lags and self._old_history:
                 headers["concord-history"] = "00000000000000ff"
             context.send_initial_metadata(list(headers.items()))
+            if method.endswith("/LeaseKeepAlive") and not self.delayed:
+                self.delayed = True
+                time.sleep(1.5)
             for answer in call:
                 self.lagged |= lags
                 yield answer + field(1, field(3, 1)) if lags else answer

@@ -5,6 +5,7 @@ import time
 import pytest
 
 from driver import LONG, eventually
+from members import LaggingMember
 
 TTL = 120
 """No lease with this time ends while a scenario waits."""
@@ -32,9 +33,11 @@ def test_candidates_win_in_their_order_with_growing_tokens(do, client, server, n
     assert server.pairs(f"{name}/") == []
 
 
-def test_a_lock_outlasts_its_time_to_live(do, client, server, name):
-    lock = do.new("lock", client, name, 6, 0)
-    assert not do.holds("lost", lock, 7000)
+def test_a_lock_outlasts_its_time_to_live_and_a_slow_renewal(do, server, stop_later, name):
+    slow = stop_later(LaggingMember(server.endpoint))
+    lock = do.new("lock", do.open(slow.endpoint), name, 9, 0)
+    assert not do.holds("lost", lock, 10_000)
+    assert slow.delayed
     assert do.holds("held", lock)
     assert len(server.pairs(f"{name}/")) == 1
 

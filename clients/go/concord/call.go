@@ -338,7 +338,8 @@ func judge(r request, t *trace, err error) verdict {
 			return moveOn
 		}
 		return refused
-	case r.repeatable && (!answered || code == codes.Unavailable):
+	// A brief attempt has a limit of its own, and the headers of a stream come before its answer.
+	case r.repeatable && (!answered || code == codes.Unavailable || r.brief && code == codes.DeadlineExceeded):
 		return repeat
 	case r.repeatable && !r.change:
 		return refused
