@@ -7,6 +7,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -63,15 +64,16 @@ public final class ConcordCacheAutoConfiguration {
     var caches = new ConcurrentHashMap<String, Cache>();
     properties
         .ttls()
-        .forEach((name, text) -> {
-          var ttl = DurationStyle.detectAndParse(text.strip(), ChronoUnit.SECONDS);
-          caches.put(name, new ConcordCache(client, properties, name, codec, ttl));
-        });
+        .keySet()
+        .forEach(name ->
+            caches.put(
+                name, new ConcordCache(client, properties, name, codec, ttl(properties, name))));
     return new CacheManager() {
       @Override
       public Cache getCache(String name) {
         return caches.computeIfAbsent(
-            name, absent -> new ConcordCache(client, properties, name, codec, properties.ttl()));
+            name,
+            absent -> new ConcordCache(client, properties, name, codec, ttl(properties, name)));
       }
 
       @Override
@@ -79,5 +81,14 @@ public final class ConcordCacheAutoConfiguration {
         return List.copyOf(caches.keySet());
       }
     };
+  }
+
+  /// The name of a cache in a variable arrives in lower case.
+  private static Duration ttl(CacheProperties properties, String name) {
+    var own = properties.ttls();
+    var text = own.getOrDefault(name, own.get(name.toLowerCase(Locale.ROOT)));
+    return text == null
+        ? properties.ttl()
+        : DurationStyle.detectAndParse(text.strip(), ChronoUnit.SECONDS);
   }
 }

@@ -15,6 +15,8 @@ final class KeyDigest {
   private KeyDigest() {}
 
   static String of(Object key) {
+    // A key that stores its hash on first use has the same fields from now on.
+    int unused = key.hashCode();
     try {
       return digest(state(key, false));
     } catch (RuntimeException withoutTransients) {

@@ -5,6 +5,7 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.RecordComponent;
 import java.util.AbstractMap;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -94,7 +95,13 @@ final class StateReader {
     var object = type.isRecord() ? null : blank(type, layout);
     var values = new HashMap<String, @Nullable Object>();
     enclosing.add(object);
-    for (var entry : layout.byName().entrySet()) {
+    // In a cycle, the object can enter a set before all its fields are set. Its id must be there.
+    var scalarsFirst = new ArrayList<>(layout.byName().entrySet());
+    scalarsFirst.sort(
+        Comparator.comparing(entry ->
+            stored.get(entry.getKey()) instanceof List<?> node
+                && !(node.get(1) instanceof String)));
+    for (var entry : scalarsFirst) {
       var field = entry.getValue();
       if (stored.containsKey(entry.getKey())) {
         var value = read(stored.get(entry.getKey()), layout.declared(declared, field));

@@ -5,6 +5,8 @@ import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,6 +31,10 @@ import org.springframework.util.ReflectionUtils;
 final class StateWriter {
   static final int MAX_DEPTH = 200;
   static final int MAX_OBJECTS = 1_000_000;
+
+  /// A graph with cycles is written once for each path, so a few objects can take gigabytes.
+  private static final int MAX_REPEATS_IN_CYCLES = 10_000;
+
   static final String INHERITED = "#";
 
   private final PermittedClasses classes;
@@ -37,6 +43,9 @@ final class StateWriter {
   /// The objects with fields around the present one, the outermost first.
   private final List<Object> enclosing = new ArrayList<>();
 
+  private final Set<Object> written = Collections.newSetFromMap(new IdentityHashMap<>());
+  private boolean cyclic;
+  private int repeats;
   private int depth;
   private int objects;
 
@@ -118,8 +127,13 @@ final class StateWriter {
   private List<?> fields(Object value, Set<Class<?>> declared) {
     for (int level = 0; level < enclosing.size(); level++) {
       if (enclosing.get(level) == value) {
+        cyclic = true;
         return List.of("#outer", level);
       }
+    }
+    if (!written.add(value) && cyclic && ++repeats > MAX_REPEATS_IN_CYCLES) {
+      throw new IllegalArgumentException(
+          "its cycles repeat objects more than " + MAX_REPEATS_IN_CYCLES + " times");
     }
     var layout = ObjectFields.of(value.getClass());
     var name = classes.name(value.getClass(), declared);

@@ -252,6 +252,49 @@ class FieldCodecTest {
     }
   }
 
+  /// Its link comes before its id in the order of the names.
+  static final class Entity {
+    final Set<Entity> friends = new HashSet<>();
+    Long id = 0L;
+
+    static Entity of(long id) {
+      var entity = new Entity();
+      entity.id = id;
+      return entity;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Entity entity && id.equals(entity.id);
+    }
+
+    @Override
+    public int hashCode() {
+      return id.hashCode();
+    }
+  }
+
+  private static Entity linked(int count) {
+    var all = new ArrayList<Entity>();
+    for (int id = 1; id <= count; id++) {
+      all.add(Entity.of(id));
+    }
+    all.forEach(
+        each -> all.stream().filter(other -> !other.equals(each)).forEach(each.friends::add));
+    return all.get(0);
+  }
+
+  @Test
+  void an_entity_has_its_id_before_it_enters_a_set_in_a_cycle() {
+    var first = copy(linked(2));
+    assertThat(first.friends.iterator().next().friends.contains(first)).isTrue();
+  }
+
+  @Test
+  void a_graph_with_many_cycles_is_refused() {
+    assertThatThrownBy(() -> copy(linked(12))).hasMessageContaining("its cycles repeat objects");
+  }
+
   private Object decode(String json) {
     return codec.decode(json.replace('\'', '"').getBytes(UTF_8));
   }

@@ -158,4 +158,27 @@ class KeyDigestTest {
       }
     }
   }
+
+  static final class Hashing {
+    final String name = "ann";
+    int hash;
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Hashing same && name.equals(same.name);
+    }
+
+    @Override
+    public int hashCode() {
+      hash = name.hashCode();
+      return hash;
+    }
+  }
+
+  @Test
+  void a_key_that_stores_its_hash_keeps_its_entry() {
+    var used = new Hashing();
+    assertThat(used.hashCode()).isNotZero();
+    assertThat(KeyDigest.of(used)).isEqualTo(KeyDigest.of(new Hashing()));
+  }
 }
