@@ -12,12 +12,14 @@ export interface HttpProxy {
 /** Returns the function that selects the proxy of an endpoint. */
 export function selectProxies(option: string | undefined): (endpoint: Endpoint) => HttpProxy | undefined {
   const { env } = process;
-  const explicit = String(option ?? "").trim() || env.CONCORD_PROXY?.trim();
+  if (typeof (option ?? "") !== "string") throw new TypeError("the option proxy must be http://host:port or none");
+  const explicit = (option ?? "").trim() || env.CONCORD_PROXY?.trim();
   if (explicit?.toLowerCase() === "none") return () => undefined;
   if (explicit) {
     const proxy = parse(explicit.includes("://") ? explicit : `http://${explicit}`);
     // The text may have a password.
-    if (!proxy) throw new TypeError("the option proxy, or else CONCORD_PROXY, must be http://host:port or none");
+    if (!proxy || /["']/.test(proxy.address))
+      throw new TypeError("the option proxy, or else CONCORD_PROXY, must be http://host:port or none");
     return ({ host }) => (host ? proxy : undefined);
   }
   const usual = parse(env.grpc_proxy || env.https_proxy || env.http_proxy || "");

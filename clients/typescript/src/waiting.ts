@@ -84,6 +84,7 @@ export function notNegative(name: string, value: number): number {
 }
 
 export function positive(name: string, value: number): number {
+  if (typeof value !== "number") throw new RangeError(`${name} is a ${typeof value}: give a positive number`);
   if (!(Number.isFinite(value) && value > 0)) throw new RangeError(`${name} is ${value}: give a positive number`);
   return value;
 }

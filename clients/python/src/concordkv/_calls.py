@@ -213,9 +213,10 @@ async def _password(login: _Login, deadline: float) -> str:
 
 
 def positive(name: str, seconds: float) -> float:
-    if not 0 < seconds < math.inf:
-        raise ValueError(f"{name} is {seconds}: give a positive number of seconds")
-    return seconds
+    with suppress(TypeError):
+        if 0 < seconds < math.inf:
+            return seconds
+    raise ValueError(f"{name} is {seconds!r}: give a positive number of seconds")
 
 
 def _selection(keyspace: str) -> Headers:

@@ -140,7 +140,8 @@ async def _tunnel(plain: socket.socket, proxy: Proxy, target: str) -> None:
 def _parse_proxy(text: str) -> Proxy:
     with suppress(ValueError):
         url = urlsplit(text if "://" in text else f"http://{text}")
-        if url.scheme == "http" and url.hostname and url.port != 0 and url.path in ("", "/") and " " not in url.netloc:
+        plain = set(" \"'").isdisjoint(url.hostname or "")
+        if url.scheme == "http" and url.hostname and url.port != 0 and url.path in ("", "/") and plain:
             login = base64.b64encode(unquote_to_bytes(f"{url.username}:{url.password or ''}")).decode()
             return Proxy(
                 url.hostname, url.port or 80, f"Proxy-Authorization: Basic {login}\r\n" if url.username else ""

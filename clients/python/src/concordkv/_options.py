@@ -75,7 +75,7 @@ def check_options(options: Options) -> None:
         raise ValueError("give both user and password, or neither of them")
     if options.get("user") and options.get("token"):
         raise ValueError("give either a user or a token")
-    if not re.fullmatch(r"[!-~]*", options.get("token", "").strip()):
+    if not re.fullmatch(r"[!-~]*", (options.get("token") or "").strip()):
         raise ValueError("a token has only printable ASCII characters, without blanks")
     for name in (options.get("keyspace") or "default", *options.get("keyspace_users", {})):
         if not re.fullmatch(r"[a-z0-9-]{1,63}", name):
