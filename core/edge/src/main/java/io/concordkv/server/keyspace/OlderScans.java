@@ -60,6 +60,7 @@ public record OlderScans(Supplier<ShardMap> map) implements ServerInterceptor {
 
   /// @deprecated the routes of a server lead these reads, so it only passes the call on
   @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
