@@ -3,7 +3,6 @@ package io.concordkv.embedded;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
-import io.concordkv.base.env.FileException;
 import io.concordkv.embedded.access.CallMeter;
 import io.concordkv.embedded.access.CallMeters;
 import io.concordkv.embedded.access.ExclusiveCalls;
@@ -108,9 +107,9 @@ public final class ConcordDb implements AutoCloseable {
   }
 
   /// Opens the store in `directory`, or creates it, and recovers every write that was acknowledged
-  /// as durable. The directory must hold nothing else. Throws a [FileException] with
-  /// [FileException.Kind#LOCKED] if the store is already open, here or in another process, and a
-  /// [CorruptionError] if files are damaged.
+  /// as durable. The directory must hold nothing else. Throws a `FileException` with the kind
+  /// `LOCKED` if the store is already open, here or in another process, and a [CorruptionError] if
+  /// files are damaged.
   public static ConcordDb open(Path directory, Options options) {
     var archive = options.backup().archiveFolder();
     return new ConcordDb(
@@ -125,8 +124,8 @@ public final class ConcordDb implements AutoCloseable {
 
   /// Removes the store in `directory`, whatever its engine. It must not be open. Other files in the
   /// directory, the archive and backups stay. Throws a [io.concordkv.base.ConcordException] if
-  /// there is no store, and a [FileException] with [FileException.Kind#LOCKED] if it is open. After
-  /// an interruption, the next call removes the rest.
+  /// there is no store, and a `FileException` with the kind `LOCKED` if it is open. After an
+  /// interruption, the next call removes the rest.
   public static void destroy(Path directory) {
     var files = DirectoryLock.filesOf(directory);
     StoreRemoval.check(files);
@@ -315,7 +314,7 @@ public final class ConcordDb implements AutoCloseable {
   /// Copies every acknowledged write to the new directory `target`, which opens as a store; later
   /// writes may be included. Other calls continue. `target` must be on the file system of this
   /// store and appears when it is complete; the two share tables by hard links. Throws a
-  /// [CorruptionError] if the engine knows of damage, and a [FileException] for a file error such
+  /// [CorruptionError] if the engine knows of damage, and a `FileException` for a file error such
   /// as a full disk; the store continues.
   public void checkpoint(Path target) {
     exclusive.checkpoint(target);
