@@ -1,0 +1,494 @@
+package io.concordkv.client;
+
+import io.concordkv.client.failure.CallFailure;
+import io.concordkv.client.failure.ErrorNames;
+import io.concordkv.client.failure.FailureText;
+import io.concordkv.client.watch.ShardCursor;
+import io.concordkv.client.watch.WatchConnection;
+import io.concordkv.client.watch.WatchHistory;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
+import io.concordkv.proto.etcdserverpb.WatchGrpc;
+import io.concordkv.proto.etcdserverpb.WatchRequest;
+import io.concordkv.proto.etcdserverpb.WatchResponse;
+import io.concordkv.proto.v1.StoreGrpc;
+import io.concordkv.proto.v1.WatchPosition;
+import io.grpc.CallOptions;
+import io.grpc.Deadline;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// A watch with a single reader thread. When its member closes the connection, stops answering or
+/// loses its leader, the watch continues at another member. Every event is delivered exactly once.
+///
+/// The first answer of each connection must fit the [WatchHistory]. If it does not, the member may
+/// only lag, so a linearizable read decides whether the watch connects again or ends.
+///
+/// Memory is bounded: the client requests only a few messages ahead of the reader.
+public final class Watcher implements AutoCloseable {
+  /// Pause between two connections without a message.
+  private static final long PAUSE_MILLIS = 100;
+
+  /// Time without a message after which the member is checked.
+  private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /// Time limit of that check before another member is checked.
+  private static final long PATIENCE_MILLIS = 1000;
+
+  /// Time limit of the search for a member with a leader. After it, a member without one suffices.
+  private static final long SEARCH_MILLIS = 2000;
+
+  private final CallRouter calls;
+  private final WatchCreateRequest request;
+  private final io.concordkv.client.watch.WatchPosition position;
+
+  /// The position in a sharded keyspace, instead of the other one.
+  private final ShardCursor cursor;
+
+  /// Whether the watch uses the cursor.
+  private boolean overShards;
+
+  private final LinkedBlockingQueue<Item> items = new LinkedBlockingQueue<>();
+  private final WatchHistory history = new WatchHistory();
+  private volatile @Nullable Stream stream;
+
+  /// Whether the first answer of the stream has arrived.
+  private boolean greeted;
+
+  private volatile boolean closed;
+  private volatile @Nullable ClientException interruption;
+
+  /// As `interruption`, but also while the member has no leader. It ends with its first answer.
+  private @Nullable ClientException withoutLeader;
+
+  /// Members with a role that excludes watches, such as learners.
+  private final Set<MemberConnection> wrong = new HashSet<>();
+
+  /// Identifies the user of the present connection; empty: none.
+  private String token = "";
+
+  /// Number of connections in succession that ended because of their token.
+  private int refusedTokens;
+
+  private boolean searching;
+  private boolean fruitless;
+  private long heardNanos;
+
+  /// @param start the position in each shard of a sharded keyspace; empty: `request` has the start
+  Watcher(CallRouter calls, WatchCreateRequest request, List<WatchPosition> start) {
+    this.calls = calls;
+    this.request = request;
+    this.position = new io.concordkv.client.watch.WatchPosition(request.getStartRevision());
+    this.cursor = new ShardCursor(start);
+    this.overShards = cursor.known();
+  }
+
+  /// Waits until a member has registered the watch, at most for `timeout`. A watch that starts with
+  /// the next change would otherwise miss earlier changes.
+  void begin(Duration timeout) throws InterruptedException {
+    var end = System.nanoTime() + timeout.toNanos();
+    while (!position.known() && !cursor.known() && System.nanoTime() - end < 0) {
+      var item = item(end);
+      if (item != null) {
+        // There are no events until the revision is known.
+        take(item);
+      }
+    }
+  }
+
+  /// Returns the next message with events, or a progress notification if requested. Waits without a
+  /// limit, even if no member is reachable: [#interruption] reports this state.
+  ///
+  /// @throws ClientException.Compacted if the next revision has been compacted, or the keyspace has
+  ///   another history
+  /// @throws ClientException.Rejected if the server refuses or ends the watch, or this watcher is
+  ///   closed
+  public WatchResponse next() throws InterruptedException {
+    while (true) {
+      var message = poll(Duration.ofDays(1));
+      if (message != null) {
+        return message;
+      }
+    }
+  }
+
+  /// As [#next], but returns null after `timeout`.
+  public @Nullable WatchResponse poll(Duration timeout) throws InterruptedException {
+    var end = System.nanoTime() + timeout.toNanos();
+    while (true) {
+      var item = item(end);
+      if (item != null) {
+        var message = take(item);
+        if (message != null) {
+          return message;
+        }
+      } else if (end - System.nanoTime() <= 0) {
+        return null;
+      }
+    }
+  }
+
+  /// Returns the next item, or null at `end` or when a check of the member is due.
+  private @Nullable Item item(long end) throws InterruptedException {
+    if (closed) {
+      throw rejected(
+          Status.CANCELLED.withDescription("the watcher is closed").asRuntimeException());
+    }
+    if (calls.closed()) {
+      throw CallRouter.closedClient(calls.preferred());
+    }
+    if (!searching && (stream == null || System.nanoTime() - heardNanos >= QUIET_NANOS)) {
+      search();
+    }
+    long waitNanos = end - System.nanoTime();
+    if (!searching) {
+      waitNanos = Math.min(waitNanos, heardNanos + QUIET_NANOS - System.nanoTime());
+    }
+    return items.poll(waitNanos, TimeUnit.NANOSECONDS);
+  }
+
+  /// Returns the first revision that is not completely delivered. It is 0 until a member has
+  /// registered a watch that starts with the next change, and always in a sharded keyspace. Only
+  /// the reader may call this.
+  public long revision() {
+    return position.revision();
+  }
+
+  /// Returns the position in each shard of a sharded keyspace, after the last message.
+  /// [WatchClient#resume] continues there, also in another process. Empty in other keyspaces. Only
+  /// the reader may call this.
+  public List<WatchPosition> cursor() {
+    return cursor.positions();
+  }
+
+  /// Asks for a progress notification, which [#poll] returns if the watch requests them. It arrives
+  /// after all earlier events. In a sharded keyspace, notifications come without a request. A
+  /// member that is not up to date, or a lost connection, drops the request: repeat it. Only the
+  /// reader may call this.
+  public void requestProgress() {
+    var current = stream;
+    if (current != null) {
+      current.call.requestProgress();
+    }
+  }
+
+  /// Returns the reason why no member currently serves this watch. It is empty during normal
+  /// operation and before the first call of [#next]. The watch resumes automatically.
+  public Optional<ClientException> interruption() {
+    return Optional.ofNullable(interruption);
+  }
+
+  /// The reason why new changes may not arrive; null: a member with a leader serves the watch.
+  @Nullable ClientException withoutLeader() {
+    return withoutLeader;
+  }
+
+  private void interrupt(@Nullable ClientException why) {
+    interruption = why;
+    withoutLeader = why;
+  }
+
+  private @Nullable WatchResponse take(Item item) {
+    var current = stream;
+    if (item instanceof Searched search) {
+      searched(search.result(), search.token());
+    } else if (item instanceof LoginFailed failed) {
+      loginFailed(failed.why());
+    } else if (item instanceof Compared compared) {
+      compared(compared.read());
+    } else if (item instanceof Arrived next
+        && current != null
+        && current.call.equals(next.arrival().from())) {
+      if (next.arrival() instanceof WatchConnection.Message got) {
+        return received(current, got);
+      } else if (next.arrival() instanceof WatchConnection.Ended end) {
+        stream = null;
+        ended(current.member, end.status());
+      }
+    }
+    return null;
+  }
+
+  private @Nullable WatchResponse received(Stream from, WatchConnection.Message got) {
+    from.call.requestMessage();
+    heardNanos = System.nanoTime();
+    var message = got.message();
+    if (!greeted
+        && !message.getCanceled()
+        && !history.fits(from.call.history(), message.getHeader())) {
+      compare(from.member);
+      return null;
+    }
+    if (!greeted && from.leaderKnown) {
+      withoutLeader = null;
+    }
+    greeted = true;
+    fruitless = false;
+    interruption = null;
+    if (!message.getCanceled()) {
+      history.note(from.call.history(), message);
+    }
+    return accept(message, got.cursor());
+  }
+
+  /// Asks a member whose answer does not fit the history for its latest state.
+  private void compare(MemberConnection member) {
+    disconnect("the member may have another history");
+    withoutLeader =
+        rejected(
+            Status.UNAVAILABLE
+                .withDescription("the member lags, or has another history")
+                .asRuntimeException());
+    searching = true;
+    var limit =
+        CallOptions.DEFAULT.withDeadlineAfter(
+            calls.options().callTimeout().toNanos(), TimeUnit.NANOSECONDS);
+    var read =
+        WatchHistory.latest(
+            member.call(KVGrpc.getRangeMethod(), limit, true, token), request.getKey());
+    var unused =
+        read.whenComplete((latest, why) -> {
+          if (why != null) {
+            calls.moveOnFrom(member);
+          }
+          items.add(new Compared(read));
+        });
+  }
+
+  private void compared(CompletableFuture<WatchHistory.Latest> read) {
+    searching = false;
+    try {
+      var latest = read.join();
+      if (!history.fits(latest.named(), latest.header())) {
+        close();
+        throw ClientException.Compacted.otherHistory();
+      }
+    } catch (CompletionException unanswered) {
+      interrupt(rejected(unanswered));
+    }
+  }
+
+  private @Nullable WatchResponse accept(WatchResponse message, List<WatchPosition> positions) {
+    if (message.getCompactRevision() > 0) {
+      close();
+      throw new ClientException.Compacted(message.getCompactRevision());
+    }
+    if (message.getCanceled()) {
+      if (renewsLogin(ErrorNames.ofCancelledWatch(message, refusedTokens == 0))) {
+        disconnect("the watch needs another login");
+        return null;
+      }
+      close();
+      throw rejected(
+          Status.CANCELLED.withDescription(message.getCancelReason()).asRuntimeException());
+    }
+    refusedTokens = 0;
+    cursor.advance(positions);
+    var fresh = overShards ? ShardCursor.filter(request, message) : position.advance(message);
+    return fresh == null || (fresh.getEventsCount() == 0 && !request.getProgressNotify())
+        ? null
+        : fresh;
+  }
+
+  /// Searches for a member, starting with the current one.
+  private void search() {
+    searching = true;
+    var candidates = new ArrayList<>(calls.members());
+    candidates.removeAll(wrong);
+    var current = stream;
+    if (current != null && candidates.remove(current.member)) {
+      candidates.add(0, current.member);
+    }
+    if (candidates.isEmpty()) {
+      // The endpoints have changed.
+      wrong.clear();
+      candidates.addAll(calls.members());
+    }
+    var search =
+        new MemberSearch(
+            calls,
+            candidates,
+            true,
+            current == null ? CallAttempt.PATIENCE_MILLIS : PATIENCE_MILLIS,
+            Deadline.after(SEARCH_MILLIS, TimeUnit.MILLISECONDS));
+    calls.later(
+        fruitless ? PAUSE_MILLIS : 0,
+        () -> {
+          var unused = search.start().thenAccept(this::logIn);
+        });
+    fruitless = true;
+  }
+
+  /// Fetches the token for a new connection.
+  private void logIn(MemberSearch.Result result) {
+    if (result instanceof MemberSearch.Result.Found && calls.login().needed()) {
+      var unused =
+          calls
+              .login()
+              .token()
+              .whenComplete((fetched, why) ->
+                  items.add(why == null ? new Searched(result, fetched) : new LoginFailed(why)));
+    } else {
+      items.add(new Searched(result, ""));
+    }
+  }
+
+  private void loginFailed(Throwable why) {
+    searching = false;
+    heardNanos = System.nanoTime();
+    if (why instanceof ClientException.Rejected refused) {
+      close();
+      throw refused;
+    }
+    interrupt(why instanceof ClientException known ? known : interruption);
+  }
+
+  private void searched(MemberSearch.Result result, String fetched) {
+    searching = false;
+    token = fetched;
+    heardNanos = System.nanoTime();
+    var current = stream;
+    if (result instanceof MemberSearch.Result.Found found) {
+      var member = found.member();
+      if (current == null || current.member != member) {
+        connect(member, true);
+      } else if (greeted) {
+        interrupt(null);
+      }
+    } else if (result instanceof MemberSearch.Result.Nobody nobody) {
+      foundNobody(nobody.failures());
+    }
+  }
+
+  /// Reading history needs no leader, and an election may be in progress.
+  private void foundNobody(Map<MemberConnection, Status> failures) {
+    for (var each : failures.entrySet()) {
+      if (MemberConnection.saysNoLeader(each.getValue())) {
+        withoutLeader = rejected(each.getValue().asRuntimeException());
+        if (stream == null) {
+          connect(each.getKey(), false);
+        }
+        return;
+      }
+    }
+    interrupt(ClientException.Unreachable.of(failures));
+  }
+
+  private void connect(MemberConnection member, boolean leaderKnown) {
+    disconnect("the watch goes on at another member");
+    // The search has shown whether the keyspace is sharded. A start revision is that of one shard.
+    overShards |= calls.shards().sharded() && !position.known();
+    var fresh = overShards ? watchShards(member) : watchKeyspace(member);
+    interruption = null;
+    greeted = false;
+    stream = new Stream(member, fresh, leaderKnown);
+    if (closed) {
+      // The thread that closed the watcher in the meantime did not see this connection.
+      fresh.cancel("closed");
+    }
+  }
+
+  private WatchConnection watchKeyspace(MemberConnection member) {
+    return WatchConnection.ofKeyspace(
+        member.call(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT, false, token),
+        WatchRequest.newBuilder().setCreateRequest(position.resume(request)).build(),
+        arrival -> items.add(new Arrived(arrival)));
+  }
+
+  private WatchConnection watchShards(MemberConnection member) {
+    return WatchConnection.ofShards(
+        member.call(StoreGrpc.getWatchMethod(), CallOptions.DEFAULT, false, token),
+        cursor.resume(request),
+        arrival -> items.add(new Arrived(arrival)));
+  }
+
+  private void disconnect(String reason) {
+    var current = stream;
+    stream = null;
+    if (current != null) {
+      current.call.cancel(reason);
+    }
+  }
+
+  private void ended(MemberConnection member, StatusRuntimeException status) {
+    if (closed) {
+      return;
+    }
+    var failure = CallFailure.of(status);
+    withoutLeader = rejected(status);
+    switch (failure.code()) {
+      case OK, UNAVAILABLE, UNKNOWN, INTERNAL, CANCELLED -> calls.moveOnFrom(member);
+      case OUT_OF_RANGE -> {
+        // Only a watch over shards ends in this way.
+        close();
+        throw new ClientException.Compacted(0);
+      }
+      default -> {
+        if (renewsLogin(failure.name())) {
+          return;
+        }
+        if (!failure.wrongMember()) {
+          throw rejected(status);
+        }
+        wrong.add(member);
+        if (wrong.containsAll(calls.members())) {
+          throw rejected(status);
+        }
+      }
+    }
+  }
+
+  private boolean renewsLogin(String error) {
+    boolean renews = refusedTokens < LoginToken.MAX_LOGINS && calls.login().renews(token, error);
+    refusedTokens += renews ? 1 : 0;
+    return renews;
+  }
+
+  private ClientException rejected(Throwable failure) {
+    var status = Status.fromThrowable(failure);
+    var current = stream;
+    return new ClientException.Rejected(
+        status.getCode(),
+        FailureText.of(status),
+        current == null ? calls.preferred() : current.member.endpoint(),
+        failure);
+  }
+
+  /// Any thread may call this. It wakes a waiting reader.
+  @Override
+  public void close() {
+    closed = true;
+    var current = stream;
+    if (current != null) {
+      current.call.cancel("closed");
+    }
+    items.add(new Closed());
+  }
+
+  private sealed interface Item {}
+
+  private record Closed() implements Item {}
+
+  private record Searched(MemberSearch.Result result, String token) implements Item {}
+
+  private record LoginFailed(Throwable why) implements Item {}
+
+  private record Compared(CompletableFuture<WatchHistory.Latest> read) implements Item {}
+
+  private record Arrived(WatchConnection.Arrival arrival) implements Item {}
+
+  /// @param leaderKnown whether the member knew a leader when the call began
+  private record Stream(MemberConnection member, WatchConnection call, boolean leaderKnown) {}
+}

@@ -1,0 +1,453 @@
+package io.concordkv.embedded;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.base.CorruptionError;
+import io.concordkv.base.env.Env;
+import io.concordkv.embedded.access.CallMeter;
+import io.concordkv.embedded.access.CallMeters;
+import io.concordkv.embedded.access.ExclusiveCalls;
+import io.concordkv.embedded.access.LoopCalls;
+import io.concordkv.embedded.access.SharedView;
+import io.concordkv.embedded.access.StoreRuntime;
+import io.concordkv.embedded.access.TransactionLocks;
+import io.concordkv.embedded.access.ViewCursor;
+import io.concordkv.embedded.backup.BackupJob;
+import io.concordkv.embedded.backup.BackupLocation;
+import io.concordkv.embedded.backup.OpenStoreSource;
+import io.concordkv.embedded.backup.ReadThrottle;
+import io.concordkv.embedded.files.DirectoryLock;
+import io.concordkv.embedded.lock.PendingCommit;
+import io.concordkv.embedded.lock.PendingCommit.Outcome;
+import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
+import io.concordkv.embedded.log.LogArchiver;
+import io.concordkv.embedded.store.EngineMigration;
+import io.concordkv.embedded.store.Store;
+import io.concordkv.embedded.store.StoreRemoval;
+import io.concordkv.storage.engine.Cursor;
+import io.concordkv.storage.engine.EngineMetrics;
+import io.concordkv.storage.engine.KeyRange;
+import io.concordkv.storage.engine.Order;
+import io.concordkv.storage.engine.WriteBatch;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/// An ordered map of byte strings in a directory, for one process and all its threads.
+///
+/// ```java
+/// try (var db = ConcordDb.open(Path.of("data"), Options.DEFAULT)) {
+///   db.put(Bytes.of("greeting"), Bytes.of("hello"));
+///   db.transact(Isolation.SERIALIZABLE, tx -> {
+///     tx.put(Bytes.of("copy"), tx.get(Bytes.of("greeting")));
+///     return null;
+///   });
+///   try (var all = db.scan(KeyRange.ALL, Order.ASCENDING)) {
+///     while (all.next()) {
+///       System.out.println(all.key() + " = " + all.value());
+///     }
+///   }
+/// }
+/// ```
+///
+/// Many threads call the store, but its engine has one owner: the loop of a [Store].
+///
+/// 1. A write posts a [PendingCommit] to the loop and waits. The caller runs an idle loop itself.
+/// 2. The loop writes the commit to the engine and to the log. It replies when the commit is as
+///    durable as [Durability] demands.
+/// 3. Before the reply, the loop publishes a new view of the content. Reads use the latest view and
+///    do not enter the loop.
+///
+/// Invariants:
+///
+/// - A read takes no lock. It waits for a writer only if the engine is in memory, and at most until
+///   the writes in progress end.
+/// - After a write returns, every reader sees it.
+/// - A failed write to disk stops the store: from then on every call throws a [StoppedException].
+/// - A write to a key that a transaction has locked waits until that transaction ends. After
+///   [LockOptions#timeout()] it fails with a [LockTimeoutException] and writes nothing.
+///
+/// Transactions are optimistic or pessimistic ([Control]); [#transact] combines both and suits most
+/// programs.
+public final class ConcordDb implements AutoCloseable {
+  private final Options options;
+  private final StoreRuntime runtime;
+  private final Env env;
+  private final Store store;
+  private final LoopCalls calls;
+  private final SharedView.Latest latest;
+  private final TransactionLocks locks;
+  private final ExclusiveCalls exclusive;
+  private final CallMeters meters;
+  private final TransactionRunner transactions;
+  private final AtomicBoolean closing = new AtomicBoolean();
+
+  /// The final value of [#replayBytes()].
+  private volatile long replayBytesAtClose = -1;
+
+  ConcordDb(Options options, StoreRuntime runtime) {
+    this.options = options;
+    this.runtime = runtime;
+    env = runtime.env();
+    store = runtime.store();
+    calls = runtime.calls();
+    latest = runtime.views().latest;
+    exclusive = new ExclusiveCalls(runtime);
+    meters = new CallMeters(env.clock());
+    transactions =
+        new TransactionRunner(this, calls, runtime.views().openTransactions, options.attempts());
+    locks = new TransactionLocks(env.loop(), store, calls, latest, TransactionRunner::check);
+  }
+
+  /// Opens the store in `directory`, or creates it, and recovers every write that was acknowledged
+  /// as durable. The directory must hold nothing else. Throws a `FileException` with the kind
+  /// `LOCKED` if the store is already open, here or in another process, and a [CorruptionError] if
+  /// files are damaged.
+  public static ConcordDb open(Path directory, Options options) {
+    var archive = options.backup().archiveFolder();
+    return new ConcordDb(
+        options,
+        StoreRuntime.open(
+            directory,
+            options.storeConfig(),
+            archive,
+            StoppedException::failed,
+            StoppedException::closed));
+  }
+
+  /// Removes the store in `directory`, whatever its engine. It must not be open. Other files in the
+  /// directory, the archive and backups stay. Throws a [io.concordkv.base.ConcordException] if
+  /// there is no store, and a `FileException` with the kind `LOCKED` if it is open. After an
+  /// interruption, the next call removes the rest.
+  public static void destroy(Path directory) {
+    var files = DirectoryLock.filesOf(directory);
+    StoreRemoval.check(files);
+    try (var _ = DirectoryLock.acquire(files)) {
+      StoreRemoval.run(files);
+      StoreRemoval.deleteIfEmpty(files);
+    }
+  }
+
+  public @Nullable Bytes get(Bytes key) {
+    long began = meters.get().begin();
+    var content = acquireView();
+    try {
+      return content.view.get(key);
+    } finally {
+      content.release();
+      meters.get().end(began);
+    }
+  }
+
+  /// The values of `keys`, in their order and all from the same view; null for a missing key.
+  public List<@Nullable Bytes> getAll(List<Bytes> keys) {
+    long began = meters.getAll().begin();
+    var content = acquireView();
+    try {
+      return content.view.getAll(keys);
+    } finally {
+      content.release();
+      meters.getAll().end(began);
+    }
+  }
+
+  public void put(Bytes key, Bytes value) {
+    write(new WriteBatch().put(key, value));
+  }
+
+  /// Does nothing if the key does not exist.
+  public void delete(Bytes key) {
+    write(new WriteBatch().delete(key));
+  }
+
+  /// Deletes all keys in `range`. [WriteBatch#deleteRange(KeyRange)] describes the cost.
+  public void deleteRange(KeyRange range) {
+    write(new WriteBatch().deleteRange(range));
+  }
+
+  /// Atomically replaces the value of `key` with the result of `change`; null stands for no value.
+  /// `change` may run several times. Returns the new value.
+  public @Nullable Bytes update(Bytes key, UnaryOperator<@Nullable Bytes> change) {
+    return this.<@Nullable Bytes>transact(Isolation.SNAPSHOT, tx -> tx.update(key, change));
+  }
+
+  /// Writes the whole batch or nothing. The caller must not use the batch until this returns.
+  public void write(WriteBatch batch) {
+    if (!batch.changes().isEmpty()) {
+      commit(batch, ValidationSet.NONE, PendingCommit.NO_TRANSACTION, meters.write());
+    }
+  }
+
+  /// Commits the writes of a transaction.
+  void commit(WriteBatch batch, ValidationSet validation, long transaction) {
+    commit(batch, validation, transaction, meters.commit());
+  }
+
+  private void commit(
+      WriteBatch batch, ValidationSet validation, long transaction, CallMeter meter) {
+    long began = meter.begin();
+    Outcome outcome =
+        calls.call(
+            env.loop(),
+            reply ->
+                store.submit(new PendingCommit(batch, validation, transaction, reply::complete)));
+    meter.end(began);
+    TransactionRunner.check(outcome);
+  }
+
+  /// Waits until `transaction` ends, at most as long as a lock request waits.
+  void awaitEnd(long transaction) {
+    this.<Boolean>run(answer -> store.awaitEnd(transaction, () -> answer.complete(true)));
+  }
+
+  TransactionLocks locks() {
+    return locks;
+  }
+
+  /// The pairs in `range` at this moment, in `order`. The caller must close the cursor.
+  public Cursor scan(KeyRange range, Order order) {
+    long began = meters.scan().begin();
+    var cursor = ViewCursor.over(acquireView(), range, order);
+    meters.scan().end(began);
+    return cursor;
+  }
+
+  /// The pairs with keys that start with `prefix`, ascending. The caller must close the cursor.
+  public Cursor prefix(Bytes prefix) {
+    return scan(KeyRange.prefix(prefix), Order.ASCENDING);
+  }
+
+  /// The number of pairs in `range`. Scans them unless the engine keeps a count.
+  public long count(KeyRange range) {
+    try (var snapshot = snapshot()) {
+      return snapshot.count(range);
+    }
+  }
+
+  /// The content at this moment, for any number of reads. The caller must close the snapshot.
+  public Snapshot snapshot() {
+    return new Snapshot(acquireView());
+  }
+
+  /// Begins an optimistic transaction. The caller must commit or close it.
+  public Transaction begin(Isolation isolation) {
+    return begin(isolation, Control.OPTIMISTIC);
+  }
+
+  /// Begins a transaction. The caller must commit or close it.
+  public Transaction begin(Isolation isolation, Control control) {
+    return transactions.begin(isolation, control);
+  }
+
+  void transactionEnded() {
+    transactions.transactionEnded();
+  }
+
+  int maxReads() {
+    return options.recentKeys();
+  }
+
+  /// Runs `work` in a transaction and commits it. After a [ConflictException] it runs again, up to
+  /// [Options#attempts()] times. Any other exception from `work` ends the transaction without a
+  /// write.
+  ///
+  /// The first attempt is optimistic. Later attempts are serializable and pessimistic, and keep the
+  /// age of the first. They lock keys that an earlier attempt wrote as soon as they read them. So
+  /// only an older transaction can abort them, and each retry first waits for that one to end:
+  /// every transaction succeeds in the end. `work` must not write locked keys outside its
+  /// transaction, nor wait for a thread that does: that ends with a [LockTimeoutException].
+  public <T extends @Nullable Object> T transact(
+      Isolation isolation, Function<Transaction, T> work) {
+    return transactions.transact(isolation, work);
+  }
+
+  /// Waits until every acknowledged write is on disk. Needed only with [Durability.Interval].
+  public void flush() {
+    this.<Boolean>run(answer -> store.flush(() -> answer.complete(true)));
+  }
+
+  /// Starts to free the space of overwritten and deleted data, in the background. `lsm` merges all
+  /// tables into the deepest level and rewrites value files without the unused values. Returns at
+  /// once; [#metrics()] shows the remaining work.
+  public void compact() {
+    this.<Boolean>run(answer -> {
+      store.engine().reclaim();
+      answer.complete(true);
+    });
+  }
+
+  /// As [#compact()], but returns when the work is done, earlier writes are in the engine and the
+  /// log is trimmed. Throws a [CorruptionError] for damage, which stays as it is. Waits for a
+  /// checkpoint, backup or migration in progress.
+  ///
+  /// @param progress receives the estimated bytes left to process, in this thread; an exception
+  ///   from it is thrown after the work is done
+  public void compact(LongConsumer progress) {
+    exclusive.compact(progress);
+  }
+
+  /// The metrics of the engine, and of the calls `get`, `getAll`, `scan` (the creation of the
+  /// cursor), `write` and transaction `commit`. `stall` measures how long all writes waited for the
+  /// engine, the log or its archive. Every call is counted; one in 64 is timed.
+  public EngineMetrics metrics() {
+    return calls.<EngineMetrics>call(
+        env.loop(),
+        answer ->
+            answer.complete(store.engine().metrics().with(meters.metrics(store.stalls.metrics()))));
+  }
+
+  /// The damage that reads or background work found so far, with the file and the next step. Intact
+  /// data stays readable and writable while the engine has space beside the damage. After that,
+  /// writes fail with a [CorruptionError].
+  public Optional<CorruptionError> damage() {
+    return calls.call(
+        env.loop(), answer -> answer.complete(Optional.ofNullable(store.engine().damage())));
+  }
+
+  /// Copies every acknowledged write to the new directory `target`, which opens as a store; later
+  /// writes may be included. Other calls continue. `target` must be on the file system of this
+  /// store and appears when it is complete; the two share tables by hard links. Throws a
+  /// [CorruptionError] if the engine knows of damage, and a `FileException` for a file error such
+  /// as a full disk; the store continues.
+  public void checkpoint(Path target) {
+    exclusive.checkpoint(target);
+  }
+
+  /// Backs up every acknowledged write to the new directory `target`; later writes may be included.
+  /// Other calls continue, and the backup reads at most as many bytes per second as [BackupOptions]
+  /// allows. It is valid once its manifest is written. After an interruption, a backup of the same
+  /// name starts again.
+  ///
+  /// All files are copied, so `target` may be on another file system. Throws a [CorruptionError] if
+  /// a file to copy is damaged. [Backups] lists, verifies and restores backups.
+  public BackupInfo backup(Path target, Consumer<BackupProgress> progress) {
+    return backup(BackupLocation.of(target), null, progress);
+  }
+
+  /// As [#backup(Path, Consumer)], but copies only what the earlier backup `base` lacks. `base`
+  /// must be a backup of this store in the same parent directory, and restoring needs it. With the
+  /// engine `lsm`, the new files are copied. With other engines it is the log since `base` if it is
+  /// archived ([BackupOptions#archive()]), and the changed files if not.
+  public BackupInfo backup(Path target, Path base, Consumer<BackupProgress> progress) {
+    var at = BackupLocation.of(target);
+    return backup(at, at.sibling(base), progress);
+  }
+
+  BackupInfo backup(BackupLocation at, @Nullable String base, Consumer<BackupProgress> progress) {
+    return exclusive.run(() -> {
+      var source = new OpenStoreSource(env, calls, store, latest);
+      var pace = new ReadThrottle(env, calls, options.backup().bytesPerSecond());
+      var job =
+          new BackupJob(
+              env,
+              options.storeConfig(),
+              runtime.archive(),
+              source,
+              at,
+              pace,
+              BackupProgress.to(progress));
+      return Backups.info(at.name(), job.run(base));
+    });
+  }
+
+  /// The state of the log archive; empty if the log is not archived.
+  public Optional<ArchiveState> archiveState() {
+    return calls
+        .<Optional<LogArchiver.State>>call(
+            env.loop(), answer -> answer.complete(store.retention().state()))
+        .map(ArchiveState::of);
+  }
+
+  /// Moves the store to another engine, or to the same engine with other settings, and returns when
+  /// it is in use. Reads and writes continue. Writes wait only for the final switch, and while the
+  /// copy is more than 64 MiB of commits behind. Afterwards, open the store with that engine in its
+  /// [Options].
+  ///
+  /// If the migration fails or is interrupted, the store keeps its engine and all its data. A
+  /// [ConcordException] reports data that the other engine rejected. One migration runs at a time.
+  ///
+  /// @param settings of the engine, by name
+  /// @param progress receives updates in this thread; an exception from it cancels the migration
+  public void migrate(
+      String engine, Map<String, String> settings, Consumer<MigrationProgress> progress) {
+    exclusive.migrate(
+        it ->
+            new EngineMigration.Request(
+                engine, settings, MigrationProgress.to(it::report), it::complete, it::fail),
+        progress);
+  }
+
+  /// Adds prepared tables ([PreparedTable]) as one atomic commit, newer than every earlier write.
+  /// The key ranges of the tables must not overlap. The tables bypass the log, and their files stay
+  /// unchanged. Returns when the data is durable.
+  ///
+  /// Reads continue. Writes to the key ranges of the tables wait during the ingestion, all writes
+  /// during its last step, and transactions that have already read conflict.
+  ///
+  /// On failure nothing changes. Throws a [ConcordException] if the engine does not support
+  /// ingestion (`lsm` does) or the files are invalid, a [CorruptionError] if they are damaged, and
+  /// a [LockTimeoutException] if a transaction holds locks in their ranges. One ingestion runs at a
+  /// time. The log archive lacks the tables: back up the store afterwards.
+  public void ingest(List<Path> tables) {
+    TransactionRunner.check(
+        exclusive.ingest(answer -> PreparedTable.order(tables, transactions.number(), answer)));
+  }
+
+  private <T> void run(Consumer<CompletableFuture<T>> task) {
+    var _ = calls.call(env.loop(), task);
+  }
+
+  /// The latest view. The caller must release it.
+  SharedView acquireView() {
+    calls.ensureRunning();
+    return latest.acquire();
+  }
+
+  /// The bytes of the log that the next opening has to replay into the engine. After [#close()]
+  /// that is a few MiB at most, unless the disk was full or too slow to flush the engine. -1 if the
+  /// store failed.
+  public long replayBytes() {
+    return closing.get()
+        ? replayBytesAtClose
+        : calls.<Long>call(env.loop(), it -> it.complete(store.replayBytes()));
+  }
+
+  /// Waits for writes in progress, makes every acknowledged write durable and releases the
+  /// directory. If the engine lacks much of the log, it is flushed first so that the next opening
+  /// is fast. That takes up to 5 seconds and is skipped on a full disk ([#replayBytes()]). Close
+  /// snapshots, cursors and transactions before. Does nothing if the store is closed.
+  @Override
+  public void close() {
+    if (!closing.compareAndSet(false, true)) {
+      return;
+    }
+    try {
+      settle();
+    } catch (StoppedException _) {
+      // The store has failed: only its files have to be released.
+    }
+    runtime.stop().run();
+    latest.replace(null);
+    store.release();
+    calls.stop(StoppedException.closed());
+    runtime.unlock().run();
+  }
+
+  /// Accepts no more calls, and makes every acknowledged write durable.
+  void settle() {
+    replayBytesAtClose =
+        calls.<Long>call(
+            env.loop(),
+            answer -> {
+              latest.replace(null);
+              store.close(() -> answer.complete(store.replayBytes()));
+            });
+  }
+}
