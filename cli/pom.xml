@@ -32,6 +32,11 @@
     <dependency><groupId>io.concordkv</groupId><artifactId>raft</artifactId></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>base</artifactId></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId></dependency>
+    <dependency>
+      <!-- gRPC would bring the variant for Android. -->
+      <groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.6.0-jre</version><scope>runtime</scope>
+      <exclusions><exclusion><groupId>com.google.j2objc</groupId><artifactId>j2objc-annotations</artifactId></exclusion></exclusions>
+    </dependency>
     <dependency><groupId>de.siegmar</groupId><artifactId>fastcsv</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>org.jline</groupId><artifactId>jline</artifactId></dependency>
