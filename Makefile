@@ -41,11 +41,13 @@ maven-options = $(maven-memory) --sun-misc-unsafe-memory-access=allow
 maven = JAVA_HOME=$$(bin/find-jdk) && MAVEN_OPTS="$${MAVEN_OPTS-$(maven-options)}" && export JAVA_HOME MAVEN_OPTS && \
   $(MVN) -B -ntp
 # Packages the modules $(1) without tests, and prints a line for each module, and all warnings and errors.
-package = { $(maven) -T 2 -Dstyle.color=never -Dmaven.test.skip=true -pl $(1) -am package; echo "exit $$?"; } | while read -r first rest; do \
+# Maven ends with codes for the terminal, and without a line end.
+package = { $(maven) -T 2 -Dstyle.color=never -Dmaven.test.skip=true -pl $(1) -am package; printf '\nexit %s\n' $$?; } | \
+  while read -r first rest; do \
   case "$$first $$rest" in \
     exit\ *) exit "$$rest" ;; \
     '[INFO] Building '*/*]) echo "  $$rest" ;; \
-    '[INFO] '* | '[WARNING] Overwriting '*) ;; \
+    ' ' | *'[0m ' | '[INFO] '* | '[WARNING] Overwriting '*) ;; \
     *) echo "$$first $$rest" ;; \
   esac; done
 java = home=$$(bin/find-jdk) && "$$home/bin/java" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
