@@ -269,7 +269,7 @@ public class TestCluster implements AutoCloseable, BeforeAllCallback, AfterAllCa
   }
 
   public Path dataDirectory(int index) {
-    return single ? directory : directory.resolve(names.get(index));
+    return single ? directory : directory.resolve(index < size() ? names.get(index) : name(index));
   }
 
   public int size() {
