@@ -56,7 +56,8 @@ final class SmallHeapIT {
         assertThat(client.kv().get(key(i)).orElseThrow().getValue()).isEqualTo(value(i));
       }
       var endpoint = "--endpoints=127.0.0.1:" + cluster.clientPort(0);
-      LocalCommand.run("snapshot", "save", file.toString(), endpoint).succeeded();
+      LocalCommand.run("snapshot", "save", file.toString(), endpoint, "--command-timeout=5m")
+          .succeeded();
     }
 
     assertThat(Files.size(file)).isGreaterThan((long) VALUES * VALUE_BYTES);
