@@ -1,9 +1,10 @@
 package io.concordkv.server;
 
 import io.concordkv.base.Check;
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.node.Node;
 import io.concordkv.server.arrival.ArrivalMemory;
-import io.concordkv.server.arrival.ArrivingCalls;
 import io.concordkv.server.arrival.ConnectionGate;
 import io.concordkv.server.audit.AuditLog;
 import io.concordkv.server.auth.ExternalLogins;
@@ -12,6 +13,7 @@ import io.concordkv.server.clients.OpenClients;
 import io.concordkv.server.feature.ServerContext;
 import io.concordkv.server.feature.ServerFeature;
 import io.concordkv.server.gateway.JsonGateway;
+import io.concordkv.server.grpc.GrpcService;
 import io.concordkv.server.health.StoreHealth;
 import io.concordkv.server.http.HealthChecks;
 import io.concordkv.server.http.HttpPaths;
@@ -20,20 +22,17 @@ import io.concordkv.server.keyspace.HostedKeyspaces;
 import io.concordkv.server.keyspace.KeyspaceMethods;
 import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.keyspace.RequestProxy;
-import io.concordkv.server.keyspace.SelectedKeyspace;
 import io.concordkv.server.local.LocalMethods;
-import io.concordkv.server.memory.LimitTrailer;
 import io.concordkv.server.metrics.CallCounts;
 import io.concordkv.server.metrics.MetricsPage;
 import io.concordkv.server.rpc.EtcdServices;
 import io.concordkv.server.wire.NetworkLimits;
-import io.grpc.netty.NettyServerBuilder;
-import io.netty.channel.ChannelOption;
-import io.netty.util.NetUtil;
+import io.grpc.ServerInterceptor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -55,8 +54,8 @@ public final class ConcordServer implements AutoCloseable {
   private final List<ServerFeature> features;
   private final KeyspaceRoutes routes;
   private final MemberConnections others;
-  private final GrpcPorts ports;
-  private final HttpPorts httpPorts;
+  private final ClientPorts ports;
+  private final ClientPorts httpPorts;
   private final Future<?> ticks;
   private final AtomicBoolean stopped = new AtomicBoolean();
 
@@ -66,8 +65,8 @@ public final class ConcordServer implements AutoCloseable {
       List<ServerFeature> features,
       KeyspaceRoutes routes,
       MemberConnections others,
-      GrpcPorts ports,
-      HttpPorts httpPorts,
+      ClientPorts ports,
+      ClientPorts httpPorts,
       Future<?> ticks) {
     this.config = config;
     this.services = services;
@@ -139,95 +138,66 @@ public final class ConcordServer implements AutoCloseable {
     features.forEach(page::register);
     var routes = assembly.routes();
     methods.searchWith(routes);
+    var gate = new ConnectionGate(node.fileBudget(), node.memory(), clients.connections());
+    var ports = new ClientPorts(loop, gate);
+    var httpPorts = new ClientPorts(loop, gate);
+    var interceptors = new ArrayList<ServerInterceptor>(List.of(others.clients()));
+    features.reversed().forEach(feature -> interceptors.addAll(feature.interceptors().reversed()));
+    var limits = limits(config, node.memory());
+    var tls = config.tls();
     try {
-      var gate = new ConnectionGate(node.fileBudget(), node.memory(), clients.connections());
-      var httpPorts = new HttpPorts(loop, gate, config.tls());
-      httpPorts.add(config.http(), new HttpService(probes, probes.front()::serve), true);
-      httpPorts.add(
-          rules.listen(), new HttpService(paths, exchange -> routes.serve(exchange, "")), false);
-      var ports =
-          GrpcPorts.open(
-              config.listen(),
-              loop,
-              first -> {
-                var port =
-                    builder(first, paths, routes, config, services, loop)
-                        .channelFactory(gate.listeners(loop.channel(first), first.secure(), false))
-                        .addStreamTracerFactory(new SelectedKeyspace(calls));
-                features.forEach(feature -> feature.interceptors().forEach(port::intercept));
-                // The last interceptor is the outermost one, so it gets all errors.
-                return port.intercept(others.clients()).intercept(new LimitTrailer());
-              });
-      long tickNanos = config.electionTimeout().toNanos();
-      var ticks =
-          loop.group()
-              .next()
-              .scheduleAtFixedRate(
-                  () -> {
-                    services.tick();
-                    routes.tick();
-                    others.tick();
-                    features.forEach(ServerFeature::tick);
-                    arrivals.tick();
-                  },
-                  tickNanos,
-                  tickNanos,
-                  TimeUnit.NANOSECONDS);
-      LOG.info("listening addresses={} http={}", ports.addresses(), httpPorts.addresses());
-      features.forEach(ServerFeature::start);
-      return new ConcordServer(config, services, features, routes, others, ports, httpPorts, ticks);
+      for (var listen : config.http()) {
+        var http = new HttpService(probes, probes.front()::serve);
+        httpPorts.add(listen, true, () -> OnePort.open(http, null, listen, tls));
+      }
+      for (var listen : rules.listen()) {
+        var http = new HttpService(paths, exchange -> routes.serve(exchange, ""));
+        httpPorts.add(listen, false, () -> OnePort.open(http, null, listen, tls));
+      }
+      for (var listen : config.listen()) {
+        var http = new HttpService(paths, exchange -> routes.serve(exchange, listen.keyspace()));
+        GrpcService.Routes selected =
+            (method, host, headers) -> routes.method(method, host, headers, listen.keyspace());
+        var grpc = new GrpcService(selected, interceptors, calls, limits);
+        ports.add(listen, false, () -> OnePort.open(http, grpc, listen, tls));
+      }
     } catch (IOException e) {
+      ports.shutdown();
+      httpPorts.shutdown();
       throw new UncheckedIOException(e);
     }
+    long tickNanos = config.electionTimeout().toNanos();
+    var ticks =
+        loop.thread()
+            .scheduleAtFixedRate(
+                () -> {
+                  services.tick();
+                  routes.tick();
+                  others.tick();
+                  features.forEach(ServerFeature::tick);
+                  arrivals.tick();
+                },
+                tickNanos,
+                tickNanos,
+                TimeUnit.NANOSECONDS);
+    LOG.info("listening addresses={} http={}", ports.addresses(), httpPorts.addresses());
+    features.forEach(ServerFeature::start);
+    return new ConcordServer(config, services, features, routes, others, ports, httpPorts, ticks);
   }
 
-  private static NettyServerBuilder builder(
-      ListenAddress listen,
-      HttpPaths paths,
-      KeyspaceRoutes routes,
-      ServerConfig config,
-      EtcdServices services,
-      IoLoop loop) {
+  /// Headers are decoded before they are admitted, and then take up to four times their size.
+  private static GrpcService.Limits limits(ServerConfig config, MemoryBudget memory) {
     var rules = config.connections();
-    var arriving = new ArrivingCalls();
-    var http =
-        OnePort.credentials(
-            new HttpService(paths, exchange -> routes.serve(exchange, listen.keyspace())),
-            listen,
-            config.tls());
-    var builder =
-        NettyServerBuilder.forAddress(loop.bindable(listen), http)
-            .bossEventLoopGroup(loop.group())
-            .workerEventLoopGroup(loop.group())
-            .withOption(ChannelOption.SO_BACKLOG, NetUtil.SOMAXCONN)
-            .directExecutor()
-            .flowControlWindow(NetworkLimits.GRPC_WINDOW_BYTES)
-            .maxInboundMetadataSize(NetworkLimits.GRPC_HEADER_BYTES)
-            .maxInboundMessageSize(services.hardLimitBytes())
-            .maxConcurrentCallsPerConnection(rules.maxStreams())
-            .permitKeepAliveTime(rules.shortestPing().toNanos(), TimeUnit.NANOSECONDS)
-            .permitKeepAliveWithoutCalls(false)
-            // It would also end HTTP/1.1 connections, which are never ready for gRPC.
-            .handshakeTimeout(Long.MAX_VALUE, TimeUnit.MILLISECONDS)
-            .addStreamTracerFactory(arriving)
-            .intercept(arriving)
-            .fallbackHandlerRegistry(routes.methods(listen.keyspace()));
-    if (rules.pings()) {
-      builder
-          .keepAliveTime(rules.pingInterval().toNanos(), TimeUnit.NANOSECONDS)
-          .keepAliveTimeout(rules.pingTimeout().toNanos(), TimeUnit.NANOSECONDS);
-    } else {
-      builder.keepAliveTime(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
-    }
-    if (listen.address() instanceof InetSocketAddress) {
-      builder
-          .withOption(ChannelOption.SO_REUSEADDR, true)
-          .withChildOption(ChannelOption.TCP_NODELAY, true);
-    } else {
-      // gRPC sets it for all sockets, and Netty would warn for each connection.
-      builder.withChildOption(ChannelOption.SO_KEEPALIVE, null);
-    }
-    return builder;
+    return new GrpcService.Limits(
+        config.limits().receiveBytes(),
+        Math.clamp(
+            memory.limitBytes(MemoryUse.REQUESTS) / 4,
+            NetworkLimits.GRPC_HEADER_BYTES / 8,
+            NetworkLimits.GRPC_HEADER_BYTES),
+        rules.maxStreams(),
+        rules.shortestPing(),
+        rules.pings() ? rules.pingInterval() : Duration.ZERO,
+        rules.pingTimeout());
   }
 
   /// The methods of the default keyspace.
@@ -237,12 +207,12 @@ public final class ConcordServer implements AutoCloseable {
 
   /// The port of the first listen address that has one.
   public int port() {
-    return ports.port();
+    return ports.port(_ -> true);
   }
 
   /// The port of the first listen address that selects `keyspace`.
   int port(String keyspace) {
-    return ports.port(keyspace);
+    return ports.port(keyspace::equals);
   }
 
   /// The addresses that accept plain HTTP only.
@@ -274,10 +244,10 @@ public final class ConcordServer implements AutoCloseable {
     config.auth().external().values().forEach(ExternalLogins::close);
     ports.shutdown();
     if (!await()) {
-      ports.shutdownNow();
+      ports.abort();
       await();
     }
-    httpPorts.close();
+    httpPorts.shutdown();
     others.close();
     config.listen().forEach(SocketFile::remove);
     config.http().forEach(SocketFile::remove);
@@ -289,7 +259,7 @@ public final class ConcordServer implements AutoCloseable {
     try {
       return ports.await(config.drain());
     } catch (InterruptedException e) {
-      ports.shutdownNow();
+      ports.abort();
       Thread.currentThread().interrupt();
       return false;
     }

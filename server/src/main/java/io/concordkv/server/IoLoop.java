@@ -1,5 +1,6 @@
 package io.concordkv.server;
 
+import io.concordkv.base.Check;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.Timer;
 import io.netty.channel.Channel;
@@ -29,11 +30,12 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// The thread that reads and writes client connections. It uses epoll where the platform has it.
+/// The threads that read and write client connections. Each connection stays on one of them, and
+/// the first one also runs the posted tasks. They use epoll where the platform has it.
 ///
-/// A node can run on the same thread ([io.concordkv.base.env.RealEnv#on]). A request then passes
-/// from the socket to the node and back without waking another thread, which would cost more than
-/// the rest of a small request. With many cores, two threads have a higher throughput.
+/// A node can run on that thread ([io.concordkv.base.env.RealEnv#on]). A request then passes from
+/// the socket to the node and back without waking another thread, which would cost more than the
+/// rest of a small request. With many cores, separate threads have a higher throughput.
 public final class IoLoop implements Scheduler, AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(2);
 
@@ -46,16 +48,16 @@ public final class IoLoop implements Scheduler, AutoCloseable {
   private final boolean epoll = Epoll.isAvailable();
   private final Consumer<Throwable> fatal;
 
-  private IoLoop(Consumer<Throwable> fatal) {
+  private IoLoop(int threads, Consumer<Throwable> fatal) {
     this.fatal = fatal;
     IoHandlerFactory handlers = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
-    group = new OneThread(handlers);
+    group = new Threads(threads, handlers);
     thread = group.next();
   }
 
-  private static final class OneThread extends MultiThreadIoEventLoopGroup {
-    OneThread(IoHandlerFactory handlers) {
-      super(1, new DefaultThreadFactory("concord-io", true), handlers);
+  private static final class Threads extends MultiThreadIoEventLoopGroup {
+    Threads(int count, IoHandlerFactory handlers) {
+      super(count, new DefaultThreadFactory("concord-io", true), handlers);
     }
 
     @Override
@@ -71,10 +73,16 @@ public final class IoLoop implements Scheduler, AutoCloseable {
     }
   }
 
-  /// Starts the thread. An exception that escapes a posted task goes to `fatal`, which must end the
+  /// Starts one thread. An exception that escapes a posted task goes to `fatal`, which must end the
   /// node.
   public static IoLoop open(Consumer<Throwable> fatal) {
-    return new IoLoop(fatal);
+    return open(1, fatal);
+  }
+
+  /// As [#open(Consumer)], with `threads` threads.
+  public static IoLoop open(int threads, Consumer<Throwable> fatal) {
+    Check.that(threads > 0, "a loop needs a thread");
+    return new IoLoop(threads, fatal);
   }
 
   @Override
@@ -100,6 +108,11 @@ public final class IoLoop implements Scheduler, AutoCloseable {
     } catch (Throwable escaped) {
       fatal.accept(escaped);
     }
+  }
+
+  /// The thread of the posted tasks.
+  EventExecutor thread() {
+    return thread;
   }
 
   EventLoopGroup group() {

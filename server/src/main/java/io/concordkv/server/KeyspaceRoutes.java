@@ -21,6 +21,7 @@ import io.concordkv.server.keyspace.ShardName;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.HandlerRegistry;
+import io.grpc.Metadata;
 import io.grpc.ServerMethodDefinition;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import java.util.List;
@@ -113,38 +114,35 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
     dueTicks.set(TICKS_AFTER_CHANGE);
   }
 
-  /// The methods for gRPC calls that arrive at a listen address.
+  /// Finds the method for a gRPC call that arrived at a listen address.
   ///
   /// @param listen the keyspace of the address; empty if it has none
-  HandlerRegistry methods(String listen) {
-    return new HandlerRegistry() {
-      @Override
-      public @Nullable ServerMethodDefinition<?, ?> lookupMethod(
-          String method, @Nullable String authority) {
-        var header = SelectedKeyspace.ofCurrentCall();
-        var exclusive = portRefusal(listen);
-        var refused = exclusive == null ? null : exclusive.methods().find(method);
-        if (refused != null && selector.namesOther(header, listen, authority)) {
-          return refused;
-        }
-        var keyspace = selector.select(header, listen, authority);
-        var shard = SelectedKeyspace.shardOfCurrentCall();
-        boolean older =
-            SelectedKeyspace.isOlderScan() && new OlderScans(keyspaces::map).knows(keyspace, shard);
-        var name = keyspaces.name(keyspace, older ? null : shard);
-        var found = handlers(name).methods().find(method);
-        if (found == null) {
-          return unknownMethods.lookupMethod(method, authority);
-        }
-        ServerMethodDefinition<?, ?> served =
-            name.equals(KeyspaceSelector.DEFAULT) || keyspaces.find(name) != null
-                ? found
-                : LateCalls.of(found, late -> search(name, method, late));
-        served = older ? OlderScans.lead(served) : served;
-        served = history.addTo(served, name);
-        return refused == null ? served : ExclusivePort.guard(served, refused, listen, messages);
-      }
-    };
+  ServerMethodDefinition<?, ?> method(
+      String method, @Nullable String authority, Metadata headers, String listen) {
+    var header = SelectedKeyspace.keyspace(headers);
+    var exclusive = portRefusal(listen);
+    var refused = exclusive == null ? null : exclusive.methods().find(method);
+    if (refused != null && selector.namesOther(header, listen, authority)) {
+      return refused;
+    }
+    var keyspace = selector.select(header, listen, authority);
+    var shard = SelectedKeyspace.shard(headers);
+    boolean older =
+        shard != null
+            && OlderScans.includes(method, headers)
+            && new OlderScans(keyspaces::map).knows(keyspace, shard);
+    var name = keyspaces.name(keyspace, older ? null : shard);
+    var found = handlers(name).methods().find(method);
+    if (found == null) {
+      return Objects.requireNonNull(unknownMethods.lookupMethod(method, authority));
+    }
+    ServerMethodDefinition<?, ?> served =
+        name.equals(KeyspaceSelector.DEFAULT) || keyspaces.find(name) != null
+            ? found
+            : LateCalls.of(found, late -> search(name, method, late));
+    served = older ? OlderScans.lead(served) : served;
+    served = history.addTo(served, name);
+    return refused == null ? served : ExclusivePort.guard(served, refused, listen, messages);
   }
 
   /// The handlers with which a listen address refuses other keyspaces; null: it serves all.

@@ -36,6 +36,7 @@ import io.netty.handler.codec.http2.Http2StreamFrame;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -200,7 +201,7 @@ final class IncompleteRequestsIT {
         var socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
         sockets.add(socket);
         socket.getOutputStream().write(head);
-        socket.getOutputStream().write(new byte[10 * MEBIBYTE]);
+        sendBody(socket, 10 * MEBIBYTE);
         // The answer to this request shows that the server has read the body.
         putOnAnotherConnection();
         if (socket.getInputStream().available() > 0) {
@@ -212,6 +213,21 @@ final class IncompleteRequestsIT {
       for (var socket : sockets) {
         socket.close();
       }
+    }
+  }
+
+  /// Stops at a response, because the server closes the connection soon after it.
+  private static void sendBody(Socket socket, int bytes) throws IOException {
+    var part = new byte[16 << 10];
+    try {
+      for (int sent = 0; sent < bytes && socket.getInputStream().available() == 0; ) {
+        socket.getOutputStream().write(part);
+        sent += part.length;
+      }
+    } catch (SocketException reset) {
+      assertThat(socket.getInputStream().available())
+          .as("a response before %s", reset)
+          .isPositive();
     }
   }
 

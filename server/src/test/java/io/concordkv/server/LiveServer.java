@@ -163,7 +163,8 @@ public final class LiveServer implements AutoCloseable {
         new Bootstrap(
             name, "golden-token", new TreeMap<>(members), List.of("http://127.0.0.1:27090"));
     var opened = new CompletableFuture<Node>();
-    var loop = IoLoop.open(opened::completeExceptionally);
+    // Some connections share the thread of the node, and others have one of their own.
+    var loop = IoLoop.open(2, opened::completeExceptionally);
     var env = RealEnv.on(loop, directory, "node", opened::completeExceptionally);
     var listen = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     var edge =

@@ -41,7 +41,7 @@ class OnePortIT {
               new HttpPaths("test", node, null, null, null, switches, null, arrivals, List.of()),
               exchange -> exchange.answer(200, Map.of(), new byte[LARGE_BYTES]));
       var listen = ListenAddress.plain(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-      var connection = new EmbeddedChannel(OnePort.httpAlone(http, listen, null));
+      var connection = new EmbeddedChannel(OnePort.open(http, null, listen, null));
       connection.freezeTime();
 
       connection.writeInbound(requestWithOpenWindows());

@@ -60,6 +60,9 @@ public final class RunningServer implements AutoCloseable {
   /// threads cost more than the parallelism gains.
   private static final int CORES_FOR_TWO_LOOPS = 4;
 
+  /// More threads for connections would only wait for the one loop of the node.
+  private static final int MOST_CONNECTION_THREADS = 8;
+
   private static final Logger LOG = LoggerFactory.getLogger(RunningServer.class);
 
   private final IoLoop loop;
@@ -106,7 +109,7 @@ public final class RunningServer implements AutoCloseable {
         options.name(),
         options.dataDir(),
         ProcessHandle.current().pid());
-    var running = new RunningServer(IoLoop.open(fatal));
+    var running = new RunningServer(IoLoop.open(connectionThreads(), fatal));
     try {
       running.open(options, fatal, expelled);
     } catch (RuntimeException | Error failure) {
@@ -115,6 +118,12 @@ public final class RunningServer implements AutoCloseable {
     }
     RestoredDirectory.started(directory);
     return running;
+  }
+
+  /// Half of the cores: the node, its log and its workers need the others.
+  private static int connectionThreads() {
+    int cores = Runtime.getRuntime().availableProcessors();
+    return cores < CORES_FOR_TWO_LOOPS ? 1 : Math.min(cores / 2, MOST_CONNECTION_THREADS);
   }
 
   private void open(

@@ -433,7 +433,8 @@ public final class EtcdServices implements KeyspaceStreams {
             .collect(Collectors.toSet()));
   }
 
-  /// The size above which a message is aborted before it is complete.
+  /// @deprecated the ports refuse each message above [RequestLimits#receiveBytes()]
+  @Deprecated
   public int hardLimitBytes() {
     return RequestParser.hardLimitBytes(limits.receiveBytes());
   }

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /// 2. If they hold more than is free, [#tick()] disconnects clients whose requests have been
 ///    incomplete for five seconds, the largest first.
 ///
-/// Used only by the I/O thread of the server.
+/// Any thread may call it. Its lock also guards the counts of the connections.
 public final class ArrivalMemory {
   private static final Logger LOG = LoggerFactory.getLogger(ArrivalMemory.class);
   private static final long PERIOD_NANOS = Duration.ofSeconds(5).toNanos();
@@ -58,11 +58,11 @@ public final class ArrivalMemory {
     return connection;
   }
 
-  void add(ConnectionArrivals connection) {
+  synchronized void add(ConnectionArrivals connection) {
     connections.add(connection);
   }
 
-  void remove(ConnectionArrivals connection) {
+  synchronized void remove(ConnectionArrivals connection) {
     connections.remove(connection);
   }
 
@@ -94,7 +94,7 @@ public final class ArrivalMemory {
   }
 
   /// Call it about once per second.
-  public void tick() {
+  public synchronized void tick() {
     long now = nanos.getAsLong();
     if (now - periodStartNanos < PERIOD_NANOS) {
       return;

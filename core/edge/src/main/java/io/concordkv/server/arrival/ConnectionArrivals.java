@@ -4,7 +4,6 @@ import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Status;
 import io.netty.channel.Channel;
-import org.jspecify.annotations.Nullable;
 
 /// The memory of the incomplete requests of one connection.
 public final class ConnectionArrivals {
@@ -14,9 +13,6 @@ public final class ConnectionArrivals {
 
   /// The part of `bytes` that belongs to requests from earlier periods.
   private long earlierBytes;
-
-  /// The call that grpc-java is about to start.
-  private @Nullable ArrivingCall starting;
 
   public ConnectionArrivals(ArrivalMemory memory) {
     this.memory = memory;
@@ -39,6 +35,11 @@ public final class ConnectionArrivals {
     return new ArrivingRequest(this);
   }
 
+  /// Guards the counts of all connections.
+  Object lock() {
+    return memory;
+  }
+
   boolean add(long more, boolean earlier) {
     if (!memory.add(bytes, more)) {
       return false;
@@ -55,7 +56,7 @@ public final class ConnectionArrivals {
   }
 
   /// The status for a call that may not have `more` bytes.
-  Status refusal(long more) {
+  public Status refusal(long more) {
     return ErrorStatuses.of(memory.refusal(bytes + more));
   }
 
@@ -77,13 +78,5 @@ public final class ConnectionArrivals {
 
   void disconnect() {
     disconnect.run();
-  }
-
-  void starting(@Nullable ArrivingCall call) {
-    starting = call;
-  }
-
-  @Nullable ArrivingCall starting() {
-    return starting;
   }
 }

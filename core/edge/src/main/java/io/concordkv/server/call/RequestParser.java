@@ -12,19 +12,17 @@ import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.function.Supplier;
 
 /// Parses requests. Requests that are too large or malformed are refused with the status of a
-/// server written in Go, which the checks of grpc-java do not send.
+/// server written in Go.
 ///
 /// Strings in the message share the received array: they are not copied.
 public final class RequestParser<Q> implements MethodDescriptor.Marshaller<ReceivedMessage<Q>> {
-  /// grpc-java aborts a message that exceeds the limit by this factor or by [#MAX_EXCESS_BYTES]
-  /// before it is complete, with an error text of its own. This bounds the memory that an oversized
-  /// request can occupy.
   static final int HARD_LIMIT_FACTOR = 8;
 
   private static final int MAX_EXCESS_BYTES = 14 << 20;
@@ -47,7 +45,8 @@ public final class RequestParser<Q> implements MethodDescriptor.Marshaller<Recei
     this.limitBytes = limitBytes;
   }
 
-  /// The size up to which a message is received completely if `limitBytes` are allowed.
+  /// A limit for a server of grpc-java, which leaves it to this parser to refuse most messages
+  /// above `limitBytes`.
   public static int hardLimitBytes(int limitBytes) {
     return (int)
         Math.min((long) limitBytes * HARD_LIMIT_FACTOR, (long) limitBytes + MAX_EXCESS_BYTES);
@@ -62,8 +61,7 @@ public final class RequestParser<Q> implements MethodDescriptor.Marshaller<Recei
         if (length > limitBytes) {
           return tooLarge(length);
         }
-        bytes = new byte[length];
-        stream.readNBytes(bytes, 0, length);
+        bytes = read(stream, length);
       } else {
         bytes = stream.readNBytes(limitBytes + 1);
         if (bytes.length > limitBytes) {
@@ -74,6 +72,16 @@ public final class RequestParser<Q> implements MethodDescriptor.Marshaller<Recei
       throw new UncheckedIOException(e);
     }
     return parse(bytes);
+  }
+
+  /// The stream of a network call gives its array away.
+  private static byte[] read(InputStream stream, int length) throws IOException {
+    if (stream instanceof ByteArrayInputStream whole) {
+      return whole.readAllBytes();
+    }
+    var bytes = new byte[length];
+    int _ = stream.readNBytes(bytes, 0, length);
+    return bytes;
   }
 
   private ReceivedMessage<Q> parse(byte[] bytes) {

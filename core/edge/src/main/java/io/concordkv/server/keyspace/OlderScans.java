@@ -27,7 +27,7 @@ public record OlderScans(Supplier<ShardMap> map) implements ServerInterceptor {
   }
 
   /// Whether a call may be a page of such a scan.
-  static boolean includes(String method, Metadata headers) {
+  public static boolean includes(String method, Metadata headers) {
     return headers.containsKey(ShardName.KEY)
         && !headers.containsKey(KNOWS_SPLITS)
         && !RequestProxy.isPassed(headers)

@@ -6,12 +6,10 @@ import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/// Passes the headers [KeyspaceSelector#HEADER] and [ShardName#HEADER] to the lookup of the method
-/// of a call. gRPC gives the lookup no headers, but the context of the call, which a tracer can
-/// extend.
+/// The headers [KeyspaceSelector#HEADER] and [ShardName#HEADER] of a call.
 ///
-/// It wraps the factory of another tracer, so that a call without the headers costs two lookups
-/// only.
+/// An instance puts them into the context of a call, for a server whose lookup of methods gets no
+/// headers. The ports of a member do not need it.
 public final class SelectedKeyspace extends ServerStreamTracer.Factory {
   static final Metadata.Key<String> HEADER =
       Metadata.Key.of(KeyspaceSelector.HEADER, Metadata.ASCII_STRING_MARSHALLER);
@@ -23,8 +21,20 @@ public final class SelectedKeyspace extends ServerStreamTracer.Factory {
 
   private final ServerStreamTracer.Factory inner;
 
+  /// @deprecated use [#keyspace], [#shard] and [OlderScans#includes]
+  @Deprecated
   public SelectedKeyspace(ServerStreamTracer.Factory inner) {
     this.inner = inner;
+  }
+
+  /// The value of the header for keyspaces; null if there is none.
+  public static @Nullable String keyspace(Metadata headers) {
+    return value(headers, HEADER);
+  }
+
+  /// The value of the header for shards; null if there is none.
+  public static @Nullable String shard(Metadata headers) {
+    return value(headers, ShardName.KEY);
   }
 
   /// The value of the header of the current call; null if it has none.

@@ -34,7 +34,7 @@ public final class LimitTrailer implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(LimitTrailer.class);
   private static final long LOG_PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
 
-  private final AtomicLong nextLogNanos = new AtomicLong(System.nanoTime());
+  private static final AtomicLong NEXT_LOG_NANOS = new AtomicLong(System.nanoTime());
 
   /// The explanation of a refusal; null for other errors.
   public static @Nullable String of(Status status) {
@@ -63,6 +63,12 @@ public final class LimitTrailer implements ServerInterceptor {
     return trailers;
   }
 
+  /// As [#trailers], and logs a refusal.
+  public static Metadata report(MethodDescriptor<?, ?> method, Status status, Metadata trailers) {
+    log(method, of(status));
+    return trailers(status, trailers);
+  }
+
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
@@ -70,20 +76,19 @@ public final class LimitTrailer implements ServerInterceptor {
         new SimpleForwardingServerCall<>(call) {
           @Override
           public void close(Status status, Metadata trailers) {
-            log(getMethodDescriptor(), of(status));
-            super.close(status, trailers(status, trailers));
+            super.close(status, report(getMethodDescriptor(), status, trailers));
           }
         },
         headers);
   }
 
-  private void log(MethodDescriptor<?, ?> method, @Nullable String limit) {
+  private static void log(MethodDescriptor<?, ?> method, @Nullable String limit) {
     if (limit == null) {
       return;
     }
     long now = System.nanoTime();
-    long next = nextLogNanos.get();
-    if (now - next >= 0 && nextLogNanos.compareAndSet(next, now + LOG_PAUSE_NANOS)) {
+    long next = NEXT_LOG_NANOS.get();
+    if (now - next >= 0 && NEXT_LOG_NANOS.compareAndSet(next, now + LOG_PAUSE_NANOS)) {
       LOG.warn("refused a call method={} reason=\"{}\"", method.getFullMethodName(), limit);
     }
   }

@@ -12,8 +12,9 @@ package io.concordkv.server.wire;
 /// | body for the gateway | 16 MiB, or twice the gRPC message | none | - |
 /// | silence on an HTTP/1.1 connection | 5 min | 5 min within headers | - |
 /// | silence before the first byte of a connection | 5 min | none | 2 min |
-/// | headers of a gRPC call | 16 MiB | 16 MiB | 8 KiB |
+/// | headers of a gRPC call | 16 MiB; on a small heap at least 2 MiB | 16 MiB | 8 KiB |
 /// | gRPC calls at once on a connection | 2^31 - 1 | 2^32 - 1 | 2^31 - 1 |
+/// | resets of streams on a connection | 100,000 in 10 s | none | 200 in 30 s |
 /// | gRPC message | `--max-request-bytes` and 512 KiB | the same | 4 MiB |
 /// | nesting of messages | 1,000 | 10,000 | 100 |
 /// | transactions within transactions | 256, `--max-txn-ops` | `--max-txn-ops` | - |
@@ -37,8 +38,14 @@ public final class NetworkLimits {
   public static final int GRPC_HEADER_BYTES = 16 << 20;
   public static final int GRPC_CALLS = Integer.MAX_VALUE;
 
-  /// The window is fixed: to adapt it, grpc-java would send a ping per burst of data.
+  /// The window is fixed: to adapt it, the server would send a ping per burst of data.
   public static final int GRPC_WINDOW_BYTES = 1 << 20;
+
+  /// Limit of cancelled or broken calls on a connection within [#RESET_SECONDS]. A client may end
+  /// tens of thousands of watch streams at once.
+  public static final int RESETS = 100_000;
+
+  public static final int RESET_SECONDS = 10;
 
   /// Minimum interval between pings of a client. Clients that ping more often are disconnected.
   public static final int CLIENT_PING_SECONDS = 5;

@@ -47,7 +47,7 @@ final class LargeRequestIT {
           var usual = client(cluster, 1)) {
         assertThatExceptionOfType(ClientException.Rejected.class)
             .isThrownBy(() -> usual.kv().put(KEY, VALUE))
-            .withMessageContaining("exceeds maximum size");
+            .withMessageContaining("larger than max");
         Eventually.holds("it is stored", Duration.ofSeconds(60), () -> stored(high));
         assertThat(high.kv().get(KEY).orElseThrow().getValue()).isEqualTo(VALUE);
         assertThat(usual.kv().get(KEY).orElseThrow().getValue()).isEqualTo(VALUE);

@@ -1,0 +1,40 @@
+package io.concordkv.server.grpc;
+
+import io.grpc.Metadata;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerStreamTracer;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The gRPC calls of a port.
+///
+/// @param interceptors each call passes them, in this order
+/// @param counts gets the start, the messages and the status of each call
+public record GrpcService(
+    Routes routes,
+    List<ServerInterceptor> interceptors,
+    ServerStreamTracer.Factory counts,
+    Limits limits) {
+
+  /// Finds the method of a call. Any thread may call it.
+  public interface Routes {
+    /// For an unknown name, returns a method that refuses the call.
+    ServerMethodDefinition<?, ?> find(String method, @Nullable String authority, Metadata headers);
+  }
+
+  /// @param messageBytes limit of a request, before and after decompression
+  /// @param headerBytes limit of the headers of a call, as HTTP/2 counts them
+  /// @param streams limit of concurrent calls on a connection
+  /// @param shortestPing minimum interval between pings of a client
+  /// @param pingInterval silence of a client after which the server sends a ping; 0: never
+  /// @param pingTimeout time that the client has to answer it
+  public record Limits(
+      int messageBytes,
+      int headerBytes,
+      int streams,
+      Duration shortestPing,
+      Duration pingInterval,
+      Duration pingTimeout) {}
+}

@@ -1,0 +1,440 @@
+package io.concordkv.server.grpc;
+
+import io.concordkv.server.clients.ClientConnection;
+import io.concordkv.server.memory.LimitTrailer;
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// One gRPC call on an HTTP/2 stream.
+///
+/// Any thread may call the methods of [ServerCall]. They only record their output or demand, and
+/// [#advance()] acts on it later. So they never call the listener, and their callers may hold
+/// locks. After the end of the call they do nothing.
+///
+/// The listener gets its events on the thread of the connection. The last one is `onComplete` when
+/// the answers have left this process, or else `onCancel`. Services free their memory then.
+final class NetworkCall<Q, A> extends ServerCall<Q, A> {
+  static final Status FAULT = Status.UNKNOWN.withDescription("Application error processing RPC");
+
+  private static final Logger LOG = LoggerFactory.getLogger(NetworkCall.class);
+
+  /// The default limit of unsent bytes, below which a call is ready for more answers.
+  static final int READY_BYTES = 32 << 10;
+
+  /// What the headers of a call have decided.
+  ///
+  /// @param timeoutNanos [Long#MAX_VALUE]: none
+  /// @param memoryBytes the memory of the call with its headers
+  record Start(
+      Attributes attributes,
+      @Nullable String authority,
+      long timeoutNanos,
+      long memoryBytes,
+      RequestReader reader,
+      ServerStreamTracer counts) {}
+
+  private final GrpcConnection connection;
+  private final Http2Stream stream;
+  private final MethodDescriptor<Q, A> method;
+  private final Start start;
+  private final CallRequests requests;
+  private final Context.CancellableContext context;
+  private final boolean unary;
+
+  // Changes need the lock of `this`. No output is accepted once there is a status.
+  private volatile @Nullable Status status;
+  private volatile boolean cancelled;
+
+  // Guarded by `this`.
+  private boolean responded;
+  private @Nullable Http2Headers unsentHeaders;
+  private @Nullable List<ByteBuf> unsentAnswers;
+  private @Nullable Http2Headers unsentTrailers;
+  private long unsentBytes;
+  private int readyBytes = READY_BYTES;
+  private int sentMessages;
+  private boolean due;
+
+  // Only the thread of the connection uses these fields.
+  private ServerCall.@Nullable Listener<Q> listener;
+  private int receivedMessages;
+  private boolean delivering;
+  private boolean headersWritten;
+  private boolean trailersWritten;
+
+  /// Whether the client has left or the deadline has passed, so no status is sent.
+  private boolean lost;
+
+  private boolean ended;
+
+  NetworkCall(
+      GrpcConnection connection, Http2Stream stream, MethodDescriptor<Q, A> method, Start start) {
+    this.connection = connection;
+    this.stream = stream;
+    this.method = method;
+    this.start = start;
+    unary = method.getType() == MethodType.UNARY;
+    requests = new CallRequests(connection, stream, start.reader, start.memoryBytes, unary);
+    context =
+        start.timeoutNanos == Long.MAX_VALUE
+            ? Context.ROOT.withCancellation()
+            : Context.ROOT.withDeadlineAfter(
+                start.timeoutNanos, TimeUnit.NANOSECONDS, connection.context().executor());
+  }
+
+  /// Gives the call to its service, if there is memory for it.
+  void start(ServerCallHandler<Q, A> handler, Metadata headers) {
+    countStream(1);
+    delivering = true;
+    try {
+      requests.settle();
+      event(() -> {
+        listener = handler.startCall(this, headers);
+        listener.onReady();
+      });
+    } catch (StatusException e) {
+      fail(e.getStatus());
+    } finally {
+      delivering = false;
+    }
+    if (context.getDeadline() != null) {
+      context.addListener(_ -> lose(Status.DEADLINE_EXCEEDED), Runnable::run);
+    }
+  }
+
+  private void countStream(int change) {
+    var client = unary ? null : ClientConnection.of(start.attributes);
+    if (client != null) {
+      client.countStreams(change);
+    }
+  }
+
+  /// An exception of a service ends only its call.
+  private void event(Runnable event) {
+    var before = context.attach();
+    try {
+      event.run();
+    } catch (RuntimeException e) {
+      fault(e);
+    } finally {
+      context.detach(before);
+    }
+  }
+
+  private void fault(RuntimeException thrown) {
+    LOG.error("call failed method={}", method.getFullMethodName(), thrown);
+    fail(FAULT);
+  }
+
+  private ServerCall.Listener<Q> listener() {
+    return Objects.requireNonNull(listener);
+  }
+
+  @Override
+  public void request(int count) {
+    requests.want(count);
+    if (!(connection.context().executor().inEventLoop() && delivering)) {
+      schedule();
+    }
+  }
+
+  /// @param last whether the client has ended its requests
+  void received(ByteBuf data, boolean last) {
+    requests.add(data, last);
+    deliver();
+  }
+
+  private void deliver() {
+    delivering = true;
+    try {
+      while (status == null) {
+        var message = requests.take();
+        if (message == null) {
+          break;
+        }
+        deliver(message);
+      }
+      if (status == null && requests.takeEnd()) {
+        event(listener()::onHalfClose);
+      }
+      if (status == null) {
+        requests.settle();
+      }
+    } catch (StatusException e) {
+      fail(e.getStatus());
+    } finally {
+      delivering = false;
+    }
+    if (status != null) {
+      requests.drop();
+    }
+  }
+
+  private void deliver(InputStream message) {
+    int bytes = start.reader.takenBytes();
+    start.counts.inboundMessageRead(receivedMessages++, bytes, bytes);
+    event(() -> listener().onMessage(method.parseRequest(message)));
+  }
+
+  /// Those of a unary call leave in one packet with its answer and its status.
+  @Override
+  public void sendHeaders(Metadata headers) {
+    var response = CallHeaders.response(headers);
+    synchronized (this) {
+      if (status != null || responded) {
+        return;
+      }
+      responded = true;
+      unsentHeaders = response;
+    }
+    if (!unary) {
+      schedule();
+    }
+  }
+
+  /// Encodes the answer on the thread of the caller.
+  @Override
+  public void sendMessage(A answer) {
+    try {
+      if (status == null) {
+        send(AnswerBuffers.encode(method.streamResponse(answer), connection.context().alloc()));
+      }
+    } catch (RuntimeException e) {
+      fault(e);
+    }
+  }
+
+  private void send(List<ByteBuf> buffers) {
+    long bytes = 0;
+    for (var buffer : buffers) {
+      bytes += buffer.readableBytes();
+    }
+    int number;
+    synchronized (this) {
+      if (status != null) {
+        buffers.forEach(ByteBuf::release);
+        return;
+      } else if (!responded) {
+        buffers.forEach(ByteBuf::release);
+        throw new IllegalStateException("an answer needs headers before it");
+      } else if (unsentAnswers == null) {
+        unsentAnswers = buffers;
+      } else {
+        unsentAnswers.addAll(buffers);
+      }
+      unsentBytes += bytes;
+      number = sentMessages++;
+    }
+    bytes -= RequestReader.PREFIX_BYTES;
+    start.counts.outboundMessageSent(number, bytes, bytes);
+    if (!unary || !isReady()) {
+      schedule();
+    }
+  }
+
+  @Override
+  public void close(Status outcome, Metadata trailers) {
+    end(outcome, trailers, false);
+  }
+
+  /// Ends the call with an error that its service does not know. That learns of a cancellation.
+  private void fail(Status why) {
+    end(why, new Metadata(), true);
+  }
+
+  private void end(Status outcome, Metadata given, boolean cancel) {
+    var trailers = outcome.isOk() ? given : LimitTrailer.report(method, outcome, given);
+    synchronized (this) {
+      if (status != null) {
+        return;
+      }
+      unsentTrailers =
+          responded
+              ? CallHeaders.trailers(outcome, trailers)
+              : CallHeaders.trailersOnly(HttpResponseStatus.OK, outcome, trailers);
+      cancelled = cancel;
+      status = outcome;
+    }
+    schedule();
+  }
+
+  private void schedule() {
+    synchronized (this) {
+      if (due) {
+        return;
+      }
+      due = true;
+    }
+    connection.schedule(this);
+  }
+
+  /// Writes the recorded output and delivers the wanted requests, or ends a lost call. The
+  /// connection flushes afterwards.
+  void advance() {
+    Http2Headers headers;
+    List<ByteBuf> buffers;
+    Http2Headers trailers;
+    synchronized (this) {
+      due = false;
+      headers = unsentHeaders;
+      buffers = unsentAnswers == null ? List.of() : unsentAnswers;
+      trailers = unsentTrailers;
+      unsentHeaders = null;
+      unsentAnswers = null;
+      unsentTrailers = null;
+    }
+    if (lost || ended) {
+      buffers.forEach(ByteBuf::release);
+      // Without a reset, a stream that the client never ends would stay in memory.
+      connection.reset(stream, lost ? Http2Error.CANCEL : Http2Error.NO_ERROR);
+      finish();
+    } else if (trailers != null && headers == null && !headersWritten) {
+      // The call ends at once, so a client that reads nothing keeps only this frame in memory.
+      finish();
+      connection.refuse(stream, trailers, requests.isComplete());
+    } else {
+      write(headers, buffers, trailers);
+      deliver();
+    }
+  }
+
+  private void write(
+      @Nullable Http2Headers headers, List<ByteBuf> buffers, @Nullable Http2Headers trailers) {
+    var channel = connection.context();
+    var encoder = connection.encoder();
+    if (headers != null) {
+      headersWritten = true;
+      var _ = encoder.writeHeaders(channel, stream.id(), headers, 0, false, channel.newPromise());
+    }
+    for (var buffer : buffers) {
+      int bytes = buffer.readableBytes();
+      var promise =
+          trailers != null
+              ? channel.newPromise()
+              : connection.writing().addListener(done -> answerWritten(bytes, done.isSuccess()));
+      var _ = encoder.writeData(channel, stream.id(), buffer, 0, false, promise);
+    }
+    if (trailers != null) {
+      trailersWritten = true;
+      var promise = connection.writing().addListener(done -> statusWritten(done.isSuccess()));
+      var _ = encoder.writeHeaders(channel, stream.id(), trailers, 0, true, promise);
+    }
+  }
+
+  /// A write succeeds only during a flush, so no other event of the call is running.
+  private void answerWritten(int bytes, boolean sent) {
+    connection.written();
+    boolean relieved;
+    synchronized (this) {
+      relieved = unsentBytes >= readyBytes && unsentBytes - bytes < readyBytes;
+      unsentBytes -= bytes;
+    }
+    if (!sent) {
+      lose(disconnection());
+    } else if (relieved && status == null) {
+      event(listener()::onReady);
+    }
+  }
+
+  private void statusWritten(boolean sent) {
+    connection.written();
+    if (!sent) {
+      lose(disconnection());
+    } else if (!lost) {
+      finish();
+      if (!requests.isComplete()) {
+        schedule();
+      }
+    }
+  }
+
+  /// Netty has closed the stream. A status that is written may still reach the client.
+  void streamClosed() {
+    if (!trailersWritten) {
+      lose(disconnection());
+    }
+  }
+
+  private Status disconnection() {
+    return connection.context().channel().isActive() ? Status.CANCELLED : Status.UNAVAILABLE;
+  }
+
+  /// Any code that closes a connection comes here, so the listener is told later.
+  private void lose(Status why) {
+    if (lost || ended) {
+      return;
+    }
+    lost = true;
+    synchronized (this) {
+      cancelled = true;
+      status = why;
+    }
+    requests.drop();
+    schedule();
+  }
+
+  private void finish() {
+    if (ended) {
+      return;
+    }
+    ended = true;
+    requests.drop();
+    countStream(-1);
+    start.counts.streamClosed(Objects.requireNonNull(status));
+    if (listener != null) {
+      event(cancelled ? listener::onCancel : listener::onComplete);
+    }
+    // This ends the calls to other members that the service has begun.
+    context.close();
+  }
+
+  @Override
+  public synchronized boolean isReady() {
+    return status == null && unsentBytes < readyBytes;
+  }
+
+  @Override
+  public synchronized void setOnReadyThreshold(int bytes) {
+    readyBytes = bytes;
+  }
+
+  @Override
+  public boolean isCancelled() {
+    return cancelled;
+  }
+
+  @Override
+  public Attributes getAttributes() {
+    return start.attributes;
+  }
+
+  @Override
+  public @Nullable String getAuthority() {
+    return start.authority;
+  }
+
+  @Override
+  public MethodDescriptor<Q, A> getMethodDescriptor() {
+    return method;
+  }
+}

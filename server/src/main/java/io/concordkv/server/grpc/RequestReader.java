@@ -1,0 +1,168 @@
+package io.concordkv.server.grpc;
+
+import io.grpc.KnownLength;
+import io.grpc.Status;
+import io.grpc.StatusException;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayDeque;
+import java.util.zip.GZIPInputStream;
+
+/// Cuts the bytes of a stream into its messages. Each has a prefix: a byte that says whether it is
+/// compressed, and its length in four bytes. The borders of frames mean nothing.
+///
+/// The reader holds only bytes that have arrived, so a length in a prefix costs no memory.
+final class RequestReader {
+  static final int PREFIX_BYTES = 5;
+
+  /// The memory of a part beside its bytes.
+  private static final int PART_BYTES = 32;
+
+  private final int limitBytes;
+  private final boolean gzip;
+  private final ArrayDeque<byte[]> parts = new ArrayDeque<>(1);
+
+  /// The bytes of the first part that have been read.
+  private int offset;
+
+  private long unreadBytes;
+
+  /// The length in the prefix of the next message; -1 until that is read.
+  private int length = -1;
+
+  private boolean compressed;
+  private int takenBytes;
+
+  /// @param limitBytes limit of a message, before and after decompression
+  /// @param gzip whether messages may be compressed
+  RequestReader(int limitBytes, boolean gzip) {
+    this.limitBytes = limitBytes;
+    this.gzip = gzip;
+  }
+
+  void add(byte[] part) {
+    if (part.length > 0) {
+      parts.add(part);
+      unreadBytes += part.length;
+    }
+  }
+
+  /// Whether the next message is complete. Throws for an invalid prefix.
+  boolean hasMessage() throws StatusException {
+    if (length < 0 && unreadBytes >= PREFIX_BYTES) {
+      var prefix = read(PREFIX_BYTES);
+      long announced = 0;
+      for (int i = 1; i < PREFIX_BYTES; i++) {
+        announced = (announced << Byte.SIZE) | (prefix[i] & 0xFF);
+      }
+      compressed = prefix[0] == 1;
+      if (compressed && !gzip) {
+        throw invalid("compressed flag set with identity or empty encoding");
+      } else if (!compressed && prefix[0] != 0) {
+        throw invalid("received unexpected payload format " + (prefix[0] & 0xFF));
+      } else if (announced > limitBytes) {
+        throw tooLarge("", announced);
+      }
+      length = (int) announced;
+    }
+    return length >= 0 && unreadBytes >= length;
+  }
+
+  /// The size of the next message on the wire. Needs [#hasMessage()].
+  int messageBytes() {
+    return length;
+  }
+
+  /// Removes the next message, and returns it uncompressed. Needs [#hasMessage()].
+  InputStream take() throws StatusException {
+    var message = read(length);
+    takenBytes = length;
+    length = -1;
+    return new WholeMessage(compressed ? inflate(message) : message);
+  }
+
+  /// The size on the wire of the message that was taken last.
+  int takenBytes() {
+    return takenBytes;
+  }
+
+  /// The bytes that have arrived and are not taken, without the prefix of the next message.
+  long unreadBytes() {
+    return unreadBytes;
+  }
+
+  /// Whether no part of a message is left.
+  boolean isEmpty() {
+    return length < 0 && unreadBytes == 0;
+  }
+
+  long memoryBytes() {
+    return offset + unreadBytes + (long) PART_BYTES * parts.size();
+  }
+
+  void clear() {
+    parts.clear();
+    offset = 0;
+    unreadBytes = 0;
+    length = -1;
+  }
+
+  private byte[] read(int count) {
+    var bytes = new byte[count];
+    for (int done = 0; done < count; ) {
+      var part = parts.element();
+      int step = Math.min(count - done, part.length - offset);
+      System.arraycopy(part, offset, bytes, done, step);
+      done += step;
+      offset += step;
+      if (offset == part.length) {
+        parts.remove();
+        offset = 0;
+      }
+    }
+    unreadBytes -= count;
+    return bytes;
+  }
+
+  private byte[] inflate(byte[] message) throws StatusException {
+    try (var in = new GZIPInputStream(new ByteArrayInputStream(message))) {
+      var inflated = in.readNBytes(limitBytes);
+      if (in.read() >= 0) {
+        throw tooLarge("after decompression ", limitBytes + 1L);
+      }
+      return inflated;
+    } catch (IOException e) {
+      throw invalid("failed to decompress the received message: " + e.getMessage());
+    }
+  }
+
+  // The texts are those of a server in Go.
+
+  private StatusException tooLarge(String when, long bytes) {
+    var text = "grpc: received message %slarger than max (%d vs. %d)";
+    return Status.RESOURCE_EXHAUSTED
+        .withDescription(text.formatted(when, bytes, limitBytes))
+        .asException();
+  }
+
+  private static StatusException invalid(String why) {
+    return Status.INTERNAL.withDescription("grpc: " + why).asException();
+  }
+
+  private static final class WholeMessage extends ByteArrayInputStream implements KnownLength {
+    WholeMessage(byte[] bytes) {
+      super(bytes);
+    }
+
+    /// Returns an unread message without a copy.
+    @Override
+    public synchronized byte[] readAllBytes() {
+      if (pos > 0) {
+        return super.readAllBytes();
+      }
+      pos = count;
+      return buf;
+    }
+  }
+}

@@ -1,0 +1,8 @@
+/// Serves gRPC on the HTTP/2 codec of Netty, as `doc/PROTOCOL-HTTP2.md` of gRPC describes it.
+///
+/// Netty has the frames, HPACK, the states of streams, flow control, and limits against floods.
+/// `GrpcConnection` makes a `NetworkCall` of each stream. Services know it as `io.grpc.ServerCall`.
+@NullMarked
+package io.concordkv.server.grpc;
+
+import org.jspecify.annotations.NullMarked;
