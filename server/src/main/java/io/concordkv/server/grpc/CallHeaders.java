@@ -44,6 +44,9 @@ final class CallHeaders {
   /// Each value takes memory, even an empty one.
   private static final int MAX_JOINED_VALUES = 8;
 
+  /// After this number of names and values, none may be joined. HPACK repeats a header in one byte.
+  private static final int MAX_PARTS_BEFORE_JOIN = 2000;
+
   private static final int MAX_TIMEOUT_DIGITS = 8;
   private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
@@ -85,8 +88,9 @@ final class CallHeaders {
   /// A proxy may join the values of one name with commas.
   private static void addBinary(List<byte[]> parts, AsciiString name, String joined)
       throws StatusException {
-    var values = joined.split(",", MAX_JOINED_VALUES + 1);
-    if (values.length > MAX_JOINED_VALUES) {
+    int most = parts.size() > MAX_PARTS_BEFORE_JOIN ? 1 : MAX_JOINED_VALUES;
+    var values = joined.split(",", most + 1);
+    if (values.length > most) {
       throw malformed("binary metadata: " + shown(name) + " has too many values");
     }
     for (var value : values) {

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class CallRequests {
   private static final Status CUT_OFF =
       Status.INTERNAL.withDescription("grpc: the stream has ended within a message");
+  private static final Status SECOND_REQUEST = Status.INTERNAL.withDescription("Too many requests");
 
   private final GrpcConnection connection;
   private final Http2Stream stream;
@@ -85,8 +86,14 @@ final class CallRequests {
   /// A parsed message can take many times its size. So that of a unary call stays encoded until the
   /// end of the requests, when its service admits it.
   private boolean isDeliverable() throws StatusException {
-    return reader.hasMessage()
-        && !(unary && !complete && callBytes > 0 && reader.unreadBytes() == reader.messageBytes());
+    if (!reader.hasMessage()) {
+      return false;
+    } else if (!unary || complete) {
+      return true;
+    } else if (reader.unreadBytes() > reader.messageBytes()) {
+      throw SECOND_REQUEST.asException();
+    }
+    return false;
   }
 
   /// Returns true once, after the last request was taken.

@@ -23,6 +23,9 @@ final class CallStarts {
   private static final Logger LOG = LoggerFactory.getLogger(CallStarts.class);
   private static final int MAX_PATH_CHARS = 1000;
 
+  /// A call keeps its host without a reservation. Some clients of etcd list all endpoints in it.
+  private static final int MAX_HOST_CHARS = 2000;
+
   private final GrpcConnection connection;
   private final GrpcService service;
   private final Attributes attributes;
@@ -128,12 +131,21 @@ final class CallStarts {
   /// A proxy may send `host` instead. The name can select a keyspace, so two of them are an error.
   private static @Nullable String authority(Http2Headers headers) throws StatusException {
     if (headers.authority() != null) {
-      return headers.authority().toString();
+      return host(headers.authority());
     }
     var hosts = headers.getAll(HttpHeaderNames.HOST);
     if (hosts.size() > 1) {
       throw internal("a call must have at most one header host").asException();
     }
-    return hosts.isEmpty() ? null : hosts.getFirst().toString();
+    return hosts.isEmpty() ? null : host(hosts.getFirst());
+  }
+
+  private static String host(CharSequence name) throws StatusException {
+    if (name.length() > MAX_HOST_CHARS) {
+      var text = "the host of a call must have at most %d characters, but %s has %d";
+      throw internal(text.formatted(MAX_HOST_CHARS, CallHeaders.shown(name), name.length()))
+          .asException();
+    }
+    return name.toString();
   }
 }

@@ -9,6 +9,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.MaxMessagesRecvByteBufAllocator;
 import io.netty.handler.codec.http2.AbstractHttp2ConnectionHandlerBuilder;
 import io.netty.handler.codec.http2.DefaultHttp2Connection;
 import io.netty.handler.codec.http2.DefaultHttp2LocalFlowController;
@@ -56,6 +57,10 @@ public final class GrpcConnection extends Http2ConnectionHandler {
   /// The frames, their promises and their streams take more memory than Netty counts for them.
   private static final int BACKLOG_FACTOR = 4;
 
+  /// Refused calls stay in memory, without a reservation, until the end of a read. A read has at
+  /// most 64 KiB, and so fewer calls. Only if the client has left does Netty read all that remains.
+  private static final int MAX_CALLS_OF_READ = 10_000;
+
   private static final long FAREWELL_PING = 0x627965;
   private static final long FAREWELL_SECONDS = 5;
 
@@ -72,6 +77,7 @@ public final class GrpcConnection extends Http2ConnectionHandler {
   private @Nullable ChannelHandlerContext context;
   private @Nullable ConnectionPings pings;
   private int unsentWrites;
+  private int callsOfRead;
   private boolean leaving;
   private boolean lastStreamNamed;
 
@@ -170,12 +176,18 @@ public final class GrpcConnection extends Http2ConnectionHandler {
   public void handlerAdded(ChannelHandlerContext added) throws Exception {
     context = added;
     pings = new ConnectionPings(added, this, service.limits());
+    if (added.channel().config().getRecvByteBufAllocator()
+        instanceof MaxMessagesRecvByteBufAllocator reads) {
+      reads.maxMessagesPerRead(1);
+    }
     super.handlerAdded(added);
     int more = NetworkLimits.GRPC_WINDOW_BYTES - Http2CodecUtil.DEFAULT_WINDOW_SIZE;
     decoder().flowController().incrementWindowSize(connection().connectionStream(), more);
   }
 
   private final class Frames extends Http2FrameAdapter {
+    private int latestStream;
+
     /// The decoder of Netty reports all headers with this method.
     @Override
     public void onHeadersRead(
@@ -187,9 +199,14 @@ public final class GrpcConnection extends Http2ConnectionHandler {
         boolean exclusive,
         int padding,
         boolean last) {
-      var stream = connection().stream(id);
-      if (!stream.isTrailersReceived()) {
-        starts.start(stream, headers, last);
+      if (++callsOfRead > MAX_CALLS_OF_READ) {
+        ClientConnection.abort(context().channel());
+        return;
+      }
+      // Further headers of a stream are its trailers, which only end it.
+      if (id > latestStream) {
+        latestStream = id;
+        starts.start(connection().stream(id), headers, last);
       }
       var call = last ? call(id) : null;
       if (call != null) {
@@ -229,6 +246,11 @@ public final class GrpcConnection extends Http2ConnectionHandler {
   /// Gives `call` the frames of its stream.
   void add(Http2Stream stream, NetworkCall<?, ?> call) {
     stream.setProperty(callKey, call);
+  }
+
+  /// Discards further frames of a stream whose call has ended.
+  void remove(Http2Stream stream) {
+    stream.removeProperty(callKey);
   }
 
   /// Lets `call` advance in the next turn. Any thread may call it.
@@ -308,6 +330,7 @@ public final class GrpcConnection extends Http2ConnectionHandler {
 
   @Override
   public void channelReadComplete(ChannelHandlerContext read) throws Exception {
+    callsOfRead = 0;
     pings().read();
     boolean _ = advanceCalls();
     super.channelReadComplete(read);

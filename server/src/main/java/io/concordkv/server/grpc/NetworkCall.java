@@ -307,6 +307,10 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
       buffers.forEach(ByteBuf::release);
       // Without a reset, a stream that the client never ends would stay in memory.
       connection.reset(stream, lost ? Http2Error.CANCEL : Http2Error.NO_ERROR);
+      if (lost) {
+        // Netty would keep the unsent answers until the client reads the reset.
+        stream.close();
+      }
       finish();
     } else if (trailers != null && headers == null && !headersWritten) {
       // The call ends at once, so a client that reads nothing keeps only this frame in memory.
@@ -404,6 +408,9 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
     if (listener != null) {
       event(cancelled ? listener::onCancel : listener::onComplete);
     }
+    // The stream stays until the client reads its last frame, but its reservations have ended.
+    listener = null;
+    connection.remove(stream);
     // This ends the calls to other members that the service has begun.
     context.close();
   }

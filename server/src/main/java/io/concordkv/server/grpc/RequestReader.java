@@ -6,8 +6,9 @@ import io.grpc.StatusException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.util.ArrayDeque;
+import java.util.Objects;
 import java.util.zip.GZIPInputStream;
+import org.jspecify.annotations.Nullable;
 
 /// Cuts the bytes of a stream into its messages. Each has a prefix: a byte that says whether it is
 /// compressed, and its length in four bytes. The borders of frames mean nothing.
@@ -17,11 +18,23 @@ final class RequestReader {
   static final int PREFIX_BYTES = 5;
 
   /// The memory of a part beside its bytes.
-  private static final int PART_BYTES = 32;
+  private static final int PART_BYTES = 48;
+
+  /// Parts are linked, because the array of a queue would keep its largest size.
+  private static final class Part {
+    final byte[] bytes;
+    @Nullable Part next;
+
+    Part(byte[] bytes) {
+      this.bytes = bytes;
+    }
+  }
 
   private final int limitBytes;
   private final boolean gzip;
-  private final ArrayDeque<byte[]> parts = new ArrayDeque<>(1);
+  private @Nullable Part first;
+  private @Nullable Part last;
+  private int parts;
 
   /// The bytes of the first part that have been read.
   private int offset;
@@ -41,11 +54,19 @@ final class RequestReader {
     this.gzip = gzip;
   }
 
-  void add(byte[] part) {
-    if (part.length > 0) {
-      parts.add(part);
-      unreadBytes += part.length;
+  void add(byte[] bytes) {
+    if (bytes.length == 0) {
+      return;
     }
+    var part = new Part(bytes);
+    if (last == null) {
+      first = part;
+    } else {
+      last.next = part;
+    }
+    last = part;
+    parts++;
+    unreadBytes += bytes.length;
   }
 
   /// Whether the next message is complete. Throws for an invalid prefix.
@@ -98,11 +119,13 @@ final class RequestReader {
   }
 
   long memoryBytes() {
-    return offset + unreadBytes + (long) PART_BYTES * parts.size();
+    return offset + unreadBytes + (long) PART_BYTES * parts;
   }
 
   void clear() {
-    parts.clear();
+    first = null;
+    last = null;
+    parts = 0;
     offset = 0;
     unreadBytes = 0;
     length = -1;
@@ -111,13 +134,15 @@ final class RequestReader {
   private byte[] read(int count) {
     var bytes = new byte[count];
     for (int done = 0; done < count; ) {
-      var part = parts.element();
-      int step = Math.min(count - done, part.length - offset);
-      System.arraycopy(part, offset, bytes, done, step);
+      var part = Objects.requireNonNull(first);
+      int step = Math.min(count - done, part.bytes.length - offset);
+      System.arraycopy(part.bytes, offset, bytes, done, step);
       done += step;
       offset += step;
-      if (offset == part.length) {
-        parts.remove();
+      if (offset == part.bytes.length) {
+        first = part.next;
+        last = first == null ? null : last;
+        parts--;
         offset = 0;
       }
     }
