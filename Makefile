@@ -176,7 +176,7 @@ test-long: ## run the long tests: more seeds, crashes at every disk operation, d
 lint: ## check the code with Error Prone and NullAway, its format, and for unused dependencies
 	@$(maven) -T 3 -Plint process-test-classes
 
-test-all: lint test test-long test-console test-java test-clients sim ## run all checks and tests, then many simulated clusters
+test-all: lint test test-long test-protocol test-console test-java test-clients sim ## run all checks and tests, then many simulated clusters
 
 test-unit: ## run the fast tests
 	@$(maven) test
@@ -201,6 +201,11 @@ test-kafka: ## kill members and sinks, and compare a real Kafka broker with a sc
 	@$(maven) -pl :system -am verify -Dit.test=SinkFailoverIT -Dtest=NoUnitTest $(every-tag) \
 	  -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false \
 	  -Dkafka.jars="$$PWD/plugins/kafka/target/dependency"
+
+test-protocol: ## run h2spec and the interop cases of gRPC, with and without TLS; it needs Go
+	@cd testing/protocol && go build -o target/ tool
+	@$(maven) -pl :system -am $(every-tag) $(only-its) -Dit.test=ConformanceIT \
+	  -Dprotocol.programs="$$PWD/testing/protocol/target" verify
 
 test-console: build ## check types and lint of the web console, and test it in Chromium
 	@features/console/check.sh
