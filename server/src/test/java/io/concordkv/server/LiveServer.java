@@ -8,6 +8,7 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
 import io.concordkv.server.audit.AuditLog;
+import io.concordkv.server.grpc.LeakedBuffers;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.metrics.MeasuredEnv;
 import io.concordkv.transport.Frame;
@@ -163,6 +164,7 @@ public final class LiveServer implements AutoCloseable {
         new Bootstrap(
             name, "golden-token", new TreeMap<>(members), List.of("http://127.0.0.1:27090"));
     var opened = new CompletableFuture<Node>();
+    LeakedBuffers.watch();
     // Some connections share the thread of the node, and others have one of their own.
     var loop = IoLoop.open(2, opened::completeExceptionally);
     var env = RealEnv.on(loop, directory, "node", opened::completeExceptionally);
@@ -239,6 +241,7 @@ public final class LiveServer implements AutoCloseable {
     server.close();
     env.close();
     loop.close();
+    LeakedBuffers.assertNone();
   }
 
   private static void await(CountDownLatch latch) {

@@ -176,6 +176,8 @@ public final class GrpcConnection extends Http2ConnectionHandler {
   }
 
   private final class Frames extends Http2FrameAdapter {
+    private int latestStream;
+
     /// The decoder of Netty reports all headers with this method.
     @Override
     public void onHeadersRead(
@@ -187,9 +189,10 @@ public final class GrpcConnection extends Http2ConnectionHandler {
         boolean exclusive,
         int padding,
         boolean last) {
-      var stream = connection().stream(id);
-      if (!stream.isTrailersReceived()) {
-        starts.start(stream, headers, last);
+      // Further headers of a stream are its trailers, which only end it.
+      if (id > latestStream) {
+        latestStream = id;
+        starts.start(connection().stream(id), headers, last);
       }
       var call = last ? call(id) : null;
       if (call != null) {
