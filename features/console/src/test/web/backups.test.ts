@@ -10,7 +10,9 @@ test("periods have units", () => {
     "14d",
     "36h",
   ]);
-  const cases = [...readFileSync(`${CHECKOUT}lib/base/src/test/resources/periods.txt`, "utf8").matchAll(/^"(.*)" (.+)/gm)];
+  const cases = [
+    ...readFileSync(`${CHECKOUT}lib/base/src/test/resources/periods.txt`, "utf8").matchAll(/^"(.*)" (.+)/gm),
+  ];
   expect(cases.length).toBeGreaterThan(50);
   for (const [, text = "", millis] of cases) expect(String(parsePeriod(text) ?? "refused"), text).toBe(millis);
 });

@@ -118,7 +118,9 @@ export async function screenshot(page: Page, name: string): Promise<void> {
     for (const colorScheme of ["dark", "light"] as const) {
       await page.emulateMedia({ colorScheme });
       await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))));
-      await page.screenshot({ path: join(CHECKOUT, `features/console/target/screenshots/${name}-${width}-${colorScheme}.png`) });
+      await page.screenshot({
+        path: join(CHECKOUT, `features/console/target/screenshots/${name}-${width}-${colorScheme}.png`),
+      });
     }
   }
   if (size) await page.setViewportSize(size);
