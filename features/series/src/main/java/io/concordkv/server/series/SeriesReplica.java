@@ -60,6 +60,9 @@ final class SeriesReplica {
   /// The size of the data after the previous packing.
   private long notedBytes;
 
+  /// The retention at the previous call of [#maintain]; 0: none.
+  private long notedRetentionMillis;
+
   /// The failures of upkeep since the last round without one. Each kind is logged once.
   private final Set<ErrorCode> reported = EnumSet.noneOf(ErrorCode.class);
 
@@ -120,8 +123,11 @@ final class SeriesReplica {
         (before.alarms().isEmpty() && before.freeBytes() > 0)
             ? before.usedBytes() - notedBytes > before.freeBytes()
             : now - roundNanos >= FULL_ROUND.toNanos();
+    // Only packed points expire, so a shorter retention packs at once.
     boolean packs =
-        tight || now - packNanos >= TimeUnit.MILLISECONDS.toNanos(settings.getPackAfterMillis());
+        noteRetention(settings.getRetentionMillis())
+            || tight
+            || now - packNanos >= TimeUnit.MILLISECONDS.toNanos(settings.getPackAfterMillis());
     boolean full =
         attempt(packs ? writer::packAll : writer::relieve) == ErrorCode.Kind.RESOURCE_EXHAUSTED;
     if (!packs && now - roundNanos < (full ? FULL_ROUND : ROUND).toNanos()) {
@@ -148,6 +154,13 @@ final class SeriesReplica {
       reported.clear();
     }
     failed = false;
+  }
+
+  /// Returns whether the retention has become shorter.
+  private boolean noteRetention(long millis) {
+    long before = notedRetentionMillis;
+    notedRetentionMillis = millis;
+    return millis != 0 && (before == 0 || millis < before);
   }
 
   /// @param urgent whether to delete the recent history, too

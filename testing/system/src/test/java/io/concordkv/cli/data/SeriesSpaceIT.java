@@ -17,6 +17,7 @@ import io.concordkv.proto.v1.SeriesPoints;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Series at the limits of a quota and of a heap.
 final class SeriesSpaceIT {
@@ -65,6 +67,23 @@ final class SeriesSpaceIT {
   })
   void writes_resume_in_each_layout(String layout, String packing, @TempDir Path directory) {
     fillAndExpire(directory, layout, packing);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"--partitions=0", "--partitions=1"})
+  void a_shorter_retention_frees_points_without_an_alarm(String layout, @TempDir Path directory) {
+    try (var server = new DataServer(directory)) {
+      server.run("", "series", "create", "q", layout, "--pack-after=1d").succeeded();
+      var series = server.client("q").series();
+      var now = Instant.now();
+      for (int days : List.of(30, 3, 0)) {
+        series.append("m", Map.of("days", "" + days), now.minus(Duration.ofDays(days)), 1);
+      }
+      server.run("", "series", "alter", "q", "--retention=7d").succeeded();
+      Eventually.holds("two series", DataServer.PATIENCE, () -> series.list("m").size() == 2);
+      server.run("", "series", "alter", "q", "--retention=1d").succeeded();
+      Eventually.holds("one series", DataServer.PATIENCE, () -> series.list("m").size() == 1);
+    }
   }
 
   @Tag("long")
