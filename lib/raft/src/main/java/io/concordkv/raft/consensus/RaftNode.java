@@ -3,7 +3,6 @@ package io.concordkv.raft.consensus;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.raft.ConfigChange;
-import io.concordkv.raft.Configuration;
 import io.concordkv.raft.Entry;
 import io.concordkv.raft.HardState;
 import io.concordkv.raft.LogPosition;
@@ -16,7 +15,6 @@ import io.concordkv.raft.Ready;
 import io.concordkv.raft.Role;
 import io.concordkv.raft.SiteLayout;
 import io.concordkv.raft.SnapshotMark;
-import io.concordkv.raft.quorum.VoteResult;
 import io.concordkv.raft.read.ReadRounds;
 import java.util.List;
 import java.util.function.LongPredicate;
@@ -26,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 /// One member of a Raft group, as a deterministic state machine.
 ///
 /// The members of a group have to agree on one log of commands, although messages are lost, delayed
-/// and reordered and members crash. This class decides which role the member plays and dispatches
-/// each input to the part that handles it.
+/// and reordered and members crash. This class dispatches each input to the part that handles it.
+/// [RoleTransitions] decides which role the member plays.
 ///
 /// 1. **Election.** A follower that hears no leader for an election timeout asks whether it would
 ///    win, then requests votes in a new term ([Election]). A majority of votes makes it the leader.
@@ -56,9 +54,8 @@ public final class RaftNode {
   private final Suspicion suspicion;
   private final Election election;
   private final Following following;
-  private final ReadRounds reads;
   private final Readies readies;
-  private @Nullable LeaderTerm leadership;
+  private final RoleTransitions roles;
 
   /// Resumes from persisted state.
   ///
@@ -79,10 +76,11 @@ public final class RaftNode {
     this.log = new RaftLog(start.last(), entries, committed, applied);
     this.self = new MemberState(config, log, start.configurationAt(applied, entries), hardState);
     this.readies = new Readies(self, hardState);
-    this.reads = new ReadRounds(random.nextLong(), MAX_WAITING_READS);
+    var reads = new ReadRounds(random.nextLong(), MAX_WAITING_READS);
     this.suspicion = new Suspicion(self, random);
     this.election = new Election(self, suspicion, random);
     this.following = new Following(self, suspicion);
+    this.roles = new RoleTransitions(self, log, suspicion, election, reads);
     Check.that(
         !config.suspect() || !self.quorum.isOnly(config.id()),
         "the only voter cannot recover lost entries from other members");
@@ -96,12 +94,12 @@ public final class RaftNode {
 
   public void tick() {
     suspicion.tick();
-    if (leadership != null) {
-      if (!leadership.tick()) {
-        follow(self.term, 0);
+    if (roles.leadership != null) {
+      if (!roles.leadership.tick()) {
+        roles.follow(self.term, 0);
       }
     } else if (election.tick()) {
-      campaign(self.config.preVote() && !self.quorum.isOnly(self.id()), false);
+      roles.campaign(self.config.preVote() && !self.quorum.isOnly(self.id()), false);
     }
   }
 
@@ -112,8 +110,8 @@ public final class RaftNode {
     }
     switch (message) {
       case Message.ReadIndex read -> {
-        if (leadership != null) {
-          leadership.read(read.from(), read.token());
+        if (roles.leadership != null) {
+          roles.leadership.read(read.from(), read.token());
         } else {
           self.out.send(
               new Message.ReadIndexReply(self.id(), read.from(), self.term, read.token(), 0));
@@ -122,44 +120,44 @@ public final class RaftNode {
       // The answer is valid in any term.
       case Message.ReadIndexReply reply -> self.out.answer(reply.token(), reply.index());
       case Message.Propose proposal -> {
-        if (leadership != null) {
-          leadership.propose(proposal.commands());
+        if (roles.leadership != null) {
+          roles.leadership.propose(proposal.commands());
         }
       }
       case Message.Vote vote -> {
-        if (admitVote(vote)) {
+        if (roles.admitVote(vote)) {
           election.answer(vote);
         }
       }
-      case Message.VoteReply reply -> voteReply(reply);
+      case Message.VoteReply reply -> roles.voteReply(reply);
       case Message.Append append -> {
-        if (admitLeader(append)) {
+        if (roles.admitLeader(append)) {
           following.append(append);
         }
       }
       case Message.Heartbeat heartbeat -> {
-        if (admitLeader(heartbeat)) {
+        if (roles.admitLeader(heartbeat)) {
           following.heartbeat(heartbeat);
         }
       }
       case Message.InstallSnapshot install -> {
-        if (admitLeader(install)) {
+        if (roles.admitLeader(install)) {
           following.install(install);
         }
       }
       case Message.AppendReply reply -> {
-        if (admitReply(reply) && leadership != null) {
-          leadership.appendReply(reply);
+        if (roles.admitReply(reply) && roles.leadership != null) {
+          roles.leadership.appendReply(reply);
         }
       }
       case Message.HeartbeatReply reply -> {
-        if (admitReply(reply) && leadership != null) {
-          leadership.heartbeatReply(reply);
+        if (roles.admitReply(reply) && roles.leadership != null) {
+          roles.leadership.heartbeatReply(reply);
         }
       }
       case Message.TimeoutNow order -> {
-        if (admitReply(order) && self.role == Role.FOLLOWER && election.mayCampaign()) {
-          campaign(false, true);
+        if (roles.admitReply(order) && self.role == Role.FOLLOWER && election.mayCampaign()) {
+          roles.campaign(false, true);
         }
       }
     }
@@ -182,29 +180,29 @@ public final class RaftNode {
   /// @param alone no other member begins the first election: in a new group, this one does at once
   public void connected(LongPredicate members, boolean alone) {
     if (self.role == Role.FOLLOWER && self.leader == 0 && election.reached(members, alone)) {
-      campaign(true, false);
+      roles.campaign(true, false);
     }
   }
 
   /// Appends all `commands` to the leader's log, or none.
   public ProposeResult propose(List<Bytes> commands) {
-    return leadership != null
-        ? leadership.propose(commands)
+    return roles.leadership != null
+        ? roles.leadership.propose(commands)
         : new ProposeResult.NotLeader(self.leader);
   }
 
   /// Appends a configuration change to the leader's log. It takes effect when it is applied. The
   /// state machine of every member receives `context` with the entry, in a [ConfigurationEntry].
   public ProposeResult changeConfig(ConfigChange change, Bytes context) {
-    return leadership != null
-        ? leadership.changeConfig(change, context)
+    return roles.leadership != null
+        ? roles.leadership.changeConfig(change, context)
         : new ProposeResult.NotLeader(self.leader);
   }
 
   /// Requests a read index. The answer is a [ReadState] with the same token.
   public void readIndex(long token) {
-    if (leadership != null) {
-      leadership.read(self.id(), token);
+    if (roles.leadership != null) {
+      roles.leadership.read(self.id(), token);
     } else if (self.leader == 0 || self.isWitness()) {
       self.out.answer(token, 0);
     } else {
@@ -215,7 +213,7 @@ public final class RaftNode {
   /// Starts a leadership transfer. False if this member is not the leader, or `to` may not lead or
   /// lags behind.
   public boolean transferLeadership(long to) {
-    return leadership != null && leadership.transfer(to);
+    return roles.leadership != null && roles.leadership.transfer(to);
   }
 
   /// Sets whether this member is about to leave the group. Then it reports the lowest priority, so
@@ -243,10 +241,10 @@ public final class RaftNode {
   public void persisted(Ready ready) {
     readies.persisted(ready);
     if (self.role == Role.CANDIDATE && readies.ownVoteIsDurable()) {
-      poll(self.id(), true);
+      roles.poll(self.id(), true);
     }
-    if (leadership != null) {
-      leadership.persisted();
+    if (roles.leadership != null) {
+      roles.leadership.persisted();
     }
     resolveSuspicion();
   }
@@ -255,11 +253,11 @@ public final class RaftNode {
     while (log.applied() < index) {
       var entry = log.applyNext();
       if (entry != null && entry.kind() == Entry.Kind.CONFIGURATION) {
-        reconfigure(entry.configuration());
+        roles.reconfigure(entry.configuration());
       }
     }
-    if (leadership != null) {
-      leadership.applied();
+    if (roles.leadership != null) {
+      roles.leadership.applied();
     }
   }
 
@@ -272,14 +270,14 @@ public final class RaftNode {
 
   /// Messages to `member` were dropped.
   public void reportUnreachable(long member) {
-    if (leadership != null) {
-      leadership.unreachable(member);
+    if (roles.leadership != null) {
+      roles.leadership.unreachable(member);
     }
   }
 
   public void reportSnapshot(long member, boolean delivered) {
-    if (leadership != null) {
-      leadership.snapshotEnded(member, delivered);
+    if (roles.leadership != null) {
+      roles.leadership.snapshotEnded(member, delivered);
     }
   }
 
@@ -298,7 +296,7 @@ public final class RaftNode {
   /// On the leader: whether nothing is in progress, and every member that `lives` has the whole log
   /// and knows that it is committed. These members must form a quorum.
   public boolean canQuiesce(LongPredicate lives) {
-    return leadership != null && !hasReady() && leadership.canQuiesce(lives);
+    return roles.leadership != null && !hasReady() && roles.leadership.canQuiesce(lives);
   }
 
   /// Whether this member follows `leader` in `term` and its log ends at `index`, committed and
@@ -318,175 +316,25 @@ public final class RaftNode {
   }
 
   public RaftStatus status() {
-    var followers = leadership == null ? RaftStatus.NO_FOLLOWERS : leadership.followers();
+    var followers =
+        roles.leadership == null ? RaftStatus.NO_FOLLOWERS : roles.leadership.followers();
     return self.status(suspicion.suspect(), followers);
   }
 
   /// For the simulator's invariants.
   public RaftBacklog backlog() {
-    return leadership == null ? self.backlog() : leadership.backlog();
+    return roles.leadership == null ? self.backlog() : roles.leadership.backlog();
   }
 
   /// Whether this member leads and may serve reads at `nanos` under its lease, without a round of
   /// heartbeats. For the simulator's invariants.
   public boolean leaseHolds(long nanos) {
-    return leadership != null && leadership.leaseHolds(nanos);
+    return roles.leadership != null && roles.leadership.leaseHolds(nanos);
   }
 
   private void settle() {
-    if (leadership != null) {
-      leadership.settle();
-    }
-  }
-
-  /// Whether the election should handle a vote request.
-  private boolean admitVote(Message.Vote vote) {
-    if (vote.term() < self.term) {
-      if (vote.pre()) {
-        self.out.send(election.reply(vote, self.term, false));
-      }
-      return false;
-    }
-    if (!vote.transfer() && election.leaseRuns()) {
-      return false;
-    }
-    if (vote.term() > self.term) {
-      if (!vote.transfer() && election.leaderIsFresh()) {
-        return false;
-      }
-      if (!vote.pre()) {
-        follow(vote.term(), 0);
-      }
-    }
-    return true;
-  }
-
-  private void voteReply(Message.VoteReply reply) {
-    // A pre-vote is granted for a term that has not started.
-    boolean forecast = reply.pre() && reply.granted();
-    if (!forecast && !admitReply(reply)) {
-      return;
-    }
-    learn(reply.committed());
-    var awaited = reply.pre() ? Role.PRE_CANDIDATE : Role.CANDIDATE;
-    if (self.role == awaited && reply.term() == self.term + (forecast ? 1 : 0)) {
-      poll(reply.from(), reply.granted());
-    }
-  }
-
-  /// Another member reports a committed position. If it reveals a newer configuration, the campaign
-  /// ends, because it asked the wrong voters.
-  private void learn(LogPosition committed) {
-    if (leadership == null
-        && !suspicion.suspect()
-        && committed.index() > log.committed()
-        && log.matches(committed)) {
-      log.commit(committed.index());
-      if (self.role != Role.FOLLOWER && self.awaitsConfiguration()) {
-        follow(self.term, 0);
-      }
-    }
-  }
-
-  /// Whether to accept a message from a leader. If so, the sender is this member's leader from here
-  /// on.
-  private boolean admitLeader(Message message) {
-    if (message.term() < self.term) {
-      // Informs a leader of a past term, which may learn of the new one from no other member.
-      self.out.promise(
-          new Message.AppendReply(
-              self.id(), message.from(), self.term, 0, false, LogPosition.START, false));
-      return false;
-    }
-    Check.that(
-        message.term() > self.term || self.role != Role.LEADER,
-        "term %d has one leader, not also member %d",
-        message.term(),
-        message.from());
-    Check.that(
-        message.term() > self.term || self.leader == 0 || self.leader == message.from(),
-        "term %d has one leader, not also member %d",
-        message.term(),
-        message.from());
-    if (message.term() > self.term || self.role != Role.FOLLOWER || self.leader != message.from()) {
-      follow(message.term(), message.from());
-    } else {
-      election.heard();
-    }
-    return true;
-  }
-
-  /// Whether a message is of the current term. A message of a later term ends the current one.
-  private boolean admitReply(Message message) {
-    if (message.term() > self.term) {
-      follow(message.term(), 0);
-    }
-    return message.term() == self.term;
-  }
-
-  private void follow(long term, long leader) {
-    if (leadership != null) {
-      leadership.resign();
-      leadership = null;
-    }
-    if (term != self.term) {
-      self.term = term;
-      self.vote = 0;
-      election.calm();
-    }
-    if (suspicion.suspect() && leader != 0 && self.vote == 0) {
-      // This member may have voted for the leader and lost the vote.
-      self.vote = leader;
-    }
-    self.role = Role.FOLLOWER;
-    self.leader = leader;
-    if (leader != 0) {
-      election.heard();
-    }
-    election.restart();
-  }
-
-  private void campaign(boolean pre, boolean transfer) {
-    self.leader = 0;
-    if (pre) {
-      self.role = Role.PRE_CANDIDATE;
-      election.request(true, transfer);
-      poll(self.id(), true);
-    } else {
-      self.role = Role.CANDIDATE;
-      self.term++;
-      self.vote = self.id();
-      election.request(false, transfer);
-    }
-  }
-
-  private void poll(long voter, boolean granted) {
-    var result = election.count(voter, granted);
-    if (result == VoteResult.LOST) {
-      follow(self.term, 0);
-    } else if (result == VoteResult.WON && self.role == Role.PRE_CANDIDATE) {
-      campaign(false, false);
-    } else if (result == VoteResult.WON) {
-      self.role = Role.LEADER;
-      self.leader = self.id();
-      election.calm();
-      election.restart();
-      leadership = new LeaderTerm(self, reads);
-    }
-  }
-
-  private void reconfigure(Configuration next) {
-    if (next.equals(self.configuration)) {
-      return;
-    }
-    if (leadership != null) {
-      leadership.announce(next);
-    }
-    self.reconfigure(next);
-    if (leadership != null && !next.mayLead(self.id())) {
-      follow(self.term, 0);
-    } else if (leadership != null) {
-      leadership.reconfigured();
+    if (roles.leadership != null) {
+      roles.leadership.settle();
     }
   }
 
