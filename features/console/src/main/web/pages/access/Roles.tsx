@@ -5,21 +5,17 @@ import { escapeText, formatCount } from "../../formats";
 import {
   ActionDialog,
   Button,
-  Empty,
   Field,
-  FilterInput,
   href,
   Loaded,
   Select,
   SidePanel,
-  Table,
   TextInput,
-  Toolbar,
   UserText,
-  useParam,
   useSetParams,
 } from "../../ui";
-import { type Accounts, matchesName, ROOT } from "./accounts";
+import { AccountTable } from "./AccountTable";
+import { type Accounts, ROOT } from "./accounts";
 import {
   ACCESS_NAMES,
   Etcdctl,
@@ -37,9 +33,6 @@ function usersWith(role: string, { users, userNames }: Accounts): string[] | und
 }
 
 export function RoleTable({ accounts }: { accounts: Accounts }) {
-  const [filter, setFilter] = useParam("filter", "", { replace: true });
-  const [selected] = useParam("role");
-  const setParams = useSetParams();
   const summary = (name: string) => {
     const permissions = accounts.roles.get(name);
     if (name === ROOT) return "Everything";
@@ -53,43 +46,21 @@ export function RoleTable({ accounts }: { accounts: Accounts }) {
     );
   };
   return (
-    <>
-      <Toolbar>
-        <FilterInput label="Filter roles" value={filter} onChange={setFilter} />
-        <span className="grow" />
-        <Button icon={Plus} onClick={() => setParams({ dialog: "role" }, { replace: true })}>
-          Add role
-        </Button>
-      </Toolbar>
-      <Table
-        label="Roles"
-        rows={accounts.roleNames.filter((name) => matchesName(name, filter))}
-        rowKey={(name) => name}
-        selectedKey={selected}
-        onSelect={(role) => setParams({ role, user: undefined })}
-        empty={
-          filter ? (
-            <Empty icon={Shield} title="No role matches">
-              Change the filter.
-            </Empty>
-          ) : (
-            <Empty icon={Shield} title="This keyspace has no roles">
-              Add one, give it permissions, and grant it to users.
-            </Empty>
-          )
-        }
-        columns={[
-          { title: "Role", cell: (name) => <UserText text={name} />, sortBy: (name) => name },
-          { title: "Permissions", grow: 2, cell: summary },
-          {
-            title: "Users",
-            width: 72,
-            numeric: true,
-            cell: (name) => usersWith(name, accounts)?.length.toString() ?? "",
-          },
-        ]}
-      />
-    </>
+    <AccountTable
+      title="Role"
+      icon={Shield}
+      names={accounts.roleNames}
+      advice="Add one, give it permissions, and grant it to users."
+      columns={[
+        { title: "Permissions", grow: 2, cell: summary },
+        {
+          title: "Users",
+          width: 72,
+          numeric: true,
+          cell: (name) => usersWith(name, accounts)?.length.toString() ?? "",
+        },
+      ]}
+    />
   );
 }
 

@@ -6,28 +6,20 @@ import {
   ActionDialog,
   Button,
   Checkbox,
-  Empty,
   Field,
-  FilterInput,
   goTo,
   href,
   Loaded,
   Select,
   SidePanel,
-  Table,
   TextInput,
-  Toolbar,
   UserText,
-  useParam,
-  useSetParams,
 } from "../../ui";
-import { type Accounts, matchesName, ROOT } from "./accounts";
+import { AccountTable } from "./AccountTable";
+import { type Accounts, ROOT } from "./accounts";
 import { Etcdctl, Names, PermissionList } from "./ranges";
 
 export function UserTable({ accounts }: { accounts: Accounts }) {
-  const [filter, setFilter] = useParam("filter", "", { replace: true });
-  const [selected] = useParam("user");
-  const setParams = useSetParams();
   const permissions = (roles: string[]) => {
     if (roles.includes(ROOT)) return "Everything";
     return roles.every((role) => accounts.roles.has(role))
@@ -35,52 +27,30 @@ export function UserTable({ accounts }: { accounts: Accounts }) {
       : "";
   };
   return (
-    <>
-      <Toolbar>
-        <FilterInput label="Filter users" value={filter} onChange={setFilter} />
-        <span className="grow" />
-        <Button icon={Plus} onClick={() => setParams({ dialog: "user" }, { replace: true })}>
-          Add user
-        </Button>
-      </Toolbar>
-      <Table
-        label="Users"
-        rows={accounts.userNames.filter((name) => matchesName(name, filter))}
-        rowKey={(name) => name}
-        selectedKey={selected}
-        onSelect={(user) => setParams({ user, role: undefined })}
-        empty={
-          filter ? (
-            <Empty icon={Users} title="No user matches">
-              Change the filter.
-            </Empty>
-          ) : (
-            <Empty icon={Users} title="This keyspace has no users">
-              Add one for each application and each person.
-            </Empty>
-          )
-        }
-        columns={[
-          { title: "User", cell: (name) => <UserText text={name} />, sortBy: (name) => name },
-          {
-            title: "Roles",
-            grow: 2,
-            cell: (name) => (
-              <Names
-                names={accounts.users.get(name) ?? []}
-                none={accounts.users.has(name) ? "No role" : "Filter to load"}
-              />
-            ),
-          },
-          {
-            title: "Permissions",
-            width: 112,
-            numeric: true,
-            cell: (name) => (accounts.users.has(name) ? permissions(accounts.users.get(name) ?? []) : ""),
-          },
-        ]}
-      />
-    </>
+    <AccountTable
+      title="User"
+      icon={Users}
+      names={accounts.userNames}
+      advice="Add one for each application and each person."
+      columns={[
+        {
+          title: "Roles",
+          grow: 2,
+          cell: (name) => (
+            <Names
+              names={accounts.users.get(name) ?? []}
+              none={accounts.users.has(name) ? "No role" : "Filter to load"}
+            />
+          ),
+        },
+        {
+          title: "Permissions",
+          width: 112,
+          numeric: true,
+          cell: (name) => (accounts.users.has(name) ? permissions(accounts.users.get(name) ?? []) : ""),
+        },
+      ]}
+    />
   );
 }
 
