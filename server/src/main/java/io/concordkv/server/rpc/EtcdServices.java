@@ -326,7 +326,7 @@ public final class EtcdServices implements KeyspaceStreams {
             return RefusedCalls.allBut(reset, service, RefusedCalls.WHOLE_CLUSTER);
           }
           ServerCallHandler<ReceivedMessage<SnapshotRequest>, SnapshotResponse> save =
-              (call, headers) -> SnapshotCall.start(call, headers, store, open);
+              (call, headers) -> new SnapshotCall(call, headers, store, open).begin();
           return access.guard(service, save);
         });
   }

@@ -48,7 +48,7 @@ final class KvService {
   ServerServiceDefinition bind(ServiceBuilder service) {
     return service.unary(EtcdMethods.RANGE, this::range).stream(
             EtcdMethods.RANGE_STREAM,
-            (call, headers) -> RangeStreamCall.start(call, headers, store, streams))
+            (call, headers) -> new RangeStreamCall(call, headers, store, streams).begin())
         .unary(EtcdMethods.PUT, this::put)
         .unary(EtcdMethods.DELETE_RANGE, this::delete)
         .unary(EtcdMethods.TXN, this::txn)

@@ -76,7 +76,7 @@ final class MaintenanceService {
         .unary(EtcdMethods.ALARM, this::alarm)
         .stream(
             EtcdMethods.SNAPSHOT,
-            (call, headers) -> SnapshotCall.start(call, headers, store, streams))
+            (call, headers) -> new SnapshotCall(call, headers, store, streams).begin())
         .unary(EtcdMethods.DEFRAGMENT, this::defragment)
         .unary(EtcdMethods.DOWNGRADE, this::downgrade)
         .build();

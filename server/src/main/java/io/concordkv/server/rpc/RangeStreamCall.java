@@ -2,6 +2,7 @@ package io.concordkv.server.rpc;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
@@ -13,8 +14,7 @@ import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RangeStreamResponse;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import io.concordkv.server.call.CallEnd;
-import io.concordkv.server.call.CallSender;
-import io.concordkv.server.call.LeaderRule;
+import io.concordkv.server.call.LongCall;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.wire.AnswerHeaders;
@@ -34,21 +34,17 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It reads a page after the previous one is sent, so a slow client occupies the memory of one
 /// page.
-final class RangeStreamCall extends ServerCall.Listener<ReceivedMessage<RangeRequest>>
-    implements Reply<Answer<Result.Ranged>>, OpenStreams.Stream {
+final class RangeStreamCall extends LongCall<RangeRequest, RangeStreamResponse>
+    implements Reply<Answer<Result.Ranged>> {
   private static final int FIRST_PAGE = 10;
   private static final int LARGEST_PAGE = 10_000;
 
   /// Target size of a page. The number of keys per page adapts to it.
   private static final int PAGE_BYTES = 1 << 20;
 
-  private final ServerCall<ReceivedMessage<RangeRequest>, RangeStreamResponse> call;
   private final EtcdStore store;
   private final CallEnd end;
-  private final OpenStreams streams;
-  private final boolean needsLeader;
-  private final Caller sender;
-  private @Nullable ReceivedMessage<RangeRequest> request;
+  private @Nullable RangeRequest request;
 
   private RangeQuery query = RangeQuery.of(Span.of(Bytes.EMPTY));
   private boolean serializable;
@@ -63,36 +59,16 @@ final class RangeStreamCall extends ServerCall.Listener<ReceivedMessage<RangeReq
 
   private boolean closed;
 
-  /// Written under the lock of this call, which also guards sending.
   private volatile boolean ended;
 
-  private RangeStreamCall(
+  RangeStreamCall(
       ServerCall<ReceivedMessage<RangeRequest>, RangeStreamResponse> call,
       Metadata headers,
       EtcdStore store,
       OpenStreams streams) {
-    this.call = call;
+    super(call, headers, streams);
     this.store = store;
-    this.streams = streams;
     end = new CallEnd(call);
-    needsLeader = LeaderRule.askedFor(headers);
-    sender = new CallSender(call, headers);
-  }
-
-  static ServerCall.Listener<ReceivedMessage<RangeRequest>> start(
-      ServerCall<ReceivedMessage<RangeRequest>, RangeStreamResponse> call,
-      Metadata headers,
-      EtcdStore store,
-      OpenStreams streams) {
-    var stream = new RangeStreamCall(call, headers, store, streams);
-    call.request(1);
-    streams.add(stream);
-    return stream;
-  }
-
-  @Override
-  public boolean needsLeader() {
-    return needsLeader;
   }
 
   /// A stopping server lets this call finish.
@@ -102,23 +78,20 @@ final class RangeStreamCall extends ServerCall.Listener<ReceivedMessage<RangeReq
   }
 
   @Override
-  public void onMessage(ReceivedMessage<RangeRequest> message) {
+  protected void received(RangeRequest message) {
     request = message;
   }
 
   @Override
   public void onHalfClose() {
-    if (ended) {
-      return;
-    }
-    switch (request) {
-      case null -> end(Status.INTERNAL.withDescription("Half-closed without a request"));
-      case ReceivedMessage.Refused<RangeRequest>(var why) -> end(why);
-      case ReceivedMessage.Message<RangeRequest>(var value, _, _) -> begin(value);
+    if (request == null) {
+      end(Status.INTERNAL.withDescription("Half-closed without a request"));
+    } else if (!ended) {
+      start(request);
     }
   }
 
-  private void begin(RangeRequest range) {
+  private void start(RangeRequest range) {
     try {
       RequestChecks.check(range);
     } catch (ConcordException e) {
@@ -151,15 +124,15 @@ final class RangeStreamCall extends ServerCall.Listener<ReceivedMessage<RangeReq
     if (header == null) {
       header = AnswerHeaders.at(answer.header(), page.revision());
       total = page.count();
-      call.sendHeaders(new Metadata());
+      open();
     }
     left -= page.pairs().size();
     if (!page.more() || left == 0 || page.pairs().isEmpty()) {
-      send(header, new Result.Ranged(page.revision(), page.pairs(), page.more(), total));
+      sendPage(header, new Result.Ranged(page.revision(), page.pairs(), page.more(), total));
       end(Status.OK);
       return;
     }
-    send(null, new Result.Ranged(page.revision(), page.pairs(), false, 0));
+    sendPage(null, new Result.Ranged(page.revision(), page.pairs(), false, 0));
     continueBehind(page);
     resume();
   }
@@ -171,7 +144,7 @@ final class RangeStreamCall extends ServerCall.Listener<ReceivedMessage<RangeReq
 
   @Override
   public Caller caller() {
-    return sender;
+    return sender();
   }
 
   @Override
@@ -186,7 +159,7 @@ final class RangeStreamCall extends ServerCall.Listener<ReceivedMessage<RangeReq
 
   @Override
   public void onCancel() {
-    streams.remove(this);
+    end(ErrorStatuses.of(ErrorCode.CANCELED));
     end.cancelled();
     onComplete();
   }
@@ -206,14 +179,14 @@ final class RangeStreamCall extends ServerCall.Listener<ReceivedMessage<RangeReq
     }
   }
 
-  private void send(@Nullable ResponseHeader header, Result.Ranged page) {
+  private void sendPage(@Nullable ResponseHeader header, Result.Ranged page) {
     var range = KvAnswers.range(ResponseHeader.getDefaultInstance(), page).toBuilder();
     if (header == null) {
       range.clearHeader();
     } else {
       range.setHeader(header);
     }
-    call.sendMessage(RangeStreamResponse.newBuilder().setRangeResponse(range).build());
+    boolean _ = send(RangeStreamResponse.newBuilder().setRangeResponse(range).build());
   }
 
   private void continueBehind(Result.Ranged page) {
@@ -248,7 +221,7 @@ final class RangeStreamCall extends ServerCall.Listener<ReceivedMessage<RangeReq
   }
 
   private synchronized void resume() {
-    if (call.isReady()) {
+    if (call().isReady()) {
       readPage();
     } else {
       waiting = true;
@@ -265,11 +238,7 @@ final class RangeStreamCall extends ServerCall.Listener<ReceivedMessage<RangeReq
   }
 
   @Override
-  public synchronized void end(Status status) {
-    if (!ended) {
-      ended = true;
-      streams.remove(this);
-      call.close(status, new Metadata());
-    }
+  protected void ended() {
+    ended = true;
   }
 }

@@ -2,12 +2,13 @@ package io.concordkv.server.rpc;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.node.EtcdStore;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.maintenance.EtcdSnapshots;
 import io.concordkv.proto.etcdserverpb.SnapshotRequest;
 import io.concordkv.proto.etcdserverpb.SnapshotResponse;
-import io.concordkv.server.call.LeaderRule;
+import io.concordkv.server.call.LongCall;
 import io.concordkv.server.call.OpenStreams;
 import io.concordkv.server.call.ReceivedMessage;
 import io.concordkv.server.wire.ApiLevel;
@@ -23,44 +24,23 @@ import org.slf4j.LoggerFactory;
 
 /// Streams the state of this member to `etcdctl snapshot save`. It reads the next part after the
 /// previous one is sent, so a slow client occupies the memory of one part.
-final class SnapshotCall extends ServerCall.Listener<ReceivedMessage<SnapshotRequest>>
-    implements Reply<EtcdSnapshots.Stream>, OpenStreams.Stream {
+final class SnapshotCall extends LongCall<SnapshotRequest, SnapshotResponse>
+    implements Reply<EtcdSnapshots.Stream> {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotCall.class);
 
-  private final ServerCall<ReceivedMessage<SnapshotRequest>, SnapshotResponse> call;
   private final EtcdStore store;
-  private final OpenStreams streams;
-  private final boolean needsLeader;
   private EtcdSnapshots.@Nullable Stream snapshot;
   private long left;
   private boolean waiting;
   private boolean ended;
 
-  private SnapshotCall(
+  SnapshotCall(
       ServerCall<ReceivedMessage<SnapshotRequest>, SnapshotResponse> call,
       Metadata headers,
       EtcdStore store,
       OpenStreams streams) {
-    this.call = call;
+    super(call, headers, streams);
     this.store = store;
-    this.streams = streams;
-    needsLeader = LeaderRule.askedFor(headers);
-  }
-
-  static ServerCall.Listener<ReceivedMessage<SnapshotRequest>> start(
-      ServerCall<ReceivedMessage<SnapshotRequest>, SnapshotResponse> call,
-      Metadata headers,
-      EtcdStore store,
-      OpenStreams streams) {
-    var stream = new SnapshotCall(call, headers, store, streams);
-    call.request(1);
-    streams.add(stream);
-    return stream;
-  }
-
-  @Override
-  public boolean needsLeader() {
-    return needsLeader;
   }
 
   /// A stopping server lets this call finish.
@@ -70,11 +50,8 @@ final class SnapshotCall extends ServerCall.Listener<ReceivedMessage<SnapshotReq
   }
 
   @Override
-  public void onMessage(ReceivedMessage<SnapshotRequest> message) {
-    switch (message) {
-      case ReceivedMessage.Refused<SnapshotRequest>(var why) -> end(why);
-      case ReceivedMessage.Message<SnapshotRequest> _ -> store.etcdSnapshots().open(this);
-    }
+  protected void received(SnapshotRequest request) {
+    store.etcdSnapshots().open(this);
   }
 
   @Override
@@ -86,8 +63,8 @@ final class SnapshotCall extends ServerCall.Listener<ReceivedMessage<SnapshotReq
     snapshot = opened;
     left = opened.bytes();
     opened.omitted().warnings().forEach(LOG::warn);
-    call.sendHeaders(new Metadata());
-    opened.next(this::send, this::failed);
+    open();
+    opened.next(this::sendPart, this::failed);
   }
 
   @Override
@@ -95,24 +72,25 @@ final class SnapshotCall extends ServerCall.Listener<ReceivedMessage<SnapshotReq
     end(ErrorStatuses.of(error.code()));
   }
 
-  private synchronized void send(List<Bytes> blobs) {
+  private synchronized void sendPart(List<Bytes> blobs) {
     if (ended || snapshot == null) {
       return;
     }
     for (var blob : blobs) {
       // The last blob is the checksum, which is not part of the size.
       left = Math.max(0, left - blob.length());
-      call.sendMessage(
-          SnapshotResponse.newBuilder()
-              .setRemainingBytes(left)
-              .setBlob(ByteStrings.of(blob))
-              .setVersion(ApiLevel.STORAGE)
-              .build());
+      boolean _ =
+          send(
+              SnapshotResponse.newBuilder()
+                  .setRemainingBytes(left)
+                  .setBlob(ByteStrings.of(blob))
+                  .setVersion(ApiLevel.STORAGE)
+                  .build());
     }
     if (blobs.isEmpty()) {
       end(Status.OK);
-    } else if (call.isReady()) {
-      snapshot.next(this::send, this::failed);
+    } else if (call().isReady()) {
+      snapshot.next(this::sendPart, this::failed);
     } else {
       waiting = true;
     }
@@ -122,30 +100,20 @@ final class SnapshotCall extends ServerCall.Listener<ReceivedMessage<SnapshotReq
   public synchronized void onReady() {
     if (waiting && !ended && snapshot != null) {
       waiting = false;
-      snapshot.next(this::send, this::failed);
+      snapshot.next(this::sendPart, this::failed);
     }
   }
 
   @Override
   public void onCancel() {
-    release();
+    end(ErrorStatuses.of(ErrorCode.CANCELED));
   }
 
   @Override
-  public synchronized void end(Status status) {
-    if (!ended) {
-      release();
-      call.close(status, new Metadata());
-    }
-  }
-
-  private synchronized void release() {
-    if (!ended) {
-      ended = true;
-      streams.remove(this);
-      if (snapshot != null) {
-        snapshot.close();
-      }
+  protected synchronized void ended() {
+    ended = true;
+    if (snapshot != null) {
+      snapshot.close();
     }
   }
 }
