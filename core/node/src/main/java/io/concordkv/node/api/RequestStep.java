@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 
 /// The reply to one step of a request. The step ends when the caller of the request ends its call.
 public record RequestStep<T>(Reply<?> request, Consumer<T> next, Consumer<ConcordException> failure)
-    implements Reply<T> {
+    implements ForwardingReply<T> {
   /// A failure of the step is one of the request.
   public static <T> RequestStep<T> of(Reply<?> request, Consumer<T> next) {
     return new RequestStep<>(request, next, request::failed);
@@ -19,25 +19,5 @@ public record RequestStep<T>(Reply<?> request, Consumer<T> next, Consumer<Concor
   @Override
   public void failed(ConcordException error) {
     failure.accept(error);
-  }
-
-  @Override
-  public Caller caller() {
-    return request.caller();
-  }
-
-  @Override
-  public boolean cancelled() {
-    return request.cancelled();
-  }
-
-  @Override
-  public void whenCancelled(Runnable task) {
-    request.whenCancelled(task);
-  }
-
-  @Override
-  public void whenSent(Runnable task) {
-    request.whenSent(task);
   }
 }

@@ -3,7 +3,7 @@ package io.concordkv.node.requests;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Scheduler;
-import io.concordkv.node.api.Caller;
+import io.concordkv.node.api.ForwardingReply;
 import io.concordkv.node.api.Reply;
 import java.util.function.Consumer;
 
@@ -36,35 +36,20 @@ public final class RequestDispatcher {
     loop.post(task);
   }
 
-  private record OnLoop<T>(Reply<T> reply, Scheduler loop) implements Reply<T> {
+  private record OnLoop<T>(Reply<T> request, Scheduler loop) implements ForwardingReply<T> {
     @Override
     public void done(T answer) {
-      reply.done(answer);
-    }
-
-    @Override
-    public void failed(ConcordException error) {
-      reply.failed(error);
-    }
-
-    @Override
-    public Caller caller() {
-      return reply.caller();
-    }
-
-    @Override
-    public boolean cancelled() {
-      return reply.cancelled();
+      request.done(answer);
     }
 
     @Override
     public void whenCancelled(Runnable task) {
-      reply.whenCancelled(() -> loop.post(task));
+      request.whenCancelled(() -> loop.post(task));
     }
 
     @Override
     public void whenSent(Runnable task) {
-      reply.whenSent(() -> loop.post(task));
+      request.whenSent(() -> loop.post(task));
     }
   }
 }
