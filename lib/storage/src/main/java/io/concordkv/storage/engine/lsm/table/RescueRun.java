@@ -5,19 +5,14 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.storage.engine.Findings;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.lsm.block.BlockCursor;
-import io.concordkv.storage.engine.run.RangeTombstones;
-import io.concordkv.storage.engine.run.SortedRun;
-import io.concordkv.storage.engine.run.ValueReference;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the intact blocks of a damaged table, once from front to back. Damaged blocks are skipped
 /// and reported.
-public final class RescueRun implements SortedRun {
-  private final Table table;
+public final class RescueRun extends BlockRun {
   private final Findings findings;
   private @Nullable IndexCursor index;
-  private @Nullable BlockCursor block;
 
   /// All keys up to this one are read or reported as lost.
   private @Nullable Bytes passed;
@@ -25,13 +20,8 @@ public final class RescueRun implements SortedRun {
   private boolean begun;
 
   public RescueRun(Table table, Findings findings) {
-    this.table = table;
+    super(table);
     this.findings = findings;
-  }
-
-  @Override
-  public boolean valid() {
-    return block != null;
   }
 
   /// Only moves forward, entry by entry.
@@ -101,31 +91,6 @@ public final class RescueRun implements SortedRun {
   }
 
   @Override
-  public Bytes key() {
-    return current().key();
-  }
-
-  @Override
-  public @Nullable Bytes value() {
-    return table.value(current().stored());
-  }
-
-  @Override
-  public boolean deletes() {
-    return current().deletes();
-  }
-
-  @Override
-  public @Nullable ValueReference reference() {
-    return current().stored().reference();
-  }
-
-  @Override
-  public @Nullable RangeTombstones deletions() {
-    return table.ranges().isEmpty() ? null : table.ranges();
-  }
-
-  @Override
   public void toLower(@Nullable Bytes key) {
     throw new UnsupportedOperationException("a damaged table is read forwards only");
   }
@@ -133,9 +98,5 @@ public final class RescueRun implements SortedRun {
   @Override
   public void previous() {
     throw new UnsupportedOperationException("a damaged table is read forwards only");
-  }
-
-  private BlockCursor current() {
-    return Objects.requireNonNull(block);
   }
 }

@@ -4,16 +4,11 @@ import io.concordkv.base.Bytes;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.lsm.block.BlockCursor;
 import io.concordkv.storage.engine.lsm.block.EntryValue;
-import io.concordkv.storage.engine.run.RangeTombstones;
-import io.concordkv.storage.engine.run.SortedRun;
-import io.concordkv.storage.engine.run.ValueReference;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// A cursor over a table. If a prefix filter excludes the range of interest, it reads no block and
 /// has no entries.
-public final class TableRun implements SortedRun {
-  private final Table table;
+public final class TableRun extends BlockRun {
   private final boolean caching;
   private final KeyRange range;
   private @Nullable IndexCursor index;
@@ -21,20 +16,13 @@ public final class TableRun implements SortedRun {
   /// Null until the filter was asked.
   private @Nullable Boolean empty;
 
-  private @Nullable BlockCursor block;
-
   /// The index position of the current block.
   private long loaded;
 
   TableRun(Table table, boolean caching, KeyRange range) {
-    this.table = table;
+    super(table);
     this.caching = caching;
     this.range = range;
-  }
-
-  @Override
-  public boolean valid() {
-    return block != null;
   }
 
   @Override
@@ -72,11 +60,6 @@ public final class TableRun implements SortedRun {
   }
 
   @Override
-  public @Nullable RangeTombstones deletions() {
-    return table.ranges().isEmpty() ? null : table.ranges();
-  }
-
-  @Override
   public void next() {
     current().next();
     forward();
@@ -86,26 +69,6 @@ public final class TableRun implements SortedRun {
   public void previous() {
     current().previous();
     back();
-  }
-
-  @Override
-  public Bytes key() {
-    return current().key();
-  }
-
-  @Override
-  public @Nullable Bytes value() {
-    return table.value(current().stored());
-  }
-
-  @Override
-  public boolean deletes() {
-    return current().deletes();
-  }
-
-  @Override
-  public @Nullable ValueReference reference() {
-    return current().stored().reference();
   }
 
   /// The value part of the entry.
@@ -150,10 +113,6 @@ public final class TableRun implements SortedRun {
       loaded = place;
     }
     return true;
-  }
-
-  private BlockCursor current() {
-    return Objects.requireNonNull(block);
   }
 
   private IndexCursor index() {
