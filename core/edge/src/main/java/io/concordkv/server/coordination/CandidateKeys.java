@@ -7,6 +7,7 @@ import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.RequestOp;
+import io.concordkv.proto.etcdserverpb.TxnRequest;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.mvccpb.Event.EventType;
 import io.concordkv.server.wire.ByteStrings;
@@ -77,6 +78,16 @@ final class CandidateKeys {
     }
   }
 
+  /// Deletes the key of a candidate whose wait has failed with `why`.
+  void leave(ByteString key, long created, StatusException why) {
+    try {
+      var _ = requests.afterEnd().txn(deletion(key, created));
+    } catch (StatusException e) {
+      // The key goes with its lease.
+      why.addSuppressed(e);
+    }
+  }
+
   static Compare createdAt(ByteString key, long revision) {
     return Compare.newBuilder()
         .setKey(key)
@@ -92,10 +103,11 @@ final class CandidateKeys {
         .build();
   }
 
-  static RequestOp delete(ByteString key) {
-    return RequestOp.newBuilder()
-        .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))
-        .build();
+  /// Deletes `key` if it was created at the revision `created`.
+  static TxnRequest deletion(ByteString key, long created) {
+    var delete =
+        RequestOp.newBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key));
+    return TxnRequest.newBuilder().addCompare(createdAt(key, created)).addSuccess(delete).build();
   }
 
   static RequestOp get(ByteString key) {

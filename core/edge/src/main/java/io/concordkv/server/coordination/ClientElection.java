@@ -60,19 +60,10 @@ public final class ClientElection {
     try {
       candidates.awaitOlder(leader.getRev());
     } catch (StatusException e) {
-      leave(leader.build(), e);
+      candidates.leave(key, leader.getRev(), e);
       throw e;
     }
     return CampaignResponse.newBuilder().setHeader(entered.getHeader()).setLeader(leader).build();
-  }
-
-  private void leave(LeaderKey leader, StatusException why) {
-    try {
-      var _ = resign(requests.afterEnd(), leader);
-    } catch (StatusException e) {
-      // The key goes with its lease.
-      why.addSuppressed(e);
-    }
   }
 
   /// Gives the leader a new value.
@@ -94,13 +85,7 @@ public final class ClientElection {
   /// Deletes the key of the leader, if it still exists.
   public static ResponseHeader resign(CallerRequests requests, LeaderKey leader)
       throws StatusException {
-    return requests
-        .txn(
-            TxnRequest.newBuilder()
-                .addCompare(CandidateKeys.createdAt(leader.getKey(), leader.getRev()))
-                .addSuccess(CandidateKeys.delete(leader.getKey()))
-                .build())
-        .getHeader();
+    return requests.txn(CandidateKeys.deletion(leader.getKey(), leader.getRev())).getHeader();
   }
 
   /// Returns the leader, or fails if there is none.

@@ -53,7 +53,7 @@ public final class ClientLock {
       }
       return answer.setHeader(own.getHeader()).build();
     } catch (StatusException e) {
-      leave(key, created, e);
+      candidates.leave(key, created, e);
       throw e;
     }
   }
@@ -62,20 +62,5 @@ public final class ClientLock {
   public static ResponseHeader unlock(CallerRequests requests, ByteString key)
       throws StatusException {
     return requests.delete(key).getHeader();
-  }
-
-  private void leave(ByteString key, long created, StatusException why) {
-    try {
-      requests
-          .afterEnd()
-          .txn(
-              TxnRequest.newBuilder()
-                  .addCompare(CandidateKeys.createdAt(key, created))
-                  .addSuccess(CandidateKeys.delete(key))
-                  .build());
-    } catch (StatusException e) {
-      // The key goes with its lease.
-      why.addSuppressed(e);
-    }
   }
 }
