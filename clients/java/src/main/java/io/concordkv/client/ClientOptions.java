@@ -145,31 +145,11 @@ public record ClientOptions(
   }
 
   public ClientOptions withCallTimeout(Duration timeout) {
-    return new ClientOptions(
-        endpoints,
-        dialTimeout,
-        timeout,
-        credentials,
-        tls,
-        keyspace,
-        keyspaceCredentials,
-        datacenter,
-        proxy,
-        memberRefresh);
+    return withConnection(endpoints, timeout, tls, datacenter, proxy, memberRefresh);
   }
 
   public ClientOptions withEndpoints(List<Endpoint> others) {
-    return new ClientOptions(
-        others,
-        dialTimeout,
-        callTimeout,
-        credentials,
-        tls,
-        keyspace,
-        keyspaceCredentials,
-        datacenter,
-        proxy,
-        memberRefresh);
+    return withConnection(others, callTimeout, tls, datacenter, proxy, memberRefresh);
   }
 
   /// Returns `endpoint`, with `https://` if a login would otherwise lose its TLS there.
@@ -196,68 +176,39 @@ public record ClientOptions(
   }
 
   public ClientOptions withCredentials(Credentials other) {
-    return new ClientOptions(
-        endpoints,
-        dialTimeout,
-        callTimeout,
-        other,
-        tls,
-        keyspace,
-        keyspaceCredentials,
-        datacenter,
-        proxy,
-        memberRefresh);
+    return withAccess(other, keyspace, keyspaceCredentials);
   }
 
   public ClientOptions withTls(@Nullable TlsSettings other) {
-    return new ClientOptions(
-        endpoints,
-        dialTimeout,
-        callTimeout,
-        credentials,
-        other,
-        keyspace,
-        keyspaceCredentials,
-        datacenter,
-        proxy,
-        memberRefresh);
+    return withConnection(endpoints, callTimeout, other, datacenter, proxy, memberRefresh);
   }
 
   /// Prefers the members with this label `datacenter`. The first calls may still go elsewhere.
   public ClientOptions withDatacenter(String name) {
-    return new ClientOptions(
-        endpoints,
-        dialTimeout,
-        callTimeout,
-        credentials,
-        tls,
-        keyspace,
-        keyspaceCredentials,
-        name,
-        proxy,
-        memberRefresh);
+    return withConnection(endpoints, callTimeout, tls, name, proxy, memberRefresh);
   }
 
   /// Sends all connections through an HTTP proxy, or through none.
   ///
   /// @param url `http://host:port` or `none`; empty: the variable `CONCORD_PROXY` decides
   public ClientOptions withProxy(String url) {
-    return new ClientOptions(
-        endpoints,
-        dialTimeout,
-        callTimeout,
-        credentials,
-        tls,
-        keyspace,
-        keyspaceCredentials,
-        datacenter,
-        ProxyRule.parse(url),
-        memberRefresh);
+    return withConnection(
+        endpoints, callTimeout, tls, datacenter, ProxyRule.parse(url), memberRefresh);
   }
 
   /// Reads the members at the start and then in this period, and adds their client URLs to the
   /// endpoints.
   public ClientOptions withMemberRefresh(Duration period) {
+    return withConnection(endpoints, callTimeout, tls, datacenter, proxy, period);
+  }
+
+  private ClientOptions withConnection(
+      List<Endpoint> endpoints,
+      Duration callTimeout,
+      @Nullable TlsSettings tls,
+      String datacenter,
+      ProxyRule proxy,
+      Duration memberRefresh) {
     return new ClientOptions(
         endpoints,
         dialTimeout,
@@ -268,22 +219,12 @@ public record ClientOptions(
         keyspaceCredentials,
         datacenter,
         proxy,
-        period);
+        memberRefresh);
   }
 
   /// Selects the keyspace of all calls by name.
   public ClientOptions withKeyspace(String name) {
-    return new ClientOptions(
-        endpoints,
-        dialTimeout,
-        callTimeout,
-        credentials,
-        tls,
-        name,
-        keyspaceCredentials,
-        datacenter,
-        proxy,
-        memberRefresh);
+    return withAccess(credentials, name, keyspaceCredentials);
   }
 
   /// Adds a user of another keyspace, for transactions over several keyspaces.
@@ -295,6 +236,11 @@ public record ClientOptions(
   public ClientOptions withCredentialsOf(String keyspaceName, Credentials other) {
     var all = new HashMap<>(keyspaceCredentials);
     all.put(keyspaceName, other);
+    return withAccess(credentials, keyspace, all);
+  }
+
+  private ClientOptions withAccess(
+      Credentials credentials, String keyspace, Map<String, Credentials> keyspaceCredentials) {
     return new ClientOptions(
         endpoints,
         dialTimeout,
@@ -302,7 +248,7 @@ public record ClientOptions(
         credentials,
         tls,
         keyspace,
-        all,
+        keyspaceCredentials,
         datacenter,
         proxy,
         memberRefresh);

@@ -67,10 +67,7 @@ public record MvccOptions(
   }
 
   public MvccOptions withMaxAnswerBytes(long bytes) {
-    return new MvccOptions(
-        keyspace,
-        shard,
-        purgeBatch,
+    return with(
         recentPairs,
         Math.min(bytes, MAX_ANSWER_BYTES),
         pageKeys,
@@ -80,20 +77,25 @@ public record MvccOptions(
   }
 
   public MvccOptions withRecentPairs(int pairs) {
-    return new MvccOptions(
-        keyspace,
-        shard,
-        purgeBatch,
-        pairs,
-        maxAnswerBytes,
-        pageKeys,
-        copiedKeys,
-        historyBytes,
-        longDeletion);
+    return with(pairs, maxAnswerBytes, pageKeys, copiedKeys, historyBytes, longDeletion);
   }
 
   /// Returns these options with other sizes of pages and steps.
   public MvccOptions withSizes(int pageKeys, int copiedKeys, long historyBytes) {
+    return with(recentPairs, maxAnswerBytes, pageKeys, copiedKeys, historyBytes, longDeletion);
+  }
+
+  public MvccOptions withLongDeletion(int keys) {
+    return with(recentPairs, maxAnswerBytes, pageKeys, copiedKeys, historyBytes, keys);
+  }
+
+  private MvccOptions with(
+      int recentPairs,
+      long maxAnswerBytes,
+      int pageKeys,
+      int copiedKeys,
+      long historyBytes,
+      int longDeletion) {
     return new MvccOptions(
         keyspace,
         shard,
@@ -104,18 +106,5 @@ public record MvccOptions(
         copiedKeys,
         historyBytes,
         longDeletion);
-  }
-
-  public MvccOptions withLongDeletion(int keys) {
-    return new MvccOptions(
-        keyspace,
-        shard,
-        purgeBatch,
-        recentPairs,
-        maxAnswerBytes,
-        pageKeys,
-        copiedKeys,
-        historyBytes,
-        keys);
   }
 }

@@ -38,22 +38,23 @@ public record RangeQuery(
     return new RangeQuery(span, 0, 0, SortOrder.NONE, SortTarget.KEY, false, false, 0, 0, 0, 0);
   }
 
+  /// Whether it has a bound for a revision of the keys.
+  public boolean filters() {
+    return minModRevision != 0
+        || maxModRevision != 0
+        || minCreateRevision != 0
+        || maxCreateRevision != 0;
+  }
+
   public RangeQuery at(long revision) {
-    return new RangeQuery(
-        span,
-        limit,
-        revision,
-        order,
-        target,
-        keysOnly,
-        countOnly,
-        minModRevision,
-        maxModRevision,
-        minCreateRevision,
-        maxCreateRevision);
+    return with(limit, revision);
   }
 
   public RangeQuery limit(long limit) {
+    return with(limit, revision);
+  }
+
+  private RangeQuery with(long limit, long revision) {
     return new RangeQuery(
         span,
         limit,

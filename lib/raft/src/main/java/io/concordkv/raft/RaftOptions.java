@@ -24,36 +24,25 @@ public record RaftOptions(
   /// would wait for a second round trip.
   public RaftOptions forRoundTrip(Duration roundTrip) {
     int windows = Math.clamp(Math.ceilDiv(roundTrip.toMillis(), 10), 1, 100);
-    return new RaftOptions(
-        heartbeatTicks,
-        maxAppendBytes,
-        maxInflightMessages * windows,
-        maxInflightBytes,
-        maxUncommittedBytes,
-        maxCommittedBytes,
-        maxWaitingBytes,
-        probeEntries);
+    return with(maxInflightMessages * windows, maxInflightBytes, maxUncommittedBytes);
   }
 
   public RaftOptions withMaxInflightBytes(long bytes) {
-    return new RaftOptions(
-        heartbeatTicks,
-        maxAppendBytes,
-        maxInflightMessages,
-        bytes,
-        maxUncommittedBytes,
-        maxCommittedBytes,
-        maxWaitingBytes,
-        probeEntries);
+    return with(maxInflightMessages, bytes, maxUncommittedBytes);
   }
 
   public RaftOptions withMaxUncommittedBytes(long bytes) {
+    return with(maxInflightMessages, maxInflightBytes, bytes);
+  }
+
+  private RaftOptions with(
+      int maxInflightMessages, long maxInflightBytes, long maxUncommittedBytes) {
     return new RaftOptions(
         heartbeatTicks,
         maxAppendBytes,
         maxInflightMessages,
         maxInflightBytes,
-        bytes,
+        maxUncommittedBytes,
         maxCommittedBytes,
         maxWaitingBytes,
         probeEntries);

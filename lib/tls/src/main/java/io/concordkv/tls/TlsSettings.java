@@ -35,32 +35,19 @@ public record TlsSettings(
   }
 
   public TlsSettings withCertificate(String certFile, String keyFile) {
-    return new TlsSettings(
-        certFile,
-        keyFile,
-        authoritiesFile,
-        revocationFile,
-        allowedNames,
-        allowedHosts,
-        addressChecked,
-        verified,
-        protocols);
+    return withFiles(certFile, keyFile, authoritiesFile, revocationFile);
   }
 
   public TlsSettings withAuthorities(String authoritiesFile) {
-    return new TlsSettings(
-        certFile,
-        keyFile,
-        authoritiesFile,
-        revocationFile,
-        allowedNames,
-        allowedHosts,
-        addressChecked,
-        verified,
-        protocols);
+    return withFiles(certFile, keyFile, authoritiesFile, revocationFile);
   }
 
   public TlsSettings withRevocations(String revocationFile) {
+    return withFiles(certFile, keyFile, authoritiesFile, revocationFile);
+  }
+
+  private TlsSettings withFiles(
+      String certFile, String keyFile, String authoritiesFile, String revocationFile) {
     return new TlsSettings(
         certFile,
         keyFile,
@@ -76,46 +63,28 @@ public record TlsSettings(
   /// @param allowedNames common names
   /// @param allowedHosts host names or addresses
   public TlsSettings withAllowed(List<String> allowedNames, List<String> allowedHosts) {
-    return new TlsSettings(
-        certFile,
-        keyFile,
-        authoritiesFile,
-        revocationFile,
-        allowedNames,
-        allowedHosts,
-        addressChecked,
-        verified,
-        protocols);
+    return withRules(allowedNames, allowedHosts, addressChecked, verified, protocols);
   }
 
   public TlsSettings withAddressChecked(boolean addressChecked) {
-    return new TlsSettings(
-        certFile,
-        keyFile,
-        authoritiesFile,
-        revocationFile,
-        allowedNames,
-        allowedHosts,
-        addressChecked,
-        verified,
-        protocols);
+    return withRules(allowedNames, allowedHosts, addressChecked, verified, protocols);
   }
 
   /// Accepts every server certificate. For tests, and for certificates that a server made itself.
   public TlsSettings withoutVerification() {
-    return new TlsSettings(
-        certFile,
-        keyFile,
-        authoritiesFile,
-        revocationFile,
-        allowedNames,
-        allowedHosts,
-        addressChecked,
-        false,
-        protocols);
+    return withRules(allowedNames, allowedHosts, addressChecked, false, protocols);
   }
 
   public TlsSettings withProtocols(TlsProtocols protocols) {
+    return withRules(allowedNames, allowedHosts, addressChecked, verified, protocols);
+  }
+
+  private TlsSettings withRules(
+      List<String> allowedNames,
+      List<String> allowedHosts,
+      boolean addressChecked,
+      boolean verified,
+      TlsProtocols protocols) {
     return new TlsSettings(
         certFile,
         keyFile,

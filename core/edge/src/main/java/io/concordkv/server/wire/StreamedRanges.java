@@ -20,18 +20,11 @@ public final class StreamedRanges {
     if (sorted(query)) {
       return SORTED;
     }
-    return filtered(query) ? FILTERED : null;
+    return query.filters() ? FILTERED : null;
   }
 
   private static boolean sorted(RangeQuery query) {
     return query.order() == SortOrder.DESCEND
         || (query.order() == SortOrder.ASCEND && query.target() != SortTarget.KEY);
-  }
-
-  private static boolean filtered(RangeQuery query) {
-    return query.minModRevision() != 0
-        || query.maxModRevision() != 0
-        || query.minCreateRevision() != 0
-        || query.maxCreateRevision() != 0;
   }
 }

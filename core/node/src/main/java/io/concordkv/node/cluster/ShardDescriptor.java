@@ -51,22 +51,14 @@ public record ShardDescriptor(
   }
 
   public ShardDescriptor withCursorId(int cursorId) {
-    return new ShardDescriptor(
-        id,
-        keyspace,
-        from,
-        to,
-        epoch,
-        historyShard,
-        parent,
-        startIndex,
-        cursorId,
-        founders,
-        placement,
-        reserved);
+    return with(cursorId, placement);
   }
 
   public ShardDescriptor placedOn(List<Long> nodes) {
+    return with(startTerm, nodes);
+  }
+
+  private ShardDescriptor with(long startTerm, List<Long> placement) {
     return new ShardDescriptor(
         id,
         keyspace,
@@ -78,7 +70,7 @@ public record ShardDescriptor(
         startIndex,
         startTerm,
         founders,
-        nodes,
+        placement,
         reserved);
   }
 

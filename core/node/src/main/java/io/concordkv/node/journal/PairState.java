@@ -56,17 +56,7 @@ public record PairState(
   }
 
   public PairState as(PairRole next, long nextAttempt) {
-    return new PairState(
-        next,
-        id,
-        generation,
-        peer,
-        peerCluster,
-        wantedFenceMillis,
-        fenceMillis,
-        nextAttempt,
-        complete,
-        cut);
+    return with(next, generation, fenceMillis, nextAttempt, complete, cut);
   }
 
   public PairState withFence(long wantedMillis, long millis) {
@@ -75,17 +65,7 @@ public record PairState(
   }
 
   public PairState withCut(ShardPositions kept) {
-    return new PairState(
-        role,
-        id,
-        generation,
-        peer,
-        peerCluster,
-        wantedFenceMillis,
-        fenceMillis,
-        attempt,
-        complete,
-        kept);
+    return with(role, generation, fenceMillis, attempt, complete, kept);
   }
 
   public PairState withPeer(String name, long cluster) {
@@ -103,11 +83,25 @@ public record PairState(
   }
 
   public PairState inGeneration(long other) {
-    return new PairState(
-        role, id, other, peer, peerCluster, wantedFenceMillis, fenceMillis, attempt, complete, cut);
+    return with(role, other, fenceMillis, attempt, complete, cut);
   }
 
   public PairState completed() {
+    return with(role, generation, fenceMillis, attempt, true, cut);
+  }
+
+  /// The state after a change of the primary. The new one has no fence until a standby asks for it.
+  public PairState nextGeneration(PairRole next) {
+    return with(next, generation + 1, 0, attempt, true, ShardPositions.NONE);
+  }
+
+  private PairState with(
+      PairRole role,
+      long generation,
+      long fenceMillis,
+      long attempt,
+      boolean complete,
+      ShardPositions cut) {
     return new PairState(
         role,
         id,
@@ -117,23 +111,8 @@ public record PairState(
         wantedFenceMillis,
         fenceMillis,
         attempt,
-        true,
+        complete,
         cut);
-  }
-
-  /// The state after a change of the primary. The new one has no fence until a standby asks for it.
-  public PairState nextGeneration(PairRole next) {
-    return new PairState(
-        next,
-        id,
-        generation + 1,
-        peer,
-        peerCluster,
-        wantedFenceMillis,
-        0,
-        attempt,
-        true,
-        ShardPositions.NONE);
   }
 
   public void write(ByteWriter out) {

@@ -98,6 +98,15 @@ public record TargetState(
 
   /// This state while no backup can run.
   public TargetState failing(String why) {
+    return with(current, -1, why);
+  }
+
+  /// This state without a backup to continue.
+  public TargetState withoutCurrent() {
+    return with("", -1, error);
+  }
+
+  private TargetState with(String current, long copiedBytes, String error) {
     return new TargetState(
         location,
         encrypted,
@@ -106,23 +115,7 @@ public record TargetState(
         startedMillis,
         requestedMillis,
         savedMillis,
-        -1,
-        why,
-        backups,
-        evidence);
-  }
-
-  /// This state without a backup to continue.
-  public TargetState withoutCurrent() {
-    return new TargetState(
-        location,
-        encrypted,
-        "",
-        count,
-        startedMillis,
-        requestedMillis,
-        savedMillis,
-        -1,
+        copiedBytes,
         error,
         backups,
         evidence);

@@ -139,7 +139,7 @@ public final class MvccStore {
 
   /// Caches the pairs that a reading of this [#era()] has fetched, and the count for its next page.
   public void remember(RangeQuery query, Result.Ranged read) {
-    if (read.more() && RangeArrangement.isInKeyOrder(query) && !RangeArrangement.filters(query)) {
+    if (read.more() && RangeArrangement.isInKeyOrder(query) && !query.filters()) {
       keyspace.counts.add(
           query.revision() > 0 ? query.revision() : read.revision(),
           query.span(),

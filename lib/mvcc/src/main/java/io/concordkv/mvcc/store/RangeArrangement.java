@@ -45,7 +45,7 @@ final class RangeArrangement {
             || query.order() == RangeQuery.SortOrder.DESCEND
             || (query.order() == RangeQuery.SortOrder.ASCEND
                 && query.target() != RangeQuery.SortTarget.KEY)
-            || filters(query);
+            || query.filters();
     return whole ? ALL : query.limit() + 1;
   }
 
@@ -70,7 +70,7 @@ final class RangeArrangement {
   }
 
   private static boolean takesLast(RangeQuery query) {
-    return ranksByIndex(query) && query.target() == RangeQuery.SortTarget.KEY && !filters(query);
+    return ranksByIndex(query) && query.target() == RangeQuery.SortTarget.KEY && !query.filters();
   }
 
   /// The entries that decide the answer to `query`, in key order. For an order by value, these are
@@ -81,7 +81,7 @@ final class RangeArrangement {
 
   /// As [#select(RangeQuery, LiveView)], for at most `limit` entries of a part of the range.
   static List<LiveEntry> select(RangeQuery query, LiveView live, Span part, long limit) {
-    if (!ranksByIndex(query) && !filters(query)) {
+    if (!ranksByIndex(query) && !query.filters()) {
       return live.entries(part, limit);
     }
     var selection = new Selection(query, limit, null);
@@ -180,13 +180,6 @@ final class RangeArrangement {
         && query.order() != RangeQuery.SortOrder.DESCEND;
   }
 
-  static boolean filters(RangeQuery query) {
-    return query.minModRevision() != 0
-        || query.maxModRevision() != 0
-        || query.minCreateRevision() != 0
-        || query.maxCreateRevision() != 0;
-  }
-
   /// Whether the query needs stored versions, not only the index.
   static boolean needsValues(RangeQuery query) {
     return !query.countOnly()
@@ -196,7 +189,7 @@ final class RangeArrangement {
   static Result.Ranged arrange(
       RangeQuery query, List<KeyValue> fetched, long count, long revision) {
     var pairs = fetched;
-    if (filters(query)) {
+    if (query.filters()) {
       pairs = new ArrayList<>();
       for (var pair : fetched) {
         if (passes(query, pair)) {

@@ -109,14 +109,14 @@ public record RequestFootprint(long answerBytes, long changeBytes, long keys) {
         long kept =
             Math.min(
                 RangeArrangement.keeps(query),
-                RangeArrangement.filters(query) ? FILTERED_PAIRS : RangeArrangement.ALL);
+                query.filters() ? FILTERED_PAIRS : RangeArrangement.ALL);
         stored = bytes(live.extent(query.span(), kept), values);
       }
       return new RequestFootprint(stored + written(query.span(), values), 0, keys);
     }
 
     private long afterWrites(RangeQuery query, boolean values) {
-      boolean ranked = RangeArrangement.ranksByIndex(query) || RangeArrangement.filters(query);
+      boolean ranked = RangeArrangement.ranksByIndex(query) || query.filters();
       steps +=
           earlier.deletions()
               + (ranked ? RangeArrangement.visits(query, live.count(query.span())) : 0);

@@ -72,41 +72,23 @@ public record TableInfo(
   }
 
   public TableInfo with(TableExtent known) {
-    return new TableInfo(
-        id,
-        bytes,
-        entries,
-        tombstones,
-        mark,
-        smallest,
-        largest,
-        known,
-        values,
-        tombstoneDensity,
-        copies);
+    return withDetails(known, values, tombstoneDensity, copies);
   }
 
   public TableInfo with(List<ValueFileUsage> used) {
-    return new TableInfo(
-        id,
-        bytes,
-        entries,
-        tombstones,
-        mark,
-        smallest,
-        largest,
-        extent,
-        used,
-        tombstoneDensity,
-        copies);
+    return withDetails(extent, used, tombstoneDensity, copies);
   }
 
   public TableInfo with(int counted) {
-    return new TableInfo(
-        id, bytes, entries, tombstones, mark, smallest, largest, extent, values, counted, copies);
+    return withDetails(extent, values, counted, copies);
   }
 
   public TableInfo with(FileCopies these) {
+    return withDetails(extent, values, tombstoneDensity, these);
+  }
+
+  private TableInfo withDetails(
+      TableExtent extent, List<ValueFileUsage> values, int tombstoneDensity, FileCopies copies) {
     return new TableInfo(
         id,
         bytes,
@@ -118,7 +100,7 @@ public record TableInfo(
         extent,
         values,
         tombstoneDensity,
-        these);
+        copies);
   }
 
   /// The ids of the table file and its value files.
