@@ -1,8 +1,6 @@
 package io.concordkv.cli.engine;
 
-import io.concordkv.base.env.FileException;
 import io.concordkv.cli.command.CommandSession;
-import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.embedded.Salvage;
@@ -66,16 +64,9 @@ final class RepairCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     boolean json = FindingsText.isJson(OutputFormat.parse(format));
-    var progress = new ByteCount(session.err());
-    Salvage result;
-    try {
-      var order = new Salvage.Order(engine, new TreeMap<>(settings), pastDamage);
-      result = Salvage.run(directory, target, order, progress::show);
-    } catch (FileException failed) {
-      throw new CommandFailure(ExitCode.IO, String.valueOf(failed.getMessage()));
-    } finally {
-      progress.end();
-    }
+    var order = new Salvage.Order(engine, new TreeMap<>(settings), pastDamage);
+    var result =
+        ByteCount.during(session.err(), read -> Salvage.run(directory, target, order, read));
     var findings = result.findings();
     if (json) {
       var text = FindingsText.begin().name("engine").string(result.engine());

@@ -1,8 +1,6 @@
 package io.concordkv.cli.engine;
 
-import io.concordkv.base.env.FileException;
 import io.concordkv.cli.command.CommandSession;
-import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.embedded.Verification;
@@ -49,15 +47,7 @@ final class VerifyCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     boolean json = FindingsText.isJson(OutputFormat.parse(format));
-    var progress = new ByteCount(session.err());
-    Verification result;
-    try {
-      result = Verification.of(directory, engine, progress::show);
-    } catch (FileException failed) {
-      throw new CommandFailure(ExitCode.IO, String.valueOf(failed.getMessage()));
-    } finally {
-      progress.end();
-    }
+    var result = ByteCount.during(session.err(), read -> Verification.of(directory, engine, read));
     var findings = result.findings();
     if (json) {
       var text = FindingsText.begin().name("engine").string(result.engine());

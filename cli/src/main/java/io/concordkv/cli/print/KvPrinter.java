@@ -22,60 +22,38 @@ public record KvPrinter(
   }
 
   public void put(PutResponse answer) {
-    switch (format) {
-      case SIMPLE -> {
-        out.line("OK");
-        if (answer.hasPrevKv()) {
-          pair(answer.getPrevKv());
-        }
-      }
-      case FIELDS -> putFields(answer);
-      case JSON -> json(answer);
-      case PROTOBUF -> out.bytes(answer.toByteString());
-      case TABLE -> throw noTable();
+    print(answer, () -> simplePut(answer), () -> putFields(answer));
+  }
+
+  private void simplePut(PutResponse answer) {
+    out.line("OK");
+    if (answer.hasPrevKv()) {
+      pair(answer.getPrevKv());
     }
-    out.flush();
   }
 
   public void range(RangeResponse answer) {
-    switch (format) {
-      case SIMPLE -> {
-        if (countOnly) {
-          out.line(Long.toString(answer.getCount()));
-        }
-        answer.getKvsList().forEach(this::pair);
-      }
-      case FIELDS -> rangeFields(answer);
-      case JSON -> json(answer);
-      case PROTOBUF -> out.bytes(answer.toByteString());
-      case TABLE -> throw noTable();
+    print(answer, () -> simpleRange(answer), () -> rangeFields(answer));
+  }
+
+  private void simpleRange(RangeResponse answer) {
+    if (countOnly) {
+      out.line(Long.toString(answer.getCount()));
     }
-    out.flush();
+    answer.getKvsList().forEach(this::pair);
   }
 
   public void delete(DeleteRangeResponse answer) {
-    switch (format) {
-      case SIMPLE -> {
-        out.line(Long.toString(answer.getDeleted()));
-        answer.getPrevKvsList().forEach(this::pair);
-      }
-      case FIELDS -> deleteFields(answer);
-      case JSON -> json(answer);
-      case PROTOBUF -> out.bytes(answer.toByteString());
-      case TABLE -> throw noTable();
-    }
-    out.flush();
+    print(answer, () -> simpleDelete(answer), () -> deleteFields(answer));
+  }
+
+  private void simpleDelete(DeleteRangeResponse answer) {
+    out.line(Long.toString(answer.getDeleted()));
+    answer.getPrevKvsList().forEach(this::pair);
   }
 
   public void txn(TxnResponse answer) {
-    switch (format) {
-      case SIMPLE -> simpleTxn(answer);
-      case FIELDS -> txnFields(answer);
-      case JSON -> json(answer);
-      case PROTOBUF -> out.bytes(answer.toByteString());
-      case TABLE -> throw noTable();
-    }
-    out.flush();
+    print(answer, () -> simpleTxn(answer), () -> txnFields(answer));
   }
 
   private void simpleTxn(TxnResponse answer) {
@@ -178,8 +156,9 @@ public record KvPrinter(
     }
   }
 
-  private void json(Message answer) {
-    out.line(JsonText.of(answer));
+  private void print(Message answer, Runnable simple, Runnable fields) {
+    new AnswerPrinter(out, format, hex).print(answer, simple, fields);
+    out.flush();
   }
 
   public static CommandFailure noTable() {

@@ -30,13 +30,8 @@ public record LeasePrinter(ResultOutput out, OutputFormat format) {
   }
 
   public void revoked(long id, LeaseRevokeResponse answer) {
-    switch (format) {
-      case SIMPLE -> out.line("lease " + GoText.leaseId(id) + " revoked");
-      case FIELDS -> fields(answer.getHeader());
-      case JSON -> out.line(JsonText.of(answer));
-      case PROTOBUF -> out.bytes(answer.toByteString());
-      case TABLE -> throw KvPrinter.noTable();
-    }
+    new AnswerPrinter(out, format, false)
+        .changed(answer, answer.getHeader(), "lease " + GoText.leaseId(id) + " revoked");
   }
 
   public void kept(LeaseKeepAliveResponse answer) {
