@@ -1,8 +1,6 @@
 package io.concordkv.sim;
 
-import io.concordkv.base.ConcordException;
 import io.concordkv.mvcc.store.MvccStore.KeyspaceHash;
-import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Reply;
 import io.concordkv.raft.Configuration;
 import io.concordkv.raft.Entry;
@@ -350,17 +348,11 @@ final class HealingPhases {
     up.defaultShard()
         .hashKeyspace(
             0,
-            new Reply<Answer<KeyspaceHash>>() {
-              @Override
-              public void done(Answer<KeyspaceHash> answer) {
-                hashes.put(node.name(), answer.value());
-              }
-
-              @Override
-              public void failed(ConcordException error) {
-                throw new Violation("I14 replicas-equal", node.name() + " cannot hash", error);
-              }
-            });
+            Reply.from(
+                answer -> hashes.put(node.name(), answer.value()),
+                error -> {
+                  throw new Violation("I14 replicas-equal", node.name() + " cannot hash", error);
+                }));
   }
 
   private String describe() {

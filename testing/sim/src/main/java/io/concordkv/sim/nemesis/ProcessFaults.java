@@ -1,7 +1,5 @@
 package io.concordkv.sim.nemesis;
 
-import io.concordkv.base.ConcordException;
-import io.concordkv.node.api.Header;
 import io.concordkv.node.api.Reply;
 import io.concordkv.sim.cluster.SimNode;
 import io.concordkv.sim.mark.CoverageMarks;
@@ -200,17 +198,9 @@ final class ProcessFaults {
       node.defaultShard()
           .moveLeader(
               field.victim(fault).id(),
-              new Reply<Header>() {
-                @Override
-                public void done(Header header) {
-                  field.simulation.note(header.term());
-                }
-
-                @Override
-                public void failed(ConcordException error) {
-                  field.simulation.note(error.code().name().length());
-                }
-              });
+              Reply.from(
+                  header -> field.simulation.note(header.term()),
+                  error -> field.simulation.note(error.code().name().length())));
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.concordkv.sim.workload;
 
-import io.concordkv.base.ConcordException;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
@@ -89,18 +88,12 @@ final class ApiExplorer {
     boolean serializable = chance.nextBoolean();
     var ask = ask(node, running, serializable);
     var reply =
-        new Reply<Answer<Result.Ranged>>() {
-          @Override
-          public void done(Answer<Result.Ranged> answer) {
-            world.reads().ranged(ask, query, answer);
-            world.reads().acknowledged(answer.header().revision());
-          }
-
-          @Override
-          public void failed(ConcordException error) {
-            world.reads().failed(ask, List.of(query), error.code());
-          }
-        };
+        Reply.<Answer<Result.Ranged>>from(
+            answer -> {
+              world.reads().ranged(ask, query, answer);
+              world.reads().acknowledged(answer.header().revision());
+            },
+            error -> world.reads().failed(ask, List.of(query), error.code()));
     running
         .defaultShard()
         .range(
@@ -119,18 +112,12 @@ final class ApiExplorer {
     boolean serializable = chance.nextBoolean();
     var ask = ask(node, running, serializable);
     var reply =
-        new Reply<Answer<Result>>() {
-          @Override
-          public void done(Answer<Result> answer) {
-            world.reads().committed(ask, commit, answer);
-            world.reads().acknowledged(answer.header().revision());
-          }
-
-          @Override
-          public void failed(ConcordException error) {
-            world.reads().failed(ask, queries(commit), error.code());
-          }
-        };
+        Reply.<Answer<Result>>from(
+            answer -> {
+              world.reads().committed(ask, commit, answer);
+              world.reads().acknowledged(answer.header().revision());
+            },
+            error -> world.reads().failed(ask, queries(commit), error.code()));
     var checked =
         world
             .users()

@@ -1,7 +1,6 @@
 package io.concordkv.sim.workload;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Compare;
 import io.concordkv.mvcc.KeyValue;
@@ -197,27 +196,25 @@ final class SimClient {
         new EndedCall<>(
             to,
             AsUser.root(
-                new Reply<Answer<Result.Ranged>>() {
-                  @Override
-                  public void done(Answer<Result.Ranged> answer) {
-                    world.reads().ranged(ask, query, answer);
-                    world.reads().acknowledged(answer.header().revision());
-                    if (settle(mine)) {
-                      var outcome = new CallOutcome.Saw(number(pair(answer.value())));
-                      world.history().answered(number, key, new KeyAction.Get(), outcome, invoked);
-                      world.learnt(key, new KeyAction.Get(), outcome);
-                      think();
-                    }
-                  }
-
-                  @Override
-                  public void failed(ConcordException error) {
-                    if (settle(mine)) {
-                      node = null;
-                      think();
-                    }
-                  }
-                }));
+                Reply.<Answer<Result.Ranged>>from(
+                    answer -> {
+                      world.reads().ranged(ask, query, answer);
+                      world.reads().acknowledged(answer.header().revision());
+                      if (settle(mine)) {
+                        var outcome = new CallOutcome.Saw(number(pair(answer.value())));
+                        world
+                            .history()
+                            .answered(number, key, new KeyAction.Get(), outcome, invoked);
+                        world.learnt(key, new KeyAction.Get(), outcome);
+                        think();
+                      }
+                    },
+                    _ -> {
+                      if (settle(mine)) {
+                        node = null;
+                        think();
+                      }
+                    })));
     cancel = reply::cancel;
     up(to).defaultShard().range(query, false, reply);
   }
@@ -236,22 +233,18 @@ final class SimClient {
             query,
             true,
             AsUser.root(
-                new Reply<Answer<Result.Ranged>>() {
-                  @Override
-                  public void done(Answer<Result.Ranged> answer) {
-                    world.reads().ranged(ask, query, answer);
-                    if (settle(mine)) {
-                      think();
-                    }
-                  }
-
-                  @Override
-                  public void failed(ConcordException error) {
-                    if (settle(mine)) {
-                      think();
-                    }
-                  }
-                }));
+                Reply.<Answer<Result.Ranged>>from(
+                    answer -> {
+                      world.reads().ranged(ask, query, answer);
+                      if (settle(mine)) {
+                        think();
+                      }
+                    },
+                    _ -> {
+                      if (settle(mine)) {
+                        think();
+                      }
+                    })));
   }
 
   /// Whether a write that failed with `code` has no effect, now or later.
