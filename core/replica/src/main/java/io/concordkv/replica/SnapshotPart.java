@@ -1,8 +1,7 @@
 package io.concordkv.replica;
 
 import io.concordkv.base.Bytes;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.concordkv.base.Sha256;
 import org.jspecify.annotations.Nullable;
 
 /// A part of a state in a transfer.
@@ -11,12 +10,8 @@ import org.jspecify.annotations.Nullable;
 public record SnapshotPart(@Nullable Bytes name, Bytes content) {
   /// The SHA-256 of a content, which identifies it.
   public static Bytes digest(Bytes content) {
-    try {
-      var sha256 = MessageDigest.getInstance("SHA-256");
-      sha256.update(content.toByteBuffer());
-      return Bytes.wrap(sha256.digest());
-    } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException("every Java has SHA-256", missing);
-    }
+    var sha256 = Sha256.start();
+    sha256.update(content.toByteBuffer());
+    return Bytes.wrap(sha256.digest());
   }
 }

@@ -1,11 +1,10 @@
 package io.concordkv.index;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.Sha256;
 import io.concordkv.proto.v1.GeoPoint;
 import io.concordkv.proto.v1.IndexField;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import org.apache.lucene.document.BinaryDocValuesField;
 import org.apache.lucene.document.Document;
@@ -58,13 +57,9 @@ final class PairDocuments {
   }
 
   private static byte[] digest(Bytes bytes) {
-    try {
-      var digest = MessageDigest.getInstance("SHA-256");
-      digest.update(bytes.sharedArray(), bytes.sharedOffset(), bytes.length());
-      return digest.digest();
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
+    var digest = Sha256.start();
+    digest.update(bytes.sharedArray(), bytes.sharedOffset(), bytes.length());
+    return digest.digest();
   }
 
   static Document of(IndexSchema schema, Bytes key, Bytes value) {

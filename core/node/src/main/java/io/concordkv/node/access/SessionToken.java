@@ -1,10 +1,8 @@
 package io.concordkv.node.access;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.InvariantError;
+import io.concordkv.base.Sha256;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
 
 /// A token of a session in etcd's form: a random secret, a dot, and the log position of the login.
@@ -31,11 +29,7 @@ public record SessionToken(Bytes secret, long index) {
   }
 
   static Bytes hash(String secret) {
-    try {
-      var digest = MessageDigest.getInstance("SHA-256");
-      return Bytes.wrap(digest.digest(secret.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new InvariantError("every Java platform has SHA-256");
-    }
+    var digest = Sha256.start();
+    return Bytes.wrap(digest.digest(secret.getBytes(StandardCharsets.UTF_8)));
   }
 }

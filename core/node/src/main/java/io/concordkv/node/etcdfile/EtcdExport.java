@@ -2,6 +2,7 @@ package io.concordkv.node.etcdfile;
 
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
+import io.concordkv.base.Sha256;
 import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.mvcc.store.KeyspaceExport;
 import io.concordkv.node.auth.AuthCopy;
@@ -9,7 +10,6 @@ import io.concordkv.node.command.Alarm;
 import io.concordkv.node.shard.OmittedData;
 import io.concordkv.raft.LogPosition;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +37,7 @@ public final class EtcdExport implements AutoCloseable {
   private final LogPosition applied;
   private final Map<Long, Long> leaseTimes;
   private final OmittedData omitted;
-  private final MessageDigest digest = sha256();
+  private final MessageDigest digest = Sha256.start();
   private @Nullable BoltWriter file;
   private Bytes rest = Bytes.EMPTY;
   private boolean complete;
@@ -209,13 +209,5 @@ public final class EtcdExport implements AutoCloseable {
   @Override
   public void close() {
     keyspace.close();
-  }
-
-  static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException("every Java has SHA-256", missing);
-    }
   }
 }

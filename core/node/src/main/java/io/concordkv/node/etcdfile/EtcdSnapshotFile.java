@@ -3,6 +3,7 @@ package io.concordkv.node.etcdfile;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.Sha256;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.StoredFile;
 import io.concordkv.mvcc.KeyValue;
@@ -72,7 +73,7 @@ public final class EtcdSnapshotFile implements AutoCloseable {
               + file.path()
               + " has no checksum: use --skip-hash-check if it was copied from a data directory");
     }
-    var digest = EtcdExport.sha256();
+    var digest = Sha256.start();
     long end = file.size() - DIGEST_BYTES;
     for (long at = 0; at < end; at += STEP_BYTES) {
       digest.update(read(at, (int) Math.min(STEP_BYTES, end - at)));

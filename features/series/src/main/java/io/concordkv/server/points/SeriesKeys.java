@@ -3,11 +3,10 @@ package io.concordkv.server.points;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.Sha256;
 import io.concordkv.mvcc.Span;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
 
@@ -34,12 +33,8 @@ public record SeriesKeys(String id) {
 
   /// The series of an encoded [SeriesName].
   public static SeriesKeys ofIdentity(Bytes identity) {
-    try {
-      var hash = MessageDigest.getInstance("SHA-256").digest(identity.toArray());
-      return new SeriesKeys(HexFormat.of().formatHex(hash, 0, ID_BYTES));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
+    var hash = Sha256.start().digest(identity.toArray());
+    return new SeriesKeys(HexFormat.of().formatHex(hash, 0, ID_BYTES));
   }
 
   /// The series of a name or a tail.

@@ -1,8 +1,7 @@
 package io.concordkv.server.prometheus;
 
+import io.concordkv.base.Sha256;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.concurrent.ThreadLocalRandom;
@@ -30,13 +29,7 @@ public final class BasicLogins {
   }
 
   private String hash(String header) {
-    try {
-      return HexFormat.of()
-          .formatHex(
-              MessageDigest.getInstance("SHA-256")
-                  .digest((salt + header).getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
+    return HexFormat.of()
+        .formatHex(Sha256.start().digest((salt + header).getBytes(StandardCharsets.UTF_8)));
   }
 }

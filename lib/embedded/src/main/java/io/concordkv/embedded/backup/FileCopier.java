@@ -2,11 +2,10 @@ package io.concordkv.embedded.backup;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.base.Sha256;
 import io.concordkv.base.env.FileSystem.Mode;
 import io.concordkv.embedded.files.FileSystemDirectory;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.function.LongConsumer;
 
 /// Copies files between directories, possibly on different file systems, and computes their
@@ -21,7 +20,7 @@ record FileCopier(LongConsumer onRead) {
   BackupManifest.FileEntry copy(FileSystemDirectory from, FileSystemDirectory to, String name) {
     try (var source = from.files().open(from.pathOf(name), Mode.READ);
         var target = to.files().open(to.pathOf(name), Mode.CREATE)) {
-      var sha256 = sha256();
+      var sha256 = Sha256.start();
       var buffer = ByteBuffer.allocate(BUFFER_BYTES);
       long at = 0;
       for (int read = source.read(at, buffer); read > 0; read = source.read(at, buffer.clear())) {
@@ -38,7 +37,7 @@ record FileCopier(LongConsumer onRead) {
   /// Reads a file for its digest. Blocks.
   BackupManifest.FileEntry digest(FileSystemDirectory from, String name) {
     try (var source = from.files().open(from.pathOf(name), Mode.READ)) {
-      var sha256 = sha256();
+      var sha256 = Sha256.start();
       var buffer = ByteBuffer.allocate(BUFFER_BYTES);
       long at = 0;
       for (int read = source.read(at, buffer); read > 0; read = source.read(at, buffer.clear())) {
@@ -60,14 +59,6 @@ record FileCopier(LongConsumer onRead) {
           directory.files().describe(directory.pathOf(stored.name())),
           0,
           "it differs from the manifest of the backup. Use another backup");
-    }
-  }
-
-  private static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException("SHA-256 is missing", missing);
     }
   }
 }

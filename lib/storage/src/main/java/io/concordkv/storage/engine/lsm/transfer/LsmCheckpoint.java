@@ -6,6 +6,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.Crc32c;
+import io.concordkv.base.Sha256;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.storage.engine.checkpoint.UnfinishedCopy;
@@ -19,8 +20,6 @@ import io.concordkv.storage.engine.lsm.table.TableFormat;
 import io.concordkv.storage.engine.lsm.table.TableInfo;
 import io.concordkv.storage.engine.lsm.table.ValueFileFormat;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -327,15 +326,13 @@ public record LsmCheckpoint(String base, long mark, List<Stored> tables, List<St
 
   private static Bytes digest(FileSystem files, String path) {
     try (var file = files.open(path, FileSystem.Mode.READ)) {
-      var sha256 = MessageDigest.getInstance("SHA-256");
+      var sha256 = Sha256.start();
       var buffer = ByteBuffer.allocate((int) Math.min(READ_BYTES, Math.max(1, file.size())));
       for (long at = 0; at < file.size(); ) {
         at += file.read(at, buffer.clear());
         sha256.update(buffer.flip());
       }
       return Bytes.wrap(sha256.digest());
-    } catch (NoSuchAlgorithmException missing) {
-      throw new IllegalStateException("every Java has SHA-256", missing);
     }
   }
 
