@@ -56,11 +56,6 @@ final class LogSurvey implements Consumer<WalRecord> {
       return first + size - 1;
     }
 
-    /// The last committed index.
-    long committed() {
-      return Math.min(committed, last());
-    }
-
     private boolean follows(long from) {
       return size == 0 || from <= last() + 1;
     }

@@ -41,10 +41,6 @@ final class PatientClient implements AutoCloseable {
     return guard;
   }
 
-  String name() {
-    return name;
-  }
-
   ConcordClient client() {
     return client;
   }

@@ -3,7 +3,6 @@ package io.concordkv.sim;
 import io.concordkv.sim.mark.CoverageMarks;
 import java.util.List;
 import java.util.Locale;
-import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -58,10 +57,6 @@ final class RunTotals {
   @Nullable List<String> missingMarks() {
     var expected = Stream.concat(CoverageMarks.ALL.stream(), CoverageMarks.OF_SHARDS.stream());
     return done < ENOUGH_SEEDS ? null : expected.filter(mark -> !marks.contains(mark)).toList();
-  }
-
-  SortedSet<String> marks() {
-    return marks;
   }
 
   @Override

@@ -306,10 +306,6 @@ final class SimInode {
     damaged.clear();
   }
 
-  boolean isSynced() {
-    return dirty.isEmpty() && sizes.isEmpty();
-  }
-
   private void change(long sector, byte[] state) {
     damaged.remove(sector);
     cached.put(sector, state);

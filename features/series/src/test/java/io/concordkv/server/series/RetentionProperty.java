@@ -126,7 +126,7 @@ final class RetentionProperty {
       work(
           store,
           packer -> {
-            packer.packAll();
+            packer.packFrom(SeriesKeys.TAILS.key());
             packer.expire(oldest);
             packer.expire(oldest);
           });

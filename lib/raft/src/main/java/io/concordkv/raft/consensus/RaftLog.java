@@ -97,10 +97,6 @@ final class RaftLog {
     return applied;
   }
 
-  long issued() {
-    return issued;
-  }
-
   long persisted() {
     return persisted;
   }

@@ -55,10 +55,6 @@ final class SkipListNode {
     return Arrays.compareUnsigned(array, from, to, other, start, end);
   }
 
-  int height() {
-    return next.length;
-  }
-
   @Nullable SkipListNode next(int level) {
     return (SkipListNode) NEXT.getAcquire(next, level);
   }
