@@ -1,6 +1,7 @@
 package io.concordkv.bench;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.base.env.RealDirectories;
 import io.concordkv.proto.etcdserverpb.ClusterGrpc;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
@@ -20,7 +21,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -187,11 +187,7 @@ public final class BenchCluster implements AutoCloseable {
 
   /// SIGKILL.
   void kill(int node) {
-    try {
-      processes.get(node).destroyForcibly().waitFor();
-    } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
-    }
+    BenchWaits.await(() -> processes.get(node).destroyForcibly().waitFor());
   }
 
   void restart(int node) {
@@ -299,7 +295,8 @@ public final class BenchCluster implements AutoCloseable {
     pause(PROBE_MILLIS);
   }
 
-  private static boolean accepts(int port) {
+  /// Whether a process listens at `port` of the loopback address.
+  public static boolean accepts(int port) {
     try (var _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
       return true;
     } catch (IOException notYet) {
@@ -364,11 +361,7 @@ public final class BenchCluster implements AutoCloseable {
   }
 
   public static void pause(long millis) {
-    try {
-      Thread.sleep(millis);
-    } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
-    }
+    BenchWaits.await(() -> Thread.sleep(millis));
   }
 
   private String url(int port) {
@@ -385,12 +378,6 @@ public final class BenchCluster implements AutoCloseable {
   }
 
   public static void deleteTree(Path directory) throws IOException {
-    if (Files.exists(directory)) {
-      try (var paths = Files.walk(directory)) {
-        for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(path);
-        }
-      }
-    }
+    RealDirectories.deleteTree(directory);
   }
 }

@@ -25,13 +25,7 @@ record ClosedLoop(List<Long> nanos, double seconds) {
             }
           }));
     }
-    try {
-      for (var thread : threads) {
-        thread.join();
-      }
-    } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
-    }
+    threads.forEach(thread -> BenchWaits.await(thread::join));
     return new ClosedLoop(nanos.stream().sorted().toList(), (System.nanoTime() - start) / 1e9);
   }
 

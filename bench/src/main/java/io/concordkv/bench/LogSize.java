@@ -1,6 +1,7 @@
 package io.concordkv.bench;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.env.RealDirectories;
 import io.concordkv.embedded.BackupOptions;
 import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Durability;
@@ -11,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executors;
@@ -85,7 +85,7 @@ public final class LogSize {
     try {
       measure(directory, load);
     } finally {
-      delete(directory);
+      RealDirectories.deleteTree(directory);
     }
   }
 
@@ -149,13 +149,5 @@ public final class LogSize {
             chance.nextInt(24),
             chance.nextInt(60),
             chance.nextInt(60));
-  }
-
-  private static void delete(Path directory) throws IOException {
-    try (var paths = Files.walk(directory)) {
-      for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
-    }
   }
 }

@@ -112,11 +112,7 @@ public final class TransactionsBench {
           Thread.startVirtualThread(
               () -> lock(() -> calls.lock(0, first, b, List.of()), failures, ends));
       lock(() -> calls.lock(1, second, a, List.of()), failures, ends);
-      try {
-        other.join();
-      } catch (InterruptedException e) {
-        throw new IllegalStateException(e);
-      }
+      BenchWaits.await(other::join);
       if (failures.size() != 1) {
         throw new IllegalStateException("one of two must end, not " + failures.size());
       }

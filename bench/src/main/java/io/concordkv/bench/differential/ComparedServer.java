@@ -3,6 +3,8 @@ package io.concordkv.bench.differential;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.concordkv.bench.BenchCluster;
+import io.concordkv.bench.BenchWaits;
 import io.concordkv.proto.etcdserverpb.AuthGrpc;
 import io.concordkv.proto.etcdserverpb.AuthenticateRequest;
 import io.concordkv.transport.LoopbackPorts;
@@ -24,7 +26,6 @@ import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -84,24 +85,12 @@ final class ComparedServer implements AutoCloseable {
 
   private static void await(Process process, int port, Path directory) throws IOException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
-    while (!accepts(port)) {
+    while (!BenchCluster.accepts(port)) {
       if (!process.isAlive() || System.nanoTime() - deadline > 0) {
         process.destroyForcibly();
         throw new IOException("the server does not start; its output is in " + directory);
       }
-      try {
-        Thread.sleep(10);
-      } catch (InterruptedException e) {
-        throw new IllegalStateException(e);
-      }
-    }
-  }
-
-  private static boolean accepts(int port) {
-    try (var _ = new Socket(InetAddress.getLoopbackAddress(), port)) {
-      return true;
-    } catch (IOException notYet) {
-      return false;
+      BenchCluster.pause(10);
     }
   }
 
@@ -181,11 +170,7 @@ final class ComparedServer implements AutoCloseable {
   public void close() {
     channel.shutdownNow();
     process.destroyForcibly();
-    try {
-      process.waitFor();
-    } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
-    }
+    BenchWaits.await(process::waitFor);
   }
 
   /// Messages as bytes.

@@ -5,10 +5,10 @@ import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import com.google.protobuf.TextFormat.ParseException;
+import io.concordkv.base.env.RealDirectories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import java.util.regex.Pattern;
@@ -79,7 +79,7 @@ public final class DifferentialRun {
     for (int done = 0; done < requests; done += ROUND) {
       run.round(seed + done / ROUND, Math.min(ROUND, requests - done));
     }
-    delete(directory);
+    RealDirectories.deleteTree(directory);
     System.out.print(run.findings.report());
     System.out.printf("%d requests, %d differences%n", requests, run.findings.count());
     System.exit(run.findings.count() == 0 ? 0 : 1);
@@ -182,13 +182,5 @@ public final class DifferentialRun {
       throw new IllegalStateException(line, e);
     }
     return new GeneratedRequest(method, message.build(), "");
-  }
-
-  private static void delete(Path tree) throws IOException {
-    try (var paths = Files.walk(tree)) {
-      for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
-    }
   }
 }

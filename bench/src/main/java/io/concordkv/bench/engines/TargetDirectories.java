@@ -1,11 +1,11 @@
 package io.concordkv.bench.engines;
 
+import io.concordkv.base.env.RealDirectories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Comparator;
 
 /// Directories for targets below a common parent.
 final class TargetDirectories implements AutoCloseable {
@@ -23,10 +23,6 @@ final class TargetDirectories implements AutoCloseable {
     } catch (IOException failed) {
       throw new UncheckedIOException(failed);
     }
-  }
-
-  Path root() {
-    return root;
   }
 
   /// Creates an empty directory.
@@ -57,10 +53,8 @@ final class TargetDirectories implements AutoCloseable {
   }
 
   void remove(Path directory) {
-    try (var paths = Files.walk(directory)) {
-      for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(path);
-      }
+    try {
+      RealDirectories.deleteTree(directory);
     } catch (IOException failed) {
       throw new UncheckedIOException(failed);
     }

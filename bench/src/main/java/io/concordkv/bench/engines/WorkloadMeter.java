@@ -1,5 +1,6 @@
 package io.concordkv.bench.engines;
 
+import io.concordkv.bench.BenchWaits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -83,7 +84,7 @@ final class WorkloadMeter {
     long began = System.nanoTime();
     threads.forEach(Thread::start);
     for (var thread : threads) {
-      join(thread);
+      BenchWaits.await(thread::join);
     }
     long ended = System.nanoTime();
     cpu = ProcessorTime.nanos() - cpu;
@@ -98,14 +99,6 @@ final class WorkloadMeter {
       sink += part.sum;
     }
     keep(workload, WorkloadResult.of(done, ended - began, cpu, latencies));
-  }
-
-  private static void join(Thread thread) {
-    try {
-      thread.join();
-    } catch (InterruptedException interrupted) {
-      throw new AssertionError("a benchmark is never interrupted", interrupted);
-    }
   }
 
   private void keep(String workload, WorkloadResult figure) {

@@ -1,15 +1,15 @@
 package io.concordkv.bench.groups;
 
 import com.sun.management.OperatingSystemMXBean;
+import io.concordkv.base.env.RealDirectories;
+import io.concordkv.bench.BenchCluster;
 import io.concordkv.raft.Configuration;
 import io.concordkv.transport.memory.MemoryNetwork;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 
@@ -61,12 +61,12 @@ public final class GroupsBench {
       if (quiesceTicks > 0) {
         await(() -> nodes.stream().allMatch(node -> node.quiesced() == groups));
       } else {
-        pause(3000);
+        BenchCluster.pause(3000);
       }
       long heap = (usedHeap() - before) / ((long) NODES * groups);
       long cpu = PROCESS.getProcessCpuTime();
       long from = System.nanoTime();
-      pause(measureMillis);
+      BenchCluster.pause(measureMillis);
       double cores = (double) (PROCESS.getProcessCpuTime() - cpu) / (System.nanoTime() - from);
       System.out.printf(
           Locale.ROOT,
@@ -104,14 +104,14 @@ public final class GroupsBench {
 
   private double measure(List<GroupsNode> nodes, int active, int each) {
     nodes.forEach(node -> node.work(active, each));
-    pause(2000);
+    BenchCluster.pause(2000);
     long count = nodes.stream().mapToLong(GroupsNode::applied).sum();
     long from = System.nanoTime();
-    pause(measureMillis);
+    BenchCluster.pause(measureMillis);
     count = nodes.stream().mapToLong(GroupsNode::applied).sum() - count;
     double seconds = (System.nanoTime() - from) / 1e9;
     nodes.forEach(GroupsNode::rest);
-    pause(500);
+    BenchCluster.pause(500);
     return count / seconds;
   }
 
@@ -140,7 +140,7 @@ public final class GroupsBench {
   private static long usedHeap() {
     for (int i = 0; i < 3; i++) {
       System.gc();
-      pause(200);
+      BenchCluster.pause(200);
     }
     return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
   }
@@ -155,26 +155,13 @@ public final class GroupsBench {
       if (System.nanoTime() - deadline > 0) {
         throw new IllegalStateException("the groups do not become idle");
       }
-      pause(200);
-    }
-  }
-
-  private static void pause(long millis) {
-    try {
-      Thread.sleep(millis);
-    } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
+      BenchCluster.pause(200);
     }
   }
 
   private static void deleteTree(Path directory) {
-    if (!Files.exists(directory)) {
-      return;
-    }
-    try (var paths = Files.walk(directory)) {
-      for (var path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
+    try {
+      RealDirectories.deleteTree(directory);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

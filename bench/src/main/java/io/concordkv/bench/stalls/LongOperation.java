@@ -2,6 +2,7 @@ package io.concordkv.bench.stalls;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.bench.BenchCluster;
+import io.concordkv.bench.BenchWaits;
 import io.concordkv.bench.ClientWorkload;
 import io.concordkv.bench.ClusterAccess;
 import io.concordkv.bench.LoadMeasurement;
@@ -158,11 +159,7 @@ enum LongOperation {
               }
             });
     LoadMeasurement.prepare(store.cluster, ClientWorkload.PUT, 100, LOAD_MILLIS);
-    try {
-      compactions.join();
-    } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
-    }
+    BenchWaits.await(compactions::join);
   }
 
   private static int tenth(MeasuredStore store) {

@@ -3,6 +3,7 @@ package io.concordkv.cli.dump;
 import io.concordkv.base.env.Clock;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.base.env.RealDirectories;
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.Timer;
@@ -15,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.Comparator;
 import java.util.Queue;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -105,10 +105,8 @@ final class OfflineEnv implements Env, AutoCloseable {
   public void close() {
     looked.close();
     written.close();
-    try (var all = Files.walk(scratch)) {
-      for (var path : all.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
+    try {
+      RealDirectories.deleteTree(scratch);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot remove temporary files", e);
     }

@@ -1,5 +1,6 @@
 package io.concordkv.cli.local;
 
+import io.concordkv.base.env.RealDirectories;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.text.ShellWord;
@@ -10,11 +11,9 @@ import io.concordkv.client.Endpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -349,15 +348,6 @@ public final class LocalCluster {
   }
 
   public static void deleteTree(Path root) throws IOException {
-    if (!Files.exists(root, LinkOption.NOFOLLOW_LINKS)) {
-      return;
-    }
-    List<Path> paths;
-    try (var walk = Files.walk(root)) {
-      paths = walk.sorted(Comparator.reverseOrder()).toList();
-    }
-    for (var path : paths) {
-      Files.delete(path);
-    }
+    RealDirectories.deleteTree(root);
   }
 }

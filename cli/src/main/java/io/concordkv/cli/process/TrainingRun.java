@@ -1,15 +1,13 @@
 package io.concordkv.cli.process;
 
+import io.concordkv.base.env.RealDirectories;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.process.ServerCommand.Start;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -138,23 +136,7 @@ public final class TrainingRun {
       return;
     }
     try {
-      Files.walkFileTree(
-          directory,
-          new SimpleFileVisitor<>() {
-            @Override
-            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-                throws IOException {
-              Files.delete(file);
-              return FileVisitResult.CONTINUE;
-            }
-
-            @Override
-            public FileVisitResult postVisitDirectory(Path visited, @Nullable IOException e)
-                throws IOException {
-              Files.delete(visited);
-              return FileVisitResult.CONTINUE;
-            }
-          });
+      RealDirectories.deleteTree(directory);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

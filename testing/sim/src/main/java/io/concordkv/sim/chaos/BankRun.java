@@ -1,5 +1,6 @@
 package io.concordkv.sim.chaos;
 
+import io.concordkv.base.env.RealDirectories;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
 import java.io.IOException;
@@ -106,10 +107,10 @@ public final class BankRun {
 
   private Report run(Consumer<ConcordClient> opened) {
     try {
-      ChaosSeries.delete(directory);
+      RealDirectories.deleteTree(directory);
       Files.createDirectories(directory);
       var report = runCluster(opened);
-      ChaosSeries.delete(directory);
+      RealDirectories.deleteTree(directory);
       return report;
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -1,13 +1,12 @@
 package io.concordkv.sim.chaos;
 
+import io.concordkv.base.env.RealDirectories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 
 /// `make chaos`: runs one cluster after the other, each with another seed. It stops at the first
 /// failure and keeps the data and logs of that run.
@@ -51,27 +50,17 @@ public final class ChaosSeries {
   public ChaosRun.Report run(long seed, Duration duration) {
     var own = directory.resolve("seed-" + seed);
     try {
-      delete(own);
+      RealDirectories.deleteTree(own);
       Files.createDirectories(own);
       var library = PreloadedFaults.compile(own);
       var report = new ChaosRun(own, command, library, seed, duration).run();
-      delete(own);
+      RealDirectories.deleteTree(own);
       return report;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (ChaosFailure failure) {
       System.err.println("seed " + seed + " FAILED; data and logs are in " + own);
       throw failure;
-    }
-  }
-
-  static void delete(Path path) throws IOException {
-    if (Files.exists(path)) {
-      try (Stream<Path> all = Files.walk(path)) {
-        for (var each : all.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(each);
-        }
-      }
     }
   }
 }

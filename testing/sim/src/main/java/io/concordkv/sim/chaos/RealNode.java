@@ -1,5 +1,6 @@
 package io.concordkv.sim.chaos;
 
+import io.concordkv.base.env.RealDirectories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -30,10 +31,6 @@ final class RealNode {
     this.spoiler = spoiler;
   }
 
-  String name() {
-    return name;
-  }
-
   @Nullable PreloadedFaults spoiler() {
     return spoiler;
   }
@@ -54,7 +51,7 @@ final class RealNode {
   /// Deletes the data of the node. The node must not be running.
   void forget() {
     try {
-      ChaosSeries.delete(directory.resolve("data"));
+      RealDirectories.deleteTree(directory.resolve("data"));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -129,16 +126,6 @@ final class RealNode {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
-    }
-  }
-
-  /// Whether the output of the node contains `text`.
-  boolean said(String text) {
-    try {
-      var log = directory.resolve("log");
-      return Files.exists(log) && Files.readString(log).contains(text);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
   }
 }

@@ -1,12 +1,11 @@
 package io.concordkv.sim.crash;
 
+import io.concordkv.base.env.RealDirectories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
-import java.util.stream.Stream;
 
 /// `make crash`: runs one seed after the other until the time limit or the first failure. The files
 /// of a failed run are kept.
@@ -49,7 +48,7 @@ public final class CrashSeries {
   static CrashRun.Report run(long seed, Path directory) {
     try {
       var own = directory.resolve("seed-" + seed).toAbsolutePath();
-      delete(own);
+      RealDirectories.deleteTree(own);
       Files.createDirectories(own);
       CrashRun.Report report;
       try {
@@ -62,20 +61,10 @@ public final class CrashSeries {
                 + "\n  the store is kept in "
                 + own);
       }
-      delete(own);
+      RealDirectories.deleteTree(own);
       return report;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
-    }
-  }
-
-  private static void delete(Path path) throws IOException {
-    if (Files.exists(path)) {
-      try (Stream<Path> all = Files.walk(path)) {
-        for (var each : all.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(each);
-        }
-      }
     }
   }
 }
