@@ -48,6 +48,11 @@ final class ChunkPacker implements AutoCloseable {
     memory = account.open();
   }
 
+  /// Packs all series of the shard.
+  void packAll() {
+    packFrom(SeriesKeys.TAILS.key());
+  }
+
   /// Packs the tails from the key `first` on, and then those before it.
   void packFrom(Bytes first) {
     packTails(new Span(first, SeriesKeys.TAILS.end()));

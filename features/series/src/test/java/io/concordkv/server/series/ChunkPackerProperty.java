@@ -98,7 +98,7 @@ final class ChunkPackerProperty {
           random.nextInt(3) == 0
               ? new ChunkPacker(this, MEMORY, COMMIT_BYTES)
               : new ChunkPacker(this, scarce(), 4000)) {
-        packer.packFrom(SeriesKeys.TAILS.key());
+        packer.packAll();
       } catch (ConcordException crash) {
         assertThat(crash.code()).isIn(ErrorCode.TIMEOUT, ErrorCode.TOO_MANY_REQUESTS);
       }
@@ -119,7 +119,7 @@ final class ChunkPackerProperty {
         store.pack();
       }
       try (var packer = new ChunkPacker(store, MEMORY, 4000)) {
-        packer.packFrom(SeriesKeys.TAILS.key());
+        packer.packAll();
         store.check();
         assertThat(store.first(SeriesKeys.TAILS)).isNull();
         long bound = SeriesKeys.bound(Objects.requireNonNull(store.first(KEYS.chunks())).key());
@@ -157,7 +157,7 @@ final class ChunkPackerProperty {
                           assertThatThrownBy(other::packAll).isInstanceOf(ConcordException.class)),
                   scarce(),
                   4000)) {
-        packer.packFrom(SeriesKeys.TAILS.key());
+        packer.packAll();
       }
       store.check();
     }

@@ -126,7 +126,7 @@ final class RetentionProperty {
       work(
           store,
           packer -> {
-            packer.packFrom(SeriesKeys.TAILS.key());
+            packer.packAll();
             packer.expire(oldest);
             packer.expire(oldest);
           });
