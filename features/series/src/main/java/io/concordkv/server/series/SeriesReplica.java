@@ -124,8 +124,9 @@ final class SeriesReplica {
             ? before.usedBytes() - notedBytes > before.freeBytes()
             : now - roundNanos >= FULL_ROUND.toNanos();
     // Only packed points expire, so a shorter retention packs at once.
+    boolean shorter = noteRetention(settings.getRetentionMillis());
     boolean packs =
-        noteRetention(settings.getRetentionMillis())
+        shorter
             || tight
             || now - packNanos >= TimeUnit.MILLISECONDS.toNanos(settings.getPackAfterMillis());
     boolean full =
@@ -144,6 +145,10 @@ final class SeriesReplica {
       long oldest = SeriesDeclarations.oldestMillis(latest);
       attempt(() -> writer.expire(oldest, full));
       writer.merge(oldest, retention == 0 ? Long.MAX_VALUE : retention / BLOCKS_PER_RETENTION);
+      if (shorter) {
+        // The merge has erased old points from blocks that stay. Their series may now be empty.
+        writer.expire(oldest, full);
+      }
     });
     if (packs || full) {
       packNanos = now;
