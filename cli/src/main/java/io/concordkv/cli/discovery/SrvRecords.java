@@ -23,10 +23,6 @@ final class SrvRecords {
     this(Optional.empty(), SearchDomains.ofMachine());
   }
 
-  SrvRecords(Optional<String> server) {
-    this(server, SearchDomains.NONE);
-  }
-
   /// @param server URL of a name server; empty: those of this machine
   SrvRecords(Optional<String> server, SearchDomains search) {
     this.server = server;

@@ -64,10 +64,6 @@ final class CallRouter implements MemberOrder, AutoCloseable {
   private final AtomicBoolean hurrying;
   private final AtomicBoolean closed;
 
-  CallRouter(ClientOptions options) {
-    this(options, unchanged -> {});
-  }
-
   CallRouter(ClientOptions options, Consumer<NettyChannelBuilder> channels) {
     this.options = options;
     this.shards = new ShardDiscovery(this);

@@ -279,7 +279,8 @@ final class CallRoutingTest {
         var second = new TestMember();
         var relay = new Relay(first.port());
         var spare = new Relay(second.port());
-        var calls = new CallRouter(ClientOptions.of(relay.endpoint(), spare.endpoint()))) {
+        var calls =
+            new CallRouter(ClientOptions.of(relay.endpoint(), spare.endpoint()), unchanged -> {})) {
       var kv = new KvClient(calls);
       // On a busy machine, the second member could otherwise answer first.
       spare.freeze();

@@ -63,7 +63,9 @@ final class WatcherTest {
   void closing_a_watcher_wakes_its_reader_at_any_time() throws Exception {
     var pool = Executors.newFixedThreadPool(1);
     try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-        var calls = new CallRouter(ClientOptions.of("127.0.0.1:" + silent.getLocalPort()))) {
+        var calls =
+            new CallRouter(
+                ClientOptions.of("127.0.0.1:" + silent.getLocalPort()), unchanged -> {})) {
       for (int i = 0; i < 2_000; i++) {
         var watcher = new Watcher(calls, WatchCreateRequest.getDefaultInstance(), List.of());
         var begun = new CountDownLatch(1);

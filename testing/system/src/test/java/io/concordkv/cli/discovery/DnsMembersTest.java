@@ -21,7 +21,7 @@ final class DnsMembersTest {
           new DiscoveryOptions.Dns("example.com", service),
           "n1",
           List.of(own),
-          new SrvRecords(Optional.of(server.url())));
+          new SrvRecords(Optional.of(server.url()), SearchDomains.NONE));
     }
   }
 
