@@ -60,6 +60,9 @@ final class SeriesReplica {
   /// The size of the data after the previous packing.
   private long notedBytes;
 
+  /// The retention at the previous call of [#maintain]; 0: none.
+  private long notedRetentionMillis;
+
   /// The failures of upkeep since the last round without one. Each kind is logged once.
   private final Set<ErrorCode> reported = EnumSet.noneOf(ErrorCode.class);
 
@@ -120,8 +123,12 @@ final class SeriesReplica {
         (before.alarms().isEmpty() && before.freeBytes() > 0)
             ? before.usedBytes() - notedBytes > before.freeBytes()
             : now - roundNanos >= FULL_ROUND.toNanos();
+    // Only packed points expire, so a shorter retention packs at once.
+    boolean shorter = noteRetention(settings.getRetentionMillis());
     boolean packs =
-        tight || now - packNanos >= TimeUnit.MILLISECONDS.toNanos(settings.getPackAfterMillis());
+        shorter
+            || tight
+            || now - packNanos >= TimeUnit.MILLISECONDS.toNanos(settings.getPackAfterMillis());
     boolean full =
         attempt(packs ? writer::packAll : writer::relieve) == ErrorCode.Kind.RESOURCE_EXHAUSTED;
     if (!packs && now - roundNanos < (full ? FULL_ROUND : ROUND).toNanos()) {
@@ -138,6 +145,10 @@ final class SeriesReplica {
       long oldest = SeriesDeclarations.oldestMillis(latest);
       attempt(() -> writer.expire(oldest, full));
       writer.merge(oldest, retention == 0 ? Long.MAX_VALUE : retention / BLOCKS_PER_RETENTION);
+      if (shorter) {
+        // The merge has erased old points from blocks that stay. Their series may now be empty.
+        writer.expire(oldest, full);
+      }
     });
     if (packs || full) {
       packNanos = now;
@@ -148,6 +159,13 @@ final class SeriesReplica {
       reported.clear();
     }
     failed = false;
+  }
+
+  /// Returns whether the retention has become shorter.
+  private boolean noteRetention(long millis) {
+    long before = notedRetentionMillis;
+    notedRetentionMillis = millis;
+    return millis != 0 && (before == 0 || millis < before);
   }
 
   /// @param urgent whether to delete the recent history, too
