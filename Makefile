@@ -326,6 +326,9 @@ differential: cache $(bench-jar) ## compare the answers to REQUESTS=10000 genera
 bench: cache $(bench-jar) ## measure a cluster; ETCD=path compares it with that etcd binary
 	@ETCD='$(ETCD)' ROUNDS='$(ROUNDS)' bench/run.sh
 
+chart: $(bench-jar) ## draw the chart of the README from RUN=file, the output of `make bench` with ETCD=path
+	@$(java) $(bench) io.concordkv.bench.chart.RatioChart '$(RUN)' docs/images/beside-etcd.svg
+
 bench-transactions: cache $(bench-jar) ## measure transactions over two keyspaces
 	@$(java) -XX:+UseSerialGC $(bench) io.concordkv.bench.TransactionsBench
 

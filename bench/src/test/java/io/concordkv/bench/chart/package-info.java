@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.bench.chart;
+
+import org.jspecify.annotations.NullMarked;
