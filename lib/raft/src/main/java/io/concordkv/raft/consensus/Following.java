@@ -28,6 +28,10 @@ final class Following {
         // Drop the append like a lost message. The leader then probes this member and slows down.
         return;
       }
+      if (onlyCommits(message)) {
+        log.commit(previous.index());
+        return;
+      }
       log.accept(previous, message.entries());
       long last = previous.index() + message.entries().size();
       log.commit(Math.max(log.committed(), Math.min(message.commit(), last)));
@@ -39,6 +43,17 @@ final class Following {
               ? lost(message.from(), hint)
               : reply(message.from(), previous.index(), false, hint, false));
     }
+  }
+
+  /// Whether an append only brings the news that the log is committed up to its position. The
+  /// leader needs no reply for that. If it still waits for one, it repeats the append after the
+  /// next heartbeat. The repetition has no news, so it gets a reply.
+  private boolean onlyCommits(Message.Append message) {
+    long index = message.previous().index();
+    return message.entries().isEmpty()
+        && message.commit() >= index
+        && self.log.committed() < index
+        && !suspicion.suspect();
   }
 
   void heartbeat(Message.Heartbeat message) {
