@@ -142,6 +142,17 @@ final class Arena {
     return Arrays.compareUnsigned(array, from, to, key.sharedArray(), other, other + key.length());
   }
 
+  /// Compares the keys of two versions.
+  int compareKeys(int number, int other) {
+    byte[] array = chunk(number);
+    int from = start(number) + KEY;
+    int to = from + (int) INT.get(array, from - KEY + KEY_LENGTH);
+    byte[] otherArray = chunk(other);
+    int otherFrom = start(other) + KEY;
+    int otherTo = otherFrom + (int) INT.get(otherArray, otherFrom - KEY + KEY_LENGTH);
+    return Arrays.compareUnsigned(array, from, to, otherArray, otherFrom, otherTo);
+  }
+
   /// The newest version from `newest` on that is visible at `sequence`, or [#NONE].
   int visible(int newest, long sequence) {
     int number = newest;

@@ -140,7 +140,7 @@ final class PackedLeaf {
 
   private int compare(int slot, int other) {
     return prefixes[slot] == prefixes[other]
-        ? arena.compareKey(newest(slot), key(other))
+        ? arena.compareKeys(newest(slot), newest(other))
         : Long.compare(prefixes[slot], prefixes[other]);
   }
 
@@ -189,7 +189,7 @@ final class PackedLeaf {
     return leaf;
   }
 
-  /// The two leaves that replace a full one, with about the same number of keys.
+  /// The two leaves that replace a full one, most often with about the same number of keys.
   ///
   /// @param separator above all keys of `lower` and not above any key of `upper`
   record Halves(PackedLeaf lower, Bytes separator, PackedLeaf upper) {}
@@ -197,8 +197,9 @@ final class PackedLeaf {
   Halves halves() {
     long middle = middle();
     if (middle == NO_MIDDLE) {
-      var lower = half(0, count / 2);
-      var upper = half(count / 2, count);
+      int cut = cutOfAlike();
+      var lower = half(0, cut);
+      var upper = half(cut, count);
       return new Halves(lower, lower.separator(upper), upper);
     }
     boolean someAlike = rank(middle + 1) - rank(middle) > 1;
@@ -219,6 +220,13 @@ final class PackedLeaf {
     upper.filled(count - below);
     var separator = KeyPrefix.between(common, lower.prefixes[lower.greatest], middle);
     return new Halves(lower, separator, upper);
+  }
+
+  /// The size of the lower part of a leaf with many equal prefixes. Other keys behind those get a
+  /// leaf of their own, so a table that grows at its end gets distinct prefixes and plain appends.
+  private int cutOfAlike() {
+    int end = rank(prefixes[order()[count / 2]] + 1);
+    return end > count / 2 && end < count ? end : count / 2;
   }
 
   /// Completes a leaf whose first `size` slots are filled.
