@@ -101,10 +101,10 @@ final class LiveBranch extends LivePage {
   }
 
   @Override
-  @Nullable LivePage put(LiveEntry entry, long epoch) {
-    int slot = slot(entry.key());
+  @Nullable LivePage put(LiveEntry entry, int[] path, int depth, long epoch) {
+    int slot = path[depth];
     var child = own(slot, epoch);
-    var split = child.put(entry, epoch);
+    var split = child.put(entry, path, depth + 1, epoch);
     recount(slot);
     if (split == null) {
       return null;

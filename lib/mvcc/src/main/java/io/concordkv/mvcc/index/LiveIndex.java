@@ -1,8 +1,10 @@
 package io.concordkv.mvcc.index;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.Check;
 import io.concordkv.mvcc.SortedKeys;
 import io.concordkv.mvcc.Span;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// The live keys in order, each with its metadata but without its value. The index is an
@@ -23,6 +25,12 @@ public final class LiveIndex {
   private final int capacity;
   private long epoch;
   private LivePage root;
+
+  /// The slots from the root to a leaf, as the last search for a put has found them.
+  private int[] path = new int[4];
+
+  /// Whether [#path] is set, and no key has changed since.
+  private boolean sought;
 
   /// @param capacity the maximum number of keys or children in a page
   public LiveIndex(int capacity) {
@@ -54,9 +62,54 @@ public final class LiveIndex {
     return now().find(key);
   }
 
+  /// Sets an entry. Ascending keys, as those of a start, need one comparison each.
   public void put(LiveEntry entry) {
+    if (!seekEnd(entry.key())) {
+      var _ = seek(entry.key());
+    }
+    putSought(entry);
+  }
+
+  /// As [#find], and keeps the place of `key` for [#putSought].
+  public @Nullable LiveEntry seek(Bytes key) {
+    int depth = 0;
+    var page = root;
+    for (; page instanceof LiveBranch branch; depth++) {
+      page = branch.child(step(depth, branch.slot(key)));
+    }
+    var leaf = (LiveLeaf) page;
+    int slot = step(depth, leaf.find(key));
+    sought = true;
+    return slot < 0 ? null : leaf.entry(slot);
+  }
+
+  /// As [#seek], if `key` is above all others. Otherwise it returns false.
+  private boolean seekEnd(Bytes key) {
+    int depth = 0;
+    var page = root;
+    for (; page instanceof LiveBranch branch; depth++) {
+      page = branch.child(step(depth, branch.size - 1));
+    }
+    var leaf = (LiveLeaf) page;
+    var _ = step(depth, -1 - leaf.size);
+    sought = leaf.size > 0 && LivePage.compare(leaf.key(leaf.size - 1), key) < 0;
+    return sought;
+  }
+
+  private int step(int depth, int slot) {
+    if (depth == path.length) {
+      path = Arrays.copyOf(path, 2 * depth);
+    }
+    path[depth] = slot;
+    return slot;
+  }
+
+  /// As [#put], without a search. The key must be that of the last [#seek], with no change since.
+  public void putSought(LiveEntry entry) {
+    Check.that(sought, "no key changes between the search for a key and its put");
+    sought = false;
     root = root.owned(epoch);
-    var right = root.put(entry, epoch);
+    var right = root.put(entry, path, 0, epoch);
     if (right != null) {
       root = LiveBranch.of(root, right, epoch, capacity);
     }
@@ -103,7 +156,9 @@ public final class LiveIndex {
     }
   }
 
+  /// Completes a removal.
   private void shrink() {
+    sought = false;
     while (root instanceof LiveBranch branch && branch.size <= 1) {
       root = branch.size == 0 ? new LiveLeaf(epoch, capacity) : branch.child(0);
     }

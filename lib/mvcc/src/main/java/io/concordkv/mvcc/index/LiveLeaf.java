@@ -76,8 +76,8 @@ final class LiveLeaf extends LivePage {
   }
 
   @Override
-  @Nullable LivePage put(LiveEntry entry, long epoch) {
-    int slot = find(entry.key());
+  @Nullable LivePage put(LiveEntry entry, int[] path, int depth, long epoch) {
+    int slot = path[depth];
     if (slot >= 0) {
       valueBytes -= valueBytes(slot);
       set(slot, entry);

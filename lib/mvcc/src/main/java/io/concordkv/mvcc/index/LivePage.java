@@ -20,7 +20,9 @@ abstract sealed class LivePage permits LiveLeaf, LiveBranch {
   abstract LivePage owned(long epoch);
 
   /// Sets an entry. If the page overflows, returns a new page for its right part.
-  abstract @Nullable LivePage put(LiveEntry entry, long epoch);
+  ///
+  /// @param path the result of the search for its key in each page; this page is at `depth`
+  abstract @Nullable LivePage put(LiveEntry entry, int[] path, int depth, long epoch);
 
   /// Removes `key`, which must exist.
   abstract void remove(Bytes key, long epoch);

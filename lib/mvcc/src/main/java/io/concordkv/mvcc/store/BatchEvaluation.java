@@ -35,11 +35,11 @@ final class BatchEvaluation {
   private final KeyspaceFormat format;
   private final BatchReads reads;
   private final WriteBatch batch;
-  private final List<Revision> revisions = new ArrayList<>();
+  private final ArrayList<Revision> revisions = new ArrayList<>();
 
   /// Keys and values of the history rows, which follow the data rows in the batch: memtables insert
   /// ascending keys of one table without a search.
-  private final List<Bytes> history = new ArrayList<>(2);
+  private final ArrayList<Bytes> history = new ArrayList<>();
 
   // State of the current mutation: its revision, 0 until its first change, and its changes.
   private long main;
@@ -62,6 +62,12 @@ final class BatchEvaluation {
     this.format = format;
     this.reads = reads;
     this.batch = batch;
+  }
+
+  /// Makes room for `mutations` with one change each.
+  void expect(int mutations) {
+    revisions.ensureCapacity(mutations);
+    history.ensureCapacity(2 * mutations);
   }
 
   List<Revision> revisions() {
@@ -87,8 +93,13 @@ final class BatchEvaluation {
           case Mutation.RevokeLease revoke -> revoke(revoke);
         };
     if (main != 0) {
-      revisions.add(new Revision(main, events));
-      events = new ArrayList<>(1);
+      if (events.size() == 1 && !(events instanceof EventParts)) {
+        revisions.add(new Revision(main, List.of(events.getFirst())));
+        events.clear();
+      } else {
+        revisions.add(new Revision(main, events));
+        events = new ArrayList<>(1);
+      }
     }
     return outcome;
   }
@@ -98,13 +109,14 @@ final class BatchEvaluation {
     if (put.lease() != 0 && keyspace.leases.get(put.lease()) == null) {
       return new Outcome.Rejected(ErrorCode.LEASE_NOT_FOUND);
     }
-    var before = keyspace.live.find(put.key());
+    var before = keyspace.live.seek(put.key());
     if (before == null && (put.ignoreValue() || put.ignoreLease())) {
       return new Outcome.Rejected(ErrorCode.KEY_NOT_FOUND);
     }
     return new Outcome.Done(put(put, before));
   }
 
+  /// @param before the result of the last search in the live index, which was for this key
   private Result.PutDone put(Operation.Put put, @Nullable LiveEntry before) {
     var previous = put.previous() && before != null ? reads.pair(before) : null;
     var value = put.value();
@@ -115,9 +127,11 @@ final class BatchEvaluation {
     long revision = draw();
     long created = before == null ? revision : before.createRevision();
     long version = before == null ? 1 : before.version() + 1;
+    // A copy for the index and the cache: the key of the request may be a slice of a large frame.
+    var key = before == null ? put.key().detached() : before.key();
     var entry =
-        new LiveEntry(put.key(), created, revision, events.size(), version, lease, value.length());
-    var stored = write(put.key(), new Version(false, created, version, lease, value));
+        new LiveEntry(key, created, revision, events.size(), version, lease, value.length());
+    var stored = write(key, new Version(false, created, version, lease, value));
     // The value as a slice of the stored row, so that the request buffer can be released.
     var pair = entry.pair(stored.slice(stored.length() - value.length()));
     events.add(new Event(Event.Kind.PUT, pair, previous == null ? cached(before) : previous));
@@ -126,7 +140,7 @@ final class BatchEvaluation {
     if (before != null) {
       keyspace.supersede(before, revision, false);
     }
-    keyspace.live.put(entry);
+    keyspace.live.putSought(entry);
     return new Result.PutDone(revision, previous);
   }
 
@@ -245,7 +259,7 @@ final class BatchEvaluation {
       results.add(
           switch (operation) {
             case Operation.Range range -> reads.range(range.query());
-            case Operation.Put put -> put(put, keyspace.live.find(put.key()));
+            case Operation.Put put -> put(put, keyspace.live.seek(put.key()));
             case Operation.DeleteRange delete -> delete(delete);
             case Operation.GuardedCommit _ -> run(choice.nested().get(inner++));
           });

@@ -31,10 +31,12 @@ final class KeyspaceFormat {
 
   private final int keyspace;
   private final long shard;
+  private final Bytes metaKey;
 
   KeyspaceFormat(int keyspace, long shard) {
     this.keyspace = keyspace;
     this.shard = shard;
+    metaKey = prefix(new ByteWriter(9), META).raw(META_NAME).finish();
   }
 
   /// The table of a stored key; -1 if the key has no table prefix.
@@ -223,7 +225,7 @@ final class KeyspaceFormat {
   }
 
   Bytes metaKey() {
-    return prefix(new ByteWriter(9), META).raw(META_NAME).finish();
+    return metaKey;
   }
 
   Bytes meta(Meta meta) {
@@ -263,7 +265,7 @@ final class KeyspaceFormat {
         start = i + 1;
       }
     }
-    return writer.raw(key.slice(start));
+    return writer.raw(start == 0 ? key : key.slice(start));
   }
 
   private static Bytes unescape(Bytes escaped) {

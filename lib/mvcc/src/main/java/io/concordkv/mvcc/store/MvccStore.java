@@ -197,6 +197,7 @@ public final class MvccStore {
         new BatchReads(keyspace, loaded, BatchPreparation.reads(mutations), mutations.size() > 1);
     var evaluation = new BatchEvaluation(keyspace, format, reads, batch, options.longDeletion());
     evaluation.offersPrevious = offersPrevious;
+    evaluation.expect(mutations.size());
     var outcomes = new ArrayList<Outcome>(mutations.size());
     for (var mutation : mutations) {
       // Earlier mutations of the batch may have made the answer larger.

@@ -62,14 +62,17 @@ public final class RecentPairs {
       grow();
     }
     // The key may be a slice of a frame with many entries.
+    var key = pair.key().detached();
     insert(
-        new KeyValue(
-            pair.key().detached(),
-            pair.createRevision(),
-            pair.modRevision(),
-            pair.version(),
-            pair.lease(),
-            pair.value()));
+        key.sharedArray() == pair.key().sharedArray()
+            ? pair
+            : new KeyValue(
+                key,
+                pair.createRevision(),
+                pair.modRevision(),
+                pair.version(),
+                pair.lease(),
+                pair.value()));
     while (bytes > MAX_BYTES) {
       var _ = dropOne();
     }

@@ -1,6 +1,7 @@
 package io.concordkv.mvcc.store;
 
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// The size of all readable versions that are not the newest of their key, by the revision that
 /// superseded them. So a compaction frees their size at once, long before their rows are deleted.
@@ -13,29 +14,50 @@ final class SupersededBytes {
 
   private static final int MAX_GROUPS = 256;
 
-  private final TreeMap<Long, Long> groups = new TreeMap<>();
+  private final TreeMap<Long, Group> groups = new TreeMap<>();
   private long revisionsPerGroup = 1;
   private long total;
   private long newest;
 
+  /// The group of the last addition, which most often takes the next one, too.
+  private @Nullable Group last;
+
+  private static final class Group {
+    final long number;
+    long bytes;
+
+    Group(long number) {
+      this.number = number;
+    }
+  }
+
   void add(long revision, long bytes) {
     total += bytes;
     newest = Math.max(newest, revision);
-    groups.merge(revision / revisionsPerGroup, bytes, Long::sum);
+    group(revision / revisionsPerGroup).bytes += bytes;
     while (groups.size() > MAX_GROUPS) {
       widen();
     }
+  }
+
+  private Group group(long number) {
+    if (last == null || last.number != number) {
+      last = groups.computeIfAbsent(number, Group::new);
+    }
+    return last;
   }
 
   private void widen() {
     revisionsPerGroup *= 2;
     var narrow = new TreeMap<>(groups);
     groups.clear();
-    narrow.forEach((group, bytes) -> groups.merge(group / 2, bytes, Long::sum));
+    last = null;
+    narrow.forEach((number, each) -> group(number / 2).bytes += each.bytes);
   }
 
   /// Removes the versions that are unreadable after a compaction to `revision`.
   void compact(long revision) {
+    last = null;
     if (revision >= newest) {
       groups.clear();
       total = 0;
@@ -46,11 +68,11 @@ final class SupersededBytes {
       if (first > revision) {
         return;
       }
-      long bytes = groups.firstEntry().getValue();
+      long bytes = groups.firstEntry().getValue().bytes;
       long covered = revision - first + 1;
       if (covered < revisionsPerGroup) {
         long freed = (long) ((double) bytes * covered / revisionsPerGroup);
-        groups.put(groups.firstKey(), bytes - freed);
+        groups.firstEntry().getValue().bytes -= freed;
         total -= freed;
         return;
       }
@@ -61,7 +83,7 @@ final class SupersededBytes {
 
   void addAll(SupersededBytes other) {
     newest = Math.max(newest, other.newest);
-    other.groups.forEach((group, bytes) -> add(group * other.revisionsPerGroup, bytes));
+    other.groups.forEach((number, each) -> add(number * other.revisionsPerGroup, each.bytes));
   }
 
   long total() {

@@ -130,6 +130,9 @@ public final class WatchHub {
         recent.add(revision);
       }
       published = revision.number();
+      if (syncedByTurn.isEmpty()) {
+        continue;
+      }
       touch(revision);
       for (var watch : touched) {
         boolean late = env.fault("watch/lag") || watch.overrun;

@@ -97,7 +97,12 @@ final class LiveIndexProperty {
               gen.below(100),
               gen.anyLong(),
               gen.below(1000));
-      index.put(entry);
+      if (gen.oneIn(2)) {
+        index.put(entry);
+      } else {
+        assertThat(index.seek(key)).isEqualTo(model.get(key));
+        index.putSought(entry);
+      }
       model.put(key, entry);
     } else {
       index.remove(key);
