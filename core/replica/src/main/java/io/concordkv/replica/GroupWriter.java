@@ -1,5 +1,6 @@
 package io.concordkv.replica;
 
+import io.concordkv.base.ByteWriter;
 import io.concordkv.base.env.Env;
 import io.concordkv.raft.Entry;
 import io.concordkv.raft.HardState;
@@ -12,6 +13,7 @@ import io.concordkv.storage.wal.Wal;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntFunction;
 
 /// Writes the records of one group to the shared log of its loop, and tracks the part of the log
 /// that the group still needs.
@@ -24,6 +26,7 @@ final class GroupWriter {
 
   private final Env env;
   private final Wal wal;
+  private final IntFunction<ByteWriter> writers;
   private final long group;
   private final ArrayDeque<Written> written = new ArrayDeque<>(1);
   private HardState hardState;
@@ -34,6 +37,7 @@ final class GroupWriter {
   GroupWriter(Env env, Wal wal, long group, ReplicaRecovery recovery) {
     this.env = env;
     this.wal = wal;
+    writers = wal::payloadWriter;
     this.group = group;
     hardState = recovery.hardState();
     suspect = recovery.suspect();
@@ -146,6 +150,6 @@ final class GroupWriter {
   }
 
   private void append(LogRecord record) {
-    wal.append(record.encode(group));
+    wal.append(record.encode(group, writers));
   }
 }

@@ -96,7 +96,8 @@ public final class ByteReader {
   }
 
   public String text() {
-    return bytes().toUtf8();
+    var bytes = bytes();
+    return bytes.isEmpty() ? "" : bytes.toUtf8();
   }
 
   public <T> List<T> list(Function<ByteReader, T> read) {

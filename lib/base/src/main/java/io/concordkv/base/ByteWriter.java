@@ -112,13 +112,12 @@ public final class ByteWriter {
     return Bytes.wrap(Arrays.copyOf(array, size));
   }
 
-  /// All bytes, without a copy. The writer must not be used again.
+  /// All bytes, without a copy. The writer must not be used while the result is.
   public Bytes finish() {
     return Bytes.wrap(array, 0, size);
   }
 
-  /// Removes all bytes and keeps the buffer. Use it only if the bytes were copied with
-  /// [#toBytes()].
+  /// Removes all bytes and keeps the buffer. It invalidates a result of [#finish()].
   public void clear() {
     size = 0;
   }

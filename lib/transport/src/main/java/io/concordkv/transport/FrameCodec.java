@@ -3,8 +3,8 @@ package io.concordkv.transport;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.CorruptionError;
-import io.concordkv.base.Crc32c;
 import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
 
 /// Encodes a [Frame] in the format that all transports share: docs/formats/frame.md.
 public final class FrameCodec {
@@ -35,8 +35,17 @@ public final class FrameCodec {
     target.put((byte) frame.kind());
     target.putLong(frame.group());
     frame.payload().copyTo(target);
-    int crc = Crc32c.of(target.slice(start + CRC_BYTES, target.position() - start - CRC_BYTES));
-    target.putInt(start, crc);
+    target.putInt(start, checksum(target, start + CRC_BYTES, target.position()));
+  }
+
+  /// The checksum of a part of `buffer`, without the cost of a view. Restores position and limit.
+  private static int checksum(ByteBuffer buffer, int from, int to) {
+    int position = buffer.position();
+    int limit = buffer.limit();
+    var crc = new CRC32C();
+    crc.update(buffer.limit(to).position(from));
+    buffer.limit(limit).position(position);
+    return (int) crc.getValue();
   }
 
   public static Frame decode(Bytes encoded) {
@@ -64,7 +73,7 @@ public final class FrameCodec {
           "damaged frame: " + bytes + " bytes announced, " + source.remaining() + " there");
     }
     int start = source.position();
-    int crc = Crc32c.of(source.slice(start + CRC_BYTES, bytes - CRC_BYTES));
+    int crc = checksum(source, start + CRC_BYTES, start + bytes);
     if (crc != source.getInt(start)) {
       throw new CorruptionError("damaged frame: its checksum is wrong");
     }

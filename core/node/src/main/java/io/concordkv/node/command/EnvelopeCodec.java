@@ -6,6 +6,7 @@ import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Operation;
 import io.concordkv.node.auth.AuthChangeCodec;
 import io.concordkv.node.cluster.ShardMapUpdate;
 import org.jspecify.annotations.Nullable;
@@ -20,10 +21,13 @@ public final class EnvelopeCodec {
   /// Added to the kind of a step whose needs follow it.
   private static final int WITH_NEEDS = 0x80;
 
+  /// The usual maximum size of a put in its envelope, without its user, key and value.
+  private static final int PUT_BYTES = 88;
+
   private EnvelopeCodec() {}
 
   public static Bytes encode(CommandEnvelope envelope) {
-    var out = new ByteWriter(128);
+    var out = new ByteWriter(expectedBytes(envelope));
     out.u8(VERSION).u64(envelope.group()).u64(envelope.shardEpoch());
     var needs = envelope.needs();
     out.u8(CommandKind.of(envelope.command()).number() | (needs == null ? 0 : WITH_NEEDS));
@@ -38,6 +42,17 @@ public final class EnvelopeCodec {
       needs.write(out);
     }
     return out.finish();
+  }
+
+  private static int expectedBytes(CommandEnvelope envelope) {
+    if (envelope.command() instanceof Command.Change(Operation.Put put)) {
+      // UTF-8 has at most three bytes for a char.
+      return PUT_BYTES
+          + 3 * envelope.principal().length()
+          + put.key().length()
+          + put.value().length();
+    }
+    return 128;
   }
 
   /// Encodes a command without an envelope, as a journal has it.

@@ -37,13 +37,16 @@ import org.jspecify.annotations.Nullable;
 /// known only after its application. So has a purge step, which depends on earlier writes, and a
 /// change of a table such as an alarm, which decides about later ones.
 final class ApplyBatch {
-  final List<Mutation> changes = new ArrayList<>();
+  /// Limit of the first capacity of the lists, since a batch may end after one of many entries.
+  private static final int MAX_EXPECTED_CHANGES = 64;
+
+  final List<Mutation> changes;
 
   /// The requests of the changes, in the same order.
-  final List<RequestId> requests = new ArrayList<>();
+  final List<RequestId> requests;
 
   /// The envelopes of [#requests].
-  final List<CommandEnvelope> envelopes = new ArrayList<>();
+  final List<CommandEnvelope> envelopes;
 
   /// Indexes of the changes whose answers are too large to build.
   final BitSet unanswered = new BitSet();
@@ -101,7 +104,10 @@ final class ApplyBatch {
   /// A single entry, counted by the bytes that it writes.
   boolean heavy;
 
-  private ApplyBatch(SnapshotMark before, OperationRules rules) {
+  private ApplyBatch(SnapshotMark before, OperationRules rules, int expectedChanges) {
+    changes = new ArrayList<>(expectedChanges);
+    requests = new ArrayList<>(expectedChanges);
+    envelopes = new ArrayList<>(expectedChanges);
     after = before;
     this.rules = rules;
   }
@@ -113,7 +119,7 @@ final class ApplyBatch {
       SnapshotMark before,
       FlushSchedule flushSchedule,
       OperationRules rules) {
-    var run = new ApplyBatch(before, rules);
+    var run = new ApplyBatch(before, rules, Math.min(entries.size() - from, MAX_EXPECTED_CHANGES));
     for (int place = from;
         place < entries.size() && !run.rotates && run.tableCommand == null;
         place++) {

@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardMap> {
   private ShardMap current = ShardMap.EMPTY;
 
+  /// Each applied batch stores it, and its computation reads the whole map.
+  private ClusterFeature feature = ClusterFeature.BASE;
+
   @Override
   public Class<Command.UpdateShardMap> commands() {
     return Command.UpdateShardMap.class;
@@ -25,6 +28,15 @@ public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardM
 
   @Override
   public ClusterFeature feature() {
+    return feature;
+  }
+
+  private void use(ShardMap next) {
+    current = next;
+    feature = newestFeature();
+  }
+
+  private ClusterFeature newestFeature() {
     if (uses(ClusterFeature.SERIES_PARTITIONS)) {
       return ClusterFeature.SERIES_PARTITIONS;
     } else if (uses(ClusterFeature.DECLARATIONS)) {
@@ -62,7 +74,7 @@ public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardM
             .map(Declaration::row)
             .toList();
     kept.forEach(row -> batch.put(row.key(), row.value()));
-    current = kept.isEmpty() ? ShardMap.EMPTY : ShardMap.of(kept);
+    use(kept.isEmpty() ? ShardMap.EMPTY : ShardMap.of(kept));
   }
 
   @Override
@@ -73,7 +85,7 @@ public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardM
         rows.add(new ShardMapUpdate.Row(cursor.key().detached(), cursor.value().detached()));
       }
     }
-    current = rows.isEmpty() ? ShardMap.EMPTY : ShardMap.of(rows);
+    use(rows.isEmpty() ? ShardMap.EMPTY : ShardMap.of(rows));
   }
 
   public ShardMap current() {
@@ -88,7 +100,7 @@ public final class ShardMapTable implements ReplicatedTable<Command.UpdateShardM
     if (refused != null) {
       return refused;
     }
-    current = current.with(update);
+    use(current.with(update));
     for (var row : update.rows()) {
       if (row.value().isEmpty()) {
         batch.delete(row.key());

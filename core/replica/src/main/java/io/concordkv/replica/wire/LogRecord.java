@@ -9,6 +9,7 @@ import io.concordkv.raft.LogPosition;
 import io.concordkv.raft.SnapshotMark;
 import io.concordkv.storage.wal.WalRecord;
 import java.util.List;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /// A record of a group in the shared log of its loop. The records in order rebuild the log and the
@@ -42,9 +43,14 @@ public sealed interface LogRecord {
   int REMOVED = 5;
 
   default WalRecord encode(long group) {
+    return encode(group, ByteWriter::new);
+  }
+
+  /// @param writers returns an empty writer for entries of the given size in bytes
+  default WalRecord encode(long group, IntFunction<ByteWriter> writers) {
     return switch (this) {
       case Append(var hardState, var previous, var entries) -> {
-        var out = new ByteWriter(48 + EntryCodec.room(entries));
+        var out = writers.apply(48 + EntryCodec.room(entries));
         out.flag(hardState != null);
         if (hardState != null) {
           out.varint(hardState.term()).u64(hardState.vote()).varint(hardState.committed());

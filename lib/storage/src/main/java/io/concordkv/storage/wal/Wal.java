@@ -1,5 +1,6 @@
 package io.concordkv.storage.wal;
 
+import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Check;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Workers.Lane;
@@ -45,6 +46,7 @@ public final class Wal implements AutoCloseable {
   private static final int GROUP_BYTES = 1 << 20;
 
   private static final int MAX_FREE_BUFFERS = 3;
+  private static final int MAX_REUSED_PAYLOAD_BYTES = 128 << 10;
 
   /// Upper bound of the header bytes of a record and its group.
   private static final int FRAME_BYTES = 128;
@@ -59,6 +61,7 @@ public final class Wal implements AutoCloseable {
   private final ArrayDeque<OpenSegment> segments;
   private final ArrayDeque<Waiter> waiters = new ArrayDeque<>();
   private final ArrayDeque<GroupBuffer> free = new ArrayDeque<>();
+  private final ByteWriter payloads = new ByteWriter();
 
   /// Groups that are full but not handed to the writer yet.
   private List<GroupBuffer> filled = new ArrayList<>();
@@ -176,6 +179,16 @@ public final class Wal implements AutoCloseable {
     filling.add(record);
     end = filling.end();
     return end;
+  }
+
+  /// An empty writer for a payload of about `bytes`. Its buffer may be reused, so append the
+  /// payload before the next call.
+  public ByteWriter payloadWriter(int bytes) {
+    if (bytes > MAX_REUSED_PAYLOAD_BYTES) {
+      return new ByteWriter(bytes);
+    }
+    payloads.clear();
+    return payloads;
   }
 
   private void endGroup() {
