@@ -121,8 +121,8 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The start-up cache can hold neither picocli's classes for Java 5 nor those of signed jars. -->
-            <id>cacheable-jars</id>
+            <!-- The cache cannot hold picocli's classes for Java 5. Loading them would take a fifth of a command. -->
+            <id>upgrade-picocli</id>
             <phase>package</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
@@ -130,8 +130,8 @@
               <arguments>
                 <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>--class-path=target/lib/picocli-${picocli.version}.jar</argument>
-                <argument>src/build/CacheableJars.java</argument>
-                <argument>target/lib</argument>
+                <argument>src/build/UpgradeClassFiles.java</argument>
+                <argument>target/lib/picocli-${picocli.version}.jar</argument>
               </arguments>
             </configuration>
           </execution>
