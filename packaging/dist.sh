@@ -44,7 +44,7 @@ rm -f "$tree"/clients/*/check.sh "$tree/deploy/check.sh"
 
 # Pages about tests need the sources.
 cp -R docs "$tree/"
-(cd "$tree/docs" && rm -f simulator.md checks.md chaos.md)
+(cd "$tree/docs/internals" && rm -f simulator.md checks.md chaos.md)
 
 # Lists the licence of each library, and copies the texts.
 {

@@ -10,7 +10,7 @@ groups:
           severity: warning
         annotations:
           summary: "Member {{ $labels.instance }} does not answer."
-          description: "Start it again, or replace it: docs/members.md."
+          description: "Start it again, or replace it: docs/operate/members.md."
 
       - alert: ConcordQuorumAtRisk
         expr: >-

@@ -5,7 +5,7 @@ metadata:
   labels:
     app.kubernetes.io/name: concordkv
 spec:
-  # Another number needs a change of the members, too: docs/members.md.
+  # Another number needs a change of the members, too: docs/operate/members.md.
   replicas: 3
   serviceName: concord-members
   # The first members start together, since one alone has no majority.

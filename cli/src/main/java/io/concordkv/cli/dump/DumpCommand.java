@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
           + "reports damage with file and offset, after all data before it, and ends with exit "
           + "code 3.",
       "In JSON, every line is an object, and ids are decimal strings; see "
-          + "docs/command-line.md."
+          + "docs/reference/command-line.md."
     })
 public final class DumpCommand implements Runnable {
   @Override

@@ -111,7 +111,7 @@ record StretchedTrial(List<TrialLinks.Route> routes) {
               sites
                   .computeIfAbsent(route(node).orElseThrow().site(), _ -> new ArrayList<>())
                   .add(node));
-      explain(sites, "docs/datacenters.md");
+      explain(sites, "docs/operate/datacenters.md");
     }
   }
 

@@ -57,7 +57,7 @@ final class TrialPair {
       links.setPairing(false);
       System.out.println("west is the standby of east.");
     }
-    StretchedTrial.explain(nodes, "docs/standby.md");
+    StretchedTrial.explain(nodes, "docs/operate/standby.md");
     nodes.forEach((site, all) ->
         System.out.printf("Web console of %s: %s/console/%n", site, all.getFirst().clientUrl()));
   }

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The examples of `docs/embedded.md`, in a temporary directory.
+/// The examples of `docs/develop/embedded.md`, in a temporary directory.
 final class EmbeddedPageIT {
   private static final Path CHECKOUT = Path.of(System.getProperty("concord.root", "../.."));
   private static final Pattern EXAMPLE = Pattern.compile("(?s)```java\n(.*?)```");
@@ -35,7 +35,7 @@ final class EmbeddedPageIT {
         Files.readString(
             CHECKOUT.resolve(
                 "lib/embedded/src/test/java/io/concordkv/embedded/EmbeddedPageIT.java"));
-    var page = Files.readString(CHECKOUT.resolve("docs/embedded.md"));
+    var page = Files.readString(CHECKOUT.resolve("docs/develop/embedded.md"));
     var examples = EXAMPLE.matcher(page).results().map(found -> found.group(1)).toList();
     assertThat(examples).hasSize(3);
     for (var example : examples) {

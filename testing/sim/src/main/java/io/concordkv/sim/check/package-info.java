@@ -4,7 +4,7 @@
 /// runs one call at a time. It knows nothing of nodes or logs, so it is an independent check.
 ///
 /// [WriteCheck], [ReadCheck], [WatchCheck] and [LeaseCheck] compare the answers with the model of
-/// the API. The model runs over the committed log. docs/checks.md lists all checks.
+/// the API. The model runs over the committed log. docs/internals/checks.md lists all checks.
 @NullMarked
 package io.concordkv.sim.check;
 

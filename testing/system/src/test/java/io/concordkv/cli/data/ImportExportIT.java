@@ -29,7 +29,7 @@ final class ImportExportIT {
 
   @Test
   void the_examples_of_the_manual_run() throws IOException {
-    server.runExamples("docs/import-export.md");
+    server.runExamples("docs/develop/import-export.md");
   }
 
   private List<?> pairs(String keyspace) {

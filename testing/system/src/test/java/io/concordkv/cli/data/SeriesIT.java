@@ -90,7 +90,7 @@ final class SeriesIT {
 
   @Test
   void the_examples_of_the_manual_run() throws IOException {
-    server.runExamples("docs/time-series.md");
+    server.runExamples("docs/develop/time-series.md");
     var options = server.options;
     try (var client = ConcordClient.open(options.withKeyspace("metrics"))) {
       var now = Instant.now();
@@ -103,7 +103,7 @@ final class SeriesIT {
       assertThat(highest).isEqualTo(0.5);
     }
     var example =
-        Files.readString(DataServer.ROOT.resolve("docs/time-series.md"))
+        Files.readString(DataServer.ROOT.resolve("docs/develop/time-series.md"))
             .split("```java|}\n```", -1)[1];
     assertThat(
             Files.readString(

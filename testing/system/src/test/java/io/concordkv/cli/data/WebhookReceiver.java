@@ -53,7 +53,7 @@ final class WebhookReceiver implements AutoCloseable {
   }
 
   static String example(String language, int index) throws IOException {
-    return Files.readString(DataServer.ROOT.resolve("docs/sinks.md"))
+    return Files.readString(DataServer.ROOT.resolve("docs/develop/sinks.md"))
         .split("```" + language + "\n", -1)[index + 1]
         .split("```", -1)[0];
   }

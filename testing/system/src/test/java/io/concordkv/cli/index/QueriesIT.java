@@ -57,7 +57,7 @@ final class QueriesIT {
 
   @Test
   void the_examples_of_the_manual_work() throws Exception {
-    var manual = Files.readString(ROOT.resolve("docs/queries.md"));
+    var manual = Files.readString(ROOT.resolve("docs/develop/queries.md"));
     var examples =
         Pattern.compile("(?m)^\\$ (concord|curl) (.*)\n((?:[^$`].*\n)*)")
             .matcher(manual)
@@ -194,7 +194,7 @@ final class QueriesIT {
 
   @Test
   void each_language_has_a_stemmer() throws IOException {
-    var manual = Files.readString(ROOT.resolve("docs/queries.md"));
+    var manual = Files.readString(ROOT.resolve("docs/develop/queries.md"));
     var languages =
         List.of(manual.replaceAll("(?s).*The languages are (.*?)\\..*", "$1").split(",\\s| and "));
     client

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// The Java client against real servers. The tests whose names begin with `example` contain the
-/// examples of `docs/java-client.md`.
+/// examples of `docs/develop/java-client.md`.
 final class JavaClientIT {
   @RegisterExtension static final SharedCluster CLUSTER = new SharedCluster(false);
 
@@ -75,7 +75,7 @@ final class JavaClientIT {
         Files.readString(
             CHECKOUT.resolve(
                 "testing/system/src/test/java/io/concordkv/cli/secure/JavaClientIT.java"));
-    var page = Files.readString(CHECKOUT.resolve("docs/java-client.md"));
+    var page = Files.readString(CHECKOUT.resolve("docs/develop/java-client.md"));
     var examples = EXAMPLE.matcher(page).results().map(found -> found.group(1)).toList();
     assertThat(examples).hasSizeGreaterThan(9);
     var junit =

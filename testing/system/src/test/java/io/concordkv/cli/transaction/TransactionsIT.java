@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /// Transactions over several keyspaces of three servers. The tests whose names begin with `example`
-/// contain the examples of `docs/transactions.md`.
+/// contain the examples of `docs/develop/transactions.md`.
 final class TransactionsIT {
   private static final Path CHECKOUT = Path.of(System.getProperty("concord.root", "../.."));
   private static final Pattern EXAMPLE = Pattern.compile("(?s)```java\n(.*?)```");
@@ -56,7 +56,7 @@ final class TransactionsIT {
                 CHECKOUT.resolve(
                     "testing/system/src/test/java/io/concordkv/cli/transaction/TransactionsIT.java"))
             .replaceAll("\\s", "");
-    var page = Files.readString(CHECKOUT.resolve("docs/transactions.md"));
+    var page = Files.readString(CHECKOUT.resolve("docs/develop/transactions.md"));
     var examples = EXAMPLE.matcher(page).results().map(found -> found.group(1)).toList();
     assertThat(examples).hasSize(3);
     for (var example : examples) {

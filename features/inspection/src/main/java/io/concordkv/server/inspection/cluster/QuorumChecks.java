@@ -191,7 +191,7 @@ final class QuorumChecks {
                                     .distinct()
                                     .toList())))
                 .setRemedy(
-                    "Start these members. If they are lost for good, see \"Lost quorum\" in docs/members.md."));
+                    "Start these members. If they are lost for good, see \"Lost quorum\" in docs/operate/members.md."));
   }
 
   static Stream<Finding.Builder> shardsWithoutLeader(ClusterFacts facts) {
