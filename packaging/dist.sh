@@ -42,9 +42,7 @@ tar --create --exclude=node_modules --exclude=__pycache__ --exclude=dist --exclu
   clients/contract/statuses.tsv | tar --extract --directory="$tree"
 rm -f "$tree"/clients/*/check.sh "$tree/deploy/check.sh"
 
-# Pages about tests need the sources.
 cp -R docs "$tree/"
-(cd "$tree/docs/internals" && rm -f simulator.md checks.md chaos.md)
 
 # Lists the licence of each library, and copies the texts.
 {

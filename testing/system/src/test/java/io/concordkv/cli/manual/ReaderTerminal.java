@@ -1,0 +1,130 @@
+package io.concordkv.cli.manual;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.transport.LoopbackPorts;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// One Bash that runs the blocks of the type `console` of a page. Only the ports differ.
+///
+/// The output of a command must equal the lines below it, in which `…` stands for any text.
+final class ReaderTerminal implements AutoCloseable {
+  private static final Path ROOT =
+      Path.of(System.getProperty("concord.root", "../..")).toAbsolutePath().normalize();
+  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Pattern BLOCK = Pattern.compile("(?s)```console\n[$] (.*?)```");
+  private static final Pattern ADDRESS = Pattern.compile("127\\.0\\.0\\.1:([23]?2379)");
+  private static final List<String> PAGE_PORTS = List.of("2379", "22379", "32379");
+  private static final int PORTS = 2 * PAGE_PORTS.size();
+
+  private final int firstPort = consecutivePorts();
+  private final Path output;
+  private final Path status;
+  private final Process shell;
+
+  /// Opens the shell in the checkout. Its temporary files are in `directory`.
+  ReaderTerminal(Path directory) throws IOException {
+    output = directory.resolve("output");
+    status = directory.resolve("status");
+    var builder =
+        new ProcessBuilder("bash")
+            .directory(ROOT.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(directory.resolve("shell.log").toFile());
+    var environment = builder.environment();
+    environment.put("TMPDIR", directory.toString());
+    environment.put("SERVER_CLIENT_PORT_BASE", Integer.toString(firstPort));
+    environment.put("SERVER_PEER_PORT_BASE", Integer.toString(firstPort + PAGE_PORTS.size()));
+    environment.put("CONCORD_COMMAND_TIMEOUT", "60s");
+    environment.put("no_proxy", "127.0.0.1");
+    environment.putIfAbsent("CONCORD_JAVA_OPTS", "-Xmx256m -XX:TieredStopAtLevel=1");
+    shell = builder.start();
+  }
+
+  private static int consecutivePorts() {
+    var ports = LoopbackPorts.free(PORTS);
+    return ports.getLast() - ports.getFirst() == PORTS - 1 ? ports.getFirst() : consecutivePorts();
+  }
+
+  /// Runs all commands of `page`, a path below `docs`.
+  void follow(String page) throws IOException {
+    var text = Files.readString(ROOT.resolve("docs").resolve(page));
+    var blocks = BLOCK.matcher(text).results().toList();
+    assertThat(blocks).isNotEmpty();
+    for (var block : blocks) {
+      for (var step : block.group(1).split("\n[$] ", -1)) {
+        var parts = step.split("\n", 2);
+        expect(parts[0], parts.length > 1 ? parts[1] : "");
+      }
+    }
+  }
+
+  /// Runs a command. It must fail exactly if `printed` has an error.
+  void expect(String command, String printed) {
+    var expected =
+        Pattern.compile(
+            Stream.of(withOwnPorts(printed).strip().split("\n?…\n?", -1))
+                .map(Pattern::quote)
+                .collect(Collectors.joining(".*")),
+            Pattern.DOTALL);
+    // These commands show the result of work in the background, and change nothing.
+    if (command.startsWith("cat ") || command.equals("concord doctor")) {
+      Eventually.holds(command, PATIENCE, () -> expected.matcher(run(command)).matches());
+    } else {
+      assertThat(run(command)).as(command).matches(expected);
+    }
+    assertThat(read(status).equals("0")).as(command).isNotEqualTo(printed.contains("Error:"));
+  }
+
+  private String withOwnPorts(String text) {
+    return ADDRESS
+        .matcher(text)
+        .replaceAll(port -> "127.0.0.1:" + (firstPort + PAGE_PORTS.indexOf(port.group(1))));
+  }
+
+  private String run(String command) {
+    try {
+      Files.writeString(status, "");
+      var input = shell.outputWriter(UTF_8);
+      input.write(
+          "{ %s\n} </dev/null >'%s' 2>&1; echo $? >'%s'\n"
+              .formatted(withOwnPorts(command), output, status));
+      input.flush();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    Eventually.holds(command + " ends", PATIENCE, () -> !read(status).isEmpty());
+    var printed = read(output);
+    System.out.println("$ " + command + "\n" + printed);
+    return printed;
+  }
+
+  private static String read(Path file) {
+    try {
+      return Files.readString(file).replace("\r", "").strip();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /// Ends the shell, its jobs, and the cluster in `trial`.
+  @Override
+  public void close() {
+    try {
+      shell.descendants().forEach(ProcessHandle::destroyForcibly);
+      var _ = run("test ! -e trial/nodes || concord cluster stop --dir=trial");
+    } finally {
+      shell.destroyForcibly();
+    }
+  }
+}
