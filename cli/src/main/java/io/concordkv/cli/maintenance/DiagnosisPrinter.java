@@ -6,15 +6,15 @@ import io.concordkv.cli.print.OutputFormat;
 import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.print.TextTable;
+import io.concordkv.cli.readiness.ProductionReport;
 import io.concordkv.proto.v1.DescribeResponse;
 import io.concordkv.proto.v1.DiagnoseResponse;
 import io.concordkv.proto.v1.Finding;
 import java.util.Locale;
 
-/// Prints the verdict, the members and the findings of a cluster.
+/// Prints the verdict, the members and the findings of a cluster, or its production checklist.
 record DiagnosisPrinter(ResultOutput out, OutputFormat format) {
   private static final int LINE_CHARS = 100;
-  private static final String INDENT = " ".repeat(11);
 
   void print(DiagnoseResponse diagnosis) {
     switch (format) {
@@ -27,6 +27,23 @@ record DiagnosisPrinter(ResultOutput out, OutputFormat format) {
         diagnosis.getFindingsList().forEach(this::finding);
       }
     }
+  }
+
+  void print(ProductionReport report) {
+    if (format == OutputFormat.JSON) {
+      out.line(json(report));
+      return;
+    }
+    out.line(report.verdict()).line("");
+    report
+        .results()
+        .forEach((check, result) -> {
+          var status = result.nextStep().isEmpty() ? word(result.status()) : result.status().name();
+          wrap("%-8s %-16s ".formatted(status, check.key()), result.finding());
+          if (!result.nextStep().isEmpty()) {
+            wrap("%25s ".formatted("next:"), result.nextStep());
+          }
+        });
   }
 
   private void members(DescribeResponse cluster) {
@@ -54,11 +71,15 @@ record DiagnosisPrinter(ResultOutput out, OutputFormat format) {
   }
 
   private void paragraph(String label, String text) {
-    var line = new StringBuilder(label(label));
+    wrap(label(label), text);
+  }
+
+  private void wrap(String start, String text) {
+    var line = new StringBuilder(start);
     for (var word : ShownText.of(text).split(" ", -1)) {
-      if (line.length() > INDENT.length() && line.length() + word.length() > LINE_CHARS) {
+      if (line.length() > start.length() && line.length() + word.length() > LINE_CHARS) {
         out.line(line.toString().stripTrailing());
-        line = new StringBuilder(INDENT);
+        line = new StringBuilder(" ".repeat(start.length()));
       }
       line.append(word).append(' ');
     }
@@ -87,6 +108,20 @@ record DiagnosisPrinter(ResultOutput out, OutputFormat format) {
       json.name("keyspace").string(finding.getKeyspace()).close('}');
     }
     return json.close(']').name("cluster").message(diagnosis.getCluster()).close('}').toString();
+  }
+
+  private static String json(ProductionReport report) {
+    var json = new JsonText().open('{').name("ready").raw(report.isReady());
+    json.name("verdict").string(report.verdict()).name("checks").open('[');
+    report
+        .results()
+        .forEach((check, result) -> {
+          json.open('{').name("name").string(check.key());
+          json.name("status").string(word(result.status()));
+          json.name("finding").string(result.finding());
+          json.name("next_step").string(result.nextStep()).close('}');
+        });
+    return json.close(']').close('}').toString();
   }
 
   private static String word(Enum<?> value) {

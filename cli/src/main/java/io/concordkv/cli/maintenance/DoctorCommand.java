@@ -4,6 +4,8 @@ import io.concordkv.cli.command.ClientCommand;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.cli.readiness.ProductionCheck;
+import io.concordkv.cli.readiness.ProductionReport;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.Credentials;
@@ -11,10 +13,12 @@ import io.concordkv.client.inspection.InspectionClient;
 import io.concordkv.proto.v1.DiagnoseResponse;
 import io.concordkv.proto.v1.DiagnoseResponse.Health;
 import io.concordkv.proto.v1.SilentMember;
+import java.util.List;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/// Prints the verdict and the findings of `Inspection/Diagnose`.
+/// Prints the verdict and the findings of `Inspection/Diagnose`, or the production checklist.
 @Command(
     name = "doctor",
     description = {
@@ -27,15 +31,72 @@ public final class DoctorCommand extends ClientCommand {
       description = "exit with 1 for a warning, too, such as one dead member")
   private boolean strict;
 
+  @Option(
+      names = "--production",
+      description = "test the production checklist instead; exit with 1 unless each check passes")
+  private boolean production;
+
+  @Option(
+      names = "--waive",
+      split = ",",
+      paramLabel = "CHECK",
+      description = "with --production: leave out these checks, such as standby")
+  private List<String> waive = List.of();
+
   @Override
   public void run() {
     refuse(OutputFormat.FIELDS);
+    if (production) {
+      checkProduction();
+    } else if (waive.isEmpty()) {
+      checkHealth();
+    } else {
+      throw badArguments("--waive needs --production");
+    }
+  }
+
+  private void checkProduction() {
+    refuse(OutputFormat.PROTOBUF);
+    var waived =
+        waive.stream()
+            .filter(name -> !name.isBlank())
+            .map(ProductionCheck::named)
+            .collect(Collectors.toSet());
     var given = options().client(session()).withKeyspace("default");
-    var diagnosis = diagnose(given);
-    // The first call between two members also opens their connection, which can exceed the limit.
-    if (diagnosis.getCluster().getSilentList().stream()
-        .anyMatch(silent -> silent.getReason() == SilentMember.Reason.TIMEOUT)) {
-      diagnosis = diagnose(given);
+    ProductionReport report;
+    try {
+      var diagnosis = diagnose(given);
+      var login =
+          diagnosis.getCluster().getAuthentication()
+              ? given
+              : given.withCredentials(new Credentials.None());
+      report = ProductionReport.of(diagnosis, login, session()::client, waived);
+    } catch (ClientException.Rejected refused) {
+      if (!refused.isUnsupported() && !ProductionReport.needsRoot(refused)) {
+        throw refused;
+      }
+      report = ProductionReport.refused(refused, waived);
+    }
+    new DiagnosisPrinter(out(), format()).print(report);
+    if (!report.isReady()) {
+      out().flush();
+      throw new CommandFailure(
+          ExitCode.ERROR, "the cluster is not ready for production; --waive=CHECK accepts a risk");
+    }
+  }
+
+  private void checkHealth() {
+    DiagnoseResponse diagnosis;
+    try {
+      diagnosis = diagnose(options().client(session()).withKeyspace("default"));
+    } catch (ClientException.Rejected refused) {
+      if (refused.isUnsupported()) {
+        throw new CommandFailure(
+            ExitCode.ERROR,
+            refused.endpoint()
+                + " runs etcd or an older release, which has no diagnosis; try: concord status --all -w table");
+      }
+      throw refused;
     }
     new DiagnosisPrinter(out(), format()).print(diagnosis);
     if (diagnosis.getHealth() == Health.CRITICAL
@@ -50,19 +111,18 @@ public final class DoctorCommand extends ClientCommand {
   }
 
   private DiagnoseResponse diagnose(ClientOptions given) {
-    try {
-      return given.credentials() instanceof Credentials.Password
-          ? withPassword(given)
-          : inspection(given).diagnose();
-    } catch (ClientException.Rejected refused) {
-      if (refused.isUnsupported()) {
-        throw new CommandFailure(
-            ExitCode.ERROR,
-            refused.endpoint()
-                + " runs etcd or an older release, which has no diagnosis; try: concord status --all -w table");
-      }
-      throw refused;
-    }
+    var diagnosis = ask(given);
+    // The first call between two members also opens their connection, which can exceed the limit.
+    return diagnosis.getCluster().getSilentList().stream()
+            .anyMatch(silent -> silent.getReason() == SilentMember.Reason.TIMEOUT)
+        ? ask(given)
+        : diagnosis;
+  }
+
+  private DiagnoseResponse ask(ClientOptions given) {
+    return given.credentials() instanceof Credentials.Password
+        ? withPassword(given)
+        : inspection(given).diagnose();
   }
 
   /// A login needs a quorum, so it is left out if the cluster does not require it.

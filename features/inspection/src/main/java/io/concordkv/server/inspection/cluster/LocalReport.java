@@ -1,6 +1,7 @@
 package io.concordkv.server.inspection.cluster;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.mvcc.Span;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
@@ -100,7 +101,9 @@ public final class LocalReport {
             .setTimeMillis(System.currentTimeMillis())
             .setAutoCompaction(!(node.retention() instanceof HistoryRetention.All))
             .setHeapUsedBytes(runtime.totalMemory() - runtime.freeMemory())
-            .setHeapLimitBytes(runtime.maxMemory());
+            .setHeapLimitBytes(runtime.maxMemory())
+            .setStateMemoryBytes(node.memory().usedBytes(MemoryUse.STATE))
+            .setStateMemoryLimitBytes(node.memory().limitBytes(MemoryUse.STATE));
     node.defaultShard().stateMachine().members().stream()
         .map(Member::id)
         .filter(node::isConnected)

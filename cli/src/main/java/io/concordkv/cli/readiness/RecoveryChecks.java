@@ -1,0 +1,117 @@
+package io.concordkv.cli.readiness;
+
+import static io.concordkv.cli.readiness.CheckResult.failed;
+import static io.concordkv.cli.readiness.CheckResult.passed;
+import static io.concordkv.cli.readiness.CheckResult.unknown;
+
+import io.concordkv.cli.config.ServerSetting;
+import io.concordkv.proto.v1.BackupStatusResponse;
+import io.concordkv.proto.v1.BackupTargetStatus;
+import io.concordkv.proto.v1.PairStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Locale;
+
+/// The checks that the data survives a mistake, and the loss of the whole cluster.
+final class RecoveryChecks {
+  /// The time that a proof may take, beyond its period.
+  private static final Duration PROOF_GRACE = Duration.ofDays(1);
+
+  private RecoveryChecks() {}
+
+  /// Passes if one schedule is in order. The check `health` reports other schedules that fail.
+  static CheckResult backup(ProductionFacts facts) {
+    if (!facts.diagnosis().getCluster().hasBackups()) {
+      return unknown("The called member does not report its backups.", "Upgrade all members.");
+    }
+    var status = facts.diagnosis().getCluster().getBackups();
+    if (status.getSchedulesCount() == 0) {
+      return failed(
+          "The cluster has no backup schedule.",
+          status.getTargetsCount() == 0
+              ? "Restart the members with --backup-target=nightly=PLACE, and run concord backup schedule nightly --prove-every=7d."
+              : "Run concord backup schedule %s --prove-every=7d.".formatted(status.getTargets(0)));
+    }
+    var results = status.getSchedulesList().stream().map(each -> schedule(status, each)).toList();
+    return results.stream()
+        .filter(result -> result.status() == CheckResult.Status.PASSED)
+        .findFirst()
+        .orElse(results.getFirst());
+  }
+
+  private static CheckResult schedule(BackupStatusResponse status, BackupTargetStatus schedule) {
+    var subject = "The schedule " + schedule.getName();
+    var look = "Run concord backup status, and correct the cause that it names.";
+    long proven = schedule.getProof().getTimeMillis();
+    if (schedule.getProveMillis() == 0) {
+      return failed(
+          subject + " never tries a restore.",
+          "Run concord backup schedule %s --prove-every=7d.".formatted(schedule.getName()));
+    } else if (status.getPaused()) {
+      return unknown(
+          subject + " waits for the promotion of this standby, so it has no present proof.",
+          "Check the primary, and waive this check here.");
+    } else if (!schedule.getError().isEmpty()) {
+      return failed(subject + " fails: " + schedule.getError() + ".", look);
+    } else if (schedule.getOverdue()) {
+      return failed(subject + " is overdue.", look);
+    } else if (proven == 0) {
+      return failed(
+          subject + " has not proven a restore yet.",
+          "Wait until concord backup status shows a proven restore.");
+    }
+    var time = Instant.ofEpochSecond(proven / 1000);
+    return status.getTimeMillis() - proven - PROOF_GRACE.toMillis() > schedule.getProveMillis()
+        ? failed(subject + " has proven no restore since " + time + ".", look)
+        : passed(subject + " is current, and has proven a restore at " + time + ".");
+  }
+
+  static CheckResult standby(ProductionFacts facts) {
+    var pair = facts.pair();
+    if (pair.getRole() == PairStatus.Role.ALONE && !pair.getWaiting()) {
+      return failed(
+          "The cluster has no standby.",
+          "Start a second cluster with --standby-of, and give both --peer-cluster. Waive this check if a restore is fast enough.");
+    }
+    return copy(pair)
+        .and(
+            MemberRule.all(
+                facts,
+                "",
+                new MemberRule(
+                    "The other cluster is called without TLS by %s.",
+                    "Use only https:// in --peer-cluster.",
+                    report ->
+                        !SecurityChecks.hasPlainUrl(
+                            MemberRule.text(report, ServerSetting.PEER_CLUSTER))),
+                MemberRule.flag(
+                    ServerSetting.STRICT_DETACH,
+                    true,
+                    "A detach on %s can leave two clusters that accept writes."),
+                MemberRule.flag(
+                    ServerSetting.STRICT_PEER_CLUSTER,
+                    true,
+                    "After a loss of the data, %s may accept writes as an empty cluster.")));
+  }
+
+  private static CheckResult copy(PairStatus pair) {
+    var look = "Run concord standby status in both clusters.";
+    var subject = "The pair with " + pair.getPeer();
+    if (!pair.getProblem().isEmpty()) {
+      return failed("The pair has a problem: " + pair.getProblem() + ".", look);
+    } else if (pair.getRole() != PairStatus.Role.PRIMARY
+        && pair.getRole() != PairStatus.Role.STANDBY) {
+      return failed(
+          "This cluster is " + pair.getRole().name().toLowerCase(Locale.ROOT) + ".", look);
+    } else if (!pair.hasSilentMillis()
+        || !pair.hasLagMillis()
+        || (pair.getRole() == PairStatus.Role.STANDBY && !pair.getComplete())) {
+      return failed(subject + " has no complete copy yet.", look);
+    } else if (pair.getWarningsCount() > 0) {
+      return failed(
+          subject + " differs: " + String.join("; ", pair.getWarningsList()) + ".",
+          "Set up backup schedules and encryption in both clusters.");
+    }
+    return passed(subject + " has a copy that is " + pair.getLagMillis() + " ms behind.");
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.cli.readiness;
+
+import org.jspecify.annotations.NullMarked;
