@@ -27,6 +27,7 @@ TIMES ?=
 DRAWS ?=
 MODULE ?=
 BASE ?=
+RUNTIME ?=
 jar := cli/target/concord.jar
 sim-jar := testing/sim/target/concord-sim.jar
 bench-jar := bench/target/concord-bench.jar
@@ -104,11 +105,11 @@ $(starter): $(jar) $(call sources-of,clients/junit clients/spring)
 	@$(call package,clients/spring)
 	@touch $@
 
-dist: $(starter) ## pack the programs into target/concordkv-VERSION.tar.gz, which runs without this checkout
+dist: $(starter) ## pack the programs into two archives in target: one with a Java runtime, and one for all platforms
 	@packaging/dist.sh
 
-deb: $(starter) ## make a Debian package with a systemd service
-	@packaging/deb.sh
+deb: $(starter) ## make a Debian package with a systemd service; RUNTIME=own includes Java
+	@packaging/deb.sh '$(RUNTIME)'
 
 install: ## install the Java modules in the local Maven repository, with sources and Javadoc
 	@$(maven) -q -Pdocumented -Dmaven.test.skip=true -pl :client,:embedded,:junit,:concordkv-spring-boot-starter -am install
@@ -220,7 +221,7 @@ test-spring: build ## install the Spring Boot starter, and run two instances of 
 
 test-clients: test-contract test-go test-cpp test-python test-typescript test-spring ## run the tests of all these
 
-test-package: dist ## build programs in five languages from the archive and from a Git URL, and kill their leader
+test-package: dist ## serve without an installed Java; build programs in five languages from the archive and from a Git URL, and kill their leader
 	@packaging/check.sh
 
 test-benchmark: ROUNDS = 1

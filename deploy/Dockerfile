@@ -1,6 +1,9 @@
 # Makes an image from the unpacked archive of `make dist`, in its directory:
 #   docker build -t concordkv -f deploy/Dockerfile .
-FROM eclipse-temurin:25-jre
+# The archive with a runtime needs no Java in the base image: add --build-arg BASE=debian:13-slim.
+ARG BASE=eclipse-temurin:25-jre
+# hadolint ignore=DL3006
+FROM ${BASE}
 
 # The health check needs curl, which the base image lacks. Ubuntu removes old versions, so none is pinned.
 # hadolint ignore=DL3008
@@ -18,6 +21,8 @@ COPY licences licences
 COPY lib lib
 COPY plugins plugins
 COPY bin bin
+# Only one of the archives has a runtime. The pattern may match nothing if another source exists.
+COPY README.md runtim[e] runtime/
 # Fits the jars and the JDK of this image only.
 RUN bin/start-up-cache
 

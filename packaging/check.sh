@@ -1,12 +1,13 @@
 #!/bin/sh
 # Tries the programs of examples/failover as a new user does, in an empty directory: first with nothing but the archive
-# of `make dist`, then with nothing but the Git URL of the last commit. $1 may be `archive` or `repository` for one
-# of the two.
+# of `make dist`, then with nothing but the Git URL of the last commit. Before that, it tries the archive with a runtime
+# where no other Java can be found. $1 may be `runtime`, `archive` or `repository` for one of the three.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P)
 java=$("$root/bin/find-jdk")/bin/java
 module=concordkv.invalid/concordkv.git/clients/go
 languages='java go cpp python typescript'
+version=$(sed -n 's#^  <version>\(.*\)</version>#\1#p' "$root/pom.xml")
 trial=test-package
 . "$root/packaging/trial.sh"
 
@@ -87,9 +88,63 @@ build_cpp() { # SOURCES DIRECTORY OPTION...
   quietly cmake --build "$directory" -j "$(nproc)"
 }
 
+# Replaces the shell by a program of $home, for which neither a variable, nor the PATH, nor a search leads to Java.
+without_java() { # PROGRAM ARGUMENT...
+  program=$1
+  shift
+  exec env -i PATH="$PWD/path" HOME="$PWD" CONCORD_JDK_PLACES="$PWD/path" "$home/bin/$program" "$@"
+}
+
+over_tls() (without_java concord --command-timeout=60s --endpoints="https://127.0.0.1:$port" --cacert=server.pem "$@")
+
+with_runtime() {
+  echo "test-package: with the archive that has a runtime"
+  mkdir -p "$work/runtime/path"
+  cd "$work/runtime"
+  tar xzf "$root/target/concordkv-$version"-*-"$(uname -m)".tar.gz
+  home=$(echo "$(pwd -P)"/concordkv-*)
+  for program in cat cksum cut dirname env find getconf mv nproc readlink rm sed sort sync tail; do
+    ! command -v $program >/dev/null || ln -s "$(command -v $program)" path/
+  done
+  mv "$home/runtime" hidden
+  ! (without_java concord --version) >build.out 2>&1 || fail "the programs find a Java outside of the archive"
+  mv hidden "$home/runtime"
+
+  (without_java start-up-cache) >cache.log 2>&1
+  [ -s "$home/concord.aot" ] && [ -s "$home/concord-client.aot" ] || fail "the start-up cache was not made"
+
+  quietly openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN=server \
+    -addext subjectAltName=IP:127.0.0.1 -keyout server.key -out server.pem
+  without_java concord server --data-dir=data --cert-file=server.pem --key-file=server.key \
+    --listen-client-urls="https://127.0.0.1:$port" --listen-peer-urls="http://127.0.0.1:$((port + 3))" >server.log 2>&1 &
+  echo $! >server.pid
+  await "the server is healthy" over_tls endpoint health
+  maps=/proc/$(cat server.pid)/maps
+  if [ -r "$maps" ]; then
+    grep -qF "$home/runtime/lib/server/libjvm.so" "$maps" || fail "the server does not use the runtime of the archive"
+    grep -qF "$home/concord.aot" "$maps" || fail "the server does not use its start-up cache"
+    ! grep -qF "${java%/bin/java}/" "$maps" || fail "the server uses files of the JDK"
+  fi
+
+  quietly over_tls plugin list
+  for plugin in json-schema kafka ldap oidc webhook; do
+    grep -qw $plugin build.out || fail "the plugin $plugin is not listed"
+  done
+  quietly over_tls validator create shops --prefix=shop/ --set='schema={"required":["about"]}'
+  ! over_tls put shop/0 '{}' >build.out 2>&1 && grep -q 'validator shops refuses' build.out || fail "the validator refuses nothing"
+  # The text is "café" in an encoding that the base of Java lacks.
+  printf 'id,about\n1,fresh cakes caf\216\n' >shops.csv
+  quietly over_tls import shops.csv 'shop/{id}' --encoding=x-MacRoman
+  quietly over_tls index create shops --prefix=shop/ --text=about:english
+  [ "$(over_tls index search shops cake --keys-only)" = shop/1 ] || fail "the index finds nothing"
+  curl --fail --silent --noproxy '*' --cacert server.pem "https://127.0.0.1:$port/console/" | grep -q '<script' || fail "there is no console"
+  "$home/runtime/bin/jcmd" "$(cat server.pid)" JFR.start duration=1s filename=profile.jfr | grep -q Started || fail "jcmd makes no profile"
+  end_processes
+}
+
 with_archive() {
   enter archive "the archive"
-  tar xzf "$root"/target/concordkv-*.tar.gz
+  tar xzf "$root/target/concordkv-$version.tar.gz"
   home=$(echo "$PWD"/concordkv-*)
   libraries=$(find "$home/lib" -name '*.jar' ! -name '*slf4j*' ! -name '*logback*' | tr '\n' :)
   quietly "$home/bin/concord" plugin list
@@ -128,7 +183,7 @@ with_repository() {
   try_programs
 }
 
-for part in ${1:-archive repository}; do
+for part in ${1:-runtime archive repository}; do
   "with_$part"
 done
 echo "test-package: passed"

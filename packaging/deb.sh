@@ -1,9 +1,15 @@
 #!/bin/sh
-# Builds target/concordkv_VERSION_all.deb from the built programs.
+# Builds target/concordkv_VERSION_all.deb from the built programs. With the argument `own`, the package has its own
+# Java runtime, and the architecture of this machine in place of `all`.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P)
 cd "$root"
 command -v dpkg-deb >/dev/null || { echo "make deb needs dpkg-deb, which Debian's package dpkg has" >&2; exit 1; }
+case ${1:-} in
+  own) architecture=$(dpkg --print-architecture) ;;
+  '') architecture=all ;;
+  *) echo "RUNTIME=$1 is unknown: use RUNTIME=own, or leave it out" >&2; exit 1 ;;
+esac
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -63,8 +69,17 @@ dead=$(cd "$package" && find usr -name '*.md' -type f | while read -r page; do
 done)
 [ -z "$dead" ] || { printf 'the package lacks the targets of these links:\n%s\n' "$dead" >&2; exit 1; }
 
+dependencies=
+if [ "$architecture" != all ]; then
+  # /usr/share is for files that fit all architectures.
+  mkdir "$package/usr/lib/concordkv"
+  packaging/runtime.sh "$package/usr/lib/concordkv/runtime"
+  ln -s ../../lib/concordkv/runtime "$program/"
+  dependencies='s/^Depends: .*,/Depends: libc6, libstdc++6, zlib1g,/'
+fi
+
 size=$(du -sk --apparent-size "$package" | cut -f1)
-sed "s/@VERSION@/$version/; s/@SIZE@/$size/" packaging/debian/control >"$package/DEBIAN/control"
+sed "s/@VERSION@/$version/; s/@SIZE@/$size/; s/@ARCHITECTURE@/$architecture/; $dependencies" packaging/debian/control >"$package/DEBIAN/control"
 cp packaging/debian/triggers packaging/debian/postinst packaging/debian/prerm packaging/debian/postrm "$package/DEBIAN/"
 (cd "$package" && find etc -type f | sed 's#^#/#' | sort >DEBIAN/conffiles)
 (cd "$package" && find usr -type f | sort | xargs -d '\n' md5sum >DEBIAN/md5sums)
@@ -73,4 +88,4 @@ chmod 640 "$package/etc/concordkv/server.yaml" "$package/etc/default/concordkv"
 chmod 755 "$package/DEBIAN/postinst" "$package/DEBIAN/prerm" "$package/DEBIAN/postrm"
 
 mkdir -p target
-dpkg-deb --root-owner-group -Zgzip --build "$package" "target/concordkv_${version}_all.deb"
+dpkg-deb --root-owner-group -Zgzip --build "$package" "target/concordkv_${version}_$architecture.deb"

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Packs the built programs into target/concordkv-VERSION.tar.gz. With the argument `tree DIR` it only makes the
-# new directory DIR with the same content, except for the Maven repository, whose modules are built
-# after the programs.
+# Packs the built programs into target/concordkv-VERSION.tar.gz, and with a Java runtime into
+# target/concordkv-VERSION-SYSTEM-PROCESSOR.tar.gz. With the argument `tree DIR` it only makes the new directory DIR
+# with the content of the first one, except for the Maven repository, whose modules are built after the programs.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P)
 cd "$root"
@@ -49,6 +49,9 @@ cp -R docs "$tree/"
 # Lists the licence of each library, and copies the texts.
 {
   echo "# Libraries"
+  echo
+  echo "A Java runtime in the folder \`runtime\` is OpenJDK, under GPL-2.0 with the Classpath Exception. Its texts are in"
+  echo "\`runtime/legal\`, and its version is in \`runtime/release\`."
   echo
   echo "| library | licence | text |"
   echo "|---|---|---|"
@@ -101,8 +104,17 @@ packaging/maven.sh "$tree/maven"
 # Equal input gives an equal archive: sorted names, the time of the commit, no user names.
 time=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s)}
 mkdir -p target
-out=target/$name.tar.gz
-tar --create --directory="$work" --sort=name --mtime="@$time" --owner=0 --group=0 --numeric-owner \
-  --format=gnu "$name" | gzip -n >"$out.new"
-mv "$out.new" "$out"
-echo "made $out: $(($(wc -c <"$out") / 1048576)) MB"
+pack() { # NAME
+  out=target/$1.tar.gz
+  tar --create --directory="$work" --sort=name --mtime="@$time" --owner=0 --group=0 --numeric-owner \
+    --format=gnu "$1" | gzip -n >"$out.new"
+  mv "$out.new" "$out"
+  echo "made $out: $(($(wc -c <"$out") / 1048576)) MB"
+}
+pack "$name"
+
+packaging/runtime.sh "$tree/runtime"
+chmod -R u=rwX,go=rX "$tree/runtime"
+name=$name-$(uname -s | tr '[:upper:]' '[:lower:]')-$(uname -m)
+mv "$tree" "$work/$name"
+pack "$name"
