@@ -86,8 +86,7 @@ public final class Concord {
   /// Runs a command other than a server, and returns the exit code.
   static int execute(CommandSession session, String[] arguments) {
     var root = new RootCommand(session);
-    var line = SharedCommands.line(root, List.of(arguments)).addSubcommand(new ShellCommand(root));
-    return line.execute(arguments);
+    return ShellCommand.addTo(SharedCommands.line(root, List.of(arguments))).execute(arguments);
   }
 
   private interface Work {

@@ -9,9 +9,9 @@ import java.util.Optional;
 /// follow etcd where etcd has the setting.
 public enum ServerSetting {
   NAME("default", "name of this member, as in --initial-cluster"),
-  DATA_DIR("", "data directory"),
+  DATA_DIR("", "data directory (default: data; NAME.etcd for bin/etcd)"),
   LISTEN_CLIENT_URLS("http://127.0.0.1:2379", "listen addresses for clients"),
-  ADVERTISE_CLIENT_URLS("", "addresses that clients connect to, if different"),
+  ADVERTISE_CLIENT_URLS("", "addresses that clients connect to (default: the listen addresses)"),
   KEYSPACE_DOMAIN("", "host names NAME.DOMAIN select the keyspace NAME"),
   KEYSPACE_LISTEN("", "listen addresses that select a keyspace: name=url,name=url"),
   KEYSPACE_LISTEN_EXCLUSIVE(
@@ -19,7 +19,8 @@ public enum ServerSetting {
   CLOSE_NEW_KEYSPACES("false", "only the cluster's root may use a new keyspace until it has users"),
   LISTEN_PEER_URLS("http://127.0.0.1:2380", "listen addresses for other members"),
   PEER_TRANSPORT("tcp", "protocol between members, the same on all: tcp or grpc"),
-  INITIAL_ADVERTISE_PEER_URLS("", "addresses that other members connect to, if different"),
+  INITIAL_ADVERTISE_PEER_URLS(
+      "", "addresses that other members connect to (default: the listen addresses)"),
   INITIAL_CLUSTER("", "initial members: name=url,name=url (default: only this one)"),
   INITIAL_CLUSTER_STATE(
       "new", "new: create a cluster; existing: join one; ignored once there is data"),
@@ -40,7 +41,7 @@ public enum ServerSetting {
   CORRUPT_CHECK_TIME(
       "0s", "interval at which the leader compares the data of all members; 0: never"),
   COMPACT_HASH_CHECK_ENABLED("false", "compare the data of all members after a compaction"),
-  COMPACT_HASH_CHECK_TIME("1m", "interval at which the leader looks for such a compaction"),
+  COMPACT_HASH_CHECK_TIME("1m", "interval at which the leader looks for a compaction to compare"),
   INITIAL_CORRUPT_CHECK("false", "compare the own data with that of the others after the start"),
   ENABLE_LEASE_CHECKPOINT("false", "keep the remaining time of leases over a change of the leader"),
   ENABLE_LEASE_CHECKPOINT_PERSIST("false", "as --enable-lease-checkpoint"),
@@ -100,14 +101,14 @@ public enum ServerSetting {
       "maximum clock drift between members in percent; above 0, the leader answers reads from"
           + " its lease, without a quorum round"),
   CERT_FILE("", "PEM file with the certificate for https:// addresses of clients"),
-  KEY_FILE("", "PEM file with its key"),
+  KEY_FILE("", "PEM file with the key of --cert-file"),
   TRUSTED_CA_FILE("", "PEM file with the authorities of clients; they then need a certificate"),
   CLIENT_CERT_AUTH("false", "clients need a certificate, whose common name is their user"),
   CLIENT_CRL_FILE("", "file with revoked certificates of clients"),
   CLIENT_CERT_ALLOWED_CN("", "common names of the certificates that clients may have"),
   CLIENT_CERT_ALLOWED_HOSTNAME("", "host names of the certificates that clients may have"),
   CLIENT_CERT_FILE("", "certificate for connections of the server to itself; not needed here"),
-  CLIENT_KEY_FILE("", "its key; not needed here"),
+  CLIENT_KEY_FILE("", "key of --client-cert-file; not needed here"),
   AUTO_TLS("false", "make a certificate for https:// addresses of clients"),
   PEER_CLUSTER(
       "",
@@ -116,34 +117,37 @@ public enum ServerSetting {
   STRICT_PEER_CLUSTER(
       "false", "an unused cluster serves nobody while its --peer-cluster is silent or has data"),
   STANDBY_OF("", "a name in --peer-cluster; a new cluster serves nobody, and follows that one"),
-  PEER_CLUSTER_USER("", "name:password of a user with the role root in that cluster"),
-  PEER_CLUSTER_CA_FILE("", "PEM file with the authorities of that cluster"),
-  PEER_CLUSTER_CERT_FILE("", "PEM file with a client certificate for that cluster"),
-  PEER_CLUSTER_KEY_FILE("", "PEM file with its key"),
+  PEER_CLUSTER_USER("", "name:password of a user with the role root in --peer-cluster"),
+  PEER_CLUSTER_CA_FILE(
+      "", "PEM file with the authorities of --peer-cluster (default: those of the machine)"),
+  PEER_CLUSTER_CERT_FILE("", "PEM file with a client certificate for --peer-cluster"),
+  PEER_CLUSTER_KEY_FILE("", "PEM file with the key of --peer-cluster-cert-file"),
   PEER_CERT_FILE("", "PEM file with the certificate for https:// addresses of members"),
-  PEER_KEY_FILE("", "PEM file with its key"),
+  PEER_KEY_FILE("", "PEM file with the key of --peer-cert-file"),
   PEER_TRUSTED_CA_FILE("", "PEM file with the authorities of members, which need a certificate"),
   PEER_CLIENT_CERT_AUTH("false", "members need a certificate"),
   PEER_CRL_FILE("", "file with revoked certificates of members"),
   PEER_CERT_ALLOWED_CN("", "common names of the certificates that members may have"),
   PEER_CERT_ALLOWED_HOSTNAME("", "host names of the certificates that members may have"),
-  PEER_CLIENT_CERT_FILE("", "certificate for connections to members, if different"),
-  PEER_CLIENT_KEY_FILE("", "its key"),
+  PEER_CLIENT_CERT_FILE(
+      "", "certificate for connections to members (default: that of --peer-cert-file)"),
+  PEER_CLIENT_KEY_FILE("", "key of --peer-client-cert-file"),
   PEER_SKIP_CLIENT_SAN_VERIFICATION(
       "false", "accept a member whose address is not in its certificate"),
   PEER_AUTO_TLS("false", "make a certificate for https:// addresses of members"),
   SELF_SIGNED_CERT_VALIDITY("1", "years that a certificate of --auto-tls is valid"),
-  CIPHER_SUITES("", "permitted cipher suites of TLS 1.2, by their names in Go"),
-  TLS_MIN_VERSION("TLS1.2", "TLS1.2 or TLS1.3"),
-  TLS_MAX_VERSION("", "TLS1.2 or TLS1.3"),
+  CIPHER_SUITES(
+      "", "permitted cipher suites of TLS 1.2, by their names in Go (default: those of Java)"),
+  TLS_MIN_VERSION("TLS1.2", "oldest permitted version of TLS: TLS1.2 or TLS1.3"),
+  TLS_MAX_VERSION("", "newest permitted version of TLS: TLS1.2 or TLS1.3 (default: TLS1.3)"),
   WAL_DIR("", "directory of the log, for example on another disk (default: wal in --data-dir)"),
   FORCE_NEW_CLUSTER(
       "false",
       "UNSAFE: make this member the only one of its cluster, after a permanent loss of the quorum"),
   DISCOVERY_SRV("", "domain whose SRV records name the initial members"),
-  DISCOVERY_SRV_NAME("", "suffix of the service names of these records"),
+  DISCOVERY_SRV_NAME("", "suffix of the service names of --discovery-srv"),
   DISCOVERY_ENDPOINTS("", "client addresses of another cluster, in which the members register"),
-  DISCOVERY_TOKEN("", "name of the new cluster there"),
+  DISCOVERY_TOKEN("", "name of the new cluster at --discovery-endpoints"),
   DISCOVERY_DIAL_TIMEOUT("2s", "time limit for connecting to --discovery-endpoints"),
   DISCOVERY_REQUEST_TIMEOUT("5s", "time limit of a request to --discovery-endpoints"),
   DISCOVERY_USER("", "user of --discovery-endpoints, as name or name:password"),
@@ -154,18 +158,21 @@ public enum ServerSetting {
   DISCOVERY_CERT("", "own certificate for --discovery-endpoints"),
   DISCOVERY_KEY("", "key of --discovery-cert"),
   ENCRYPTION_KEY_FILE("", "file with the keys that encrypt the data directory"),
-  ENCRYPTION_KEY_COMMAND("", "shell command that prints these keys, instead of a file"),
+  ENCRYPTION_KEY_COMMAND(
+      "", "shell command that prints the keys, instead of --encryption-key-file"),
   BACKUP_TARGET(
       "",
       "places for scheduled backups, as NAME=DIRECTORY or NAME=s3://BUCKET/PREFIX, separated by commas"),
   BACKUP_KEY_FILE(
-      "", "file with the keys that encrypt scheduled backups; empty: those of the data directory"),
+      "",
+      "file with the keys that encrypt scheduled backups (default: those of the data directory)"),
   AUDIT_LOG_DIR("", "directory of the audit log; empty: no audit log"),
   AUDIT_LOG("writes", "requests in the audit log: writes, all or denied"),
   AUDIT_LOG_KEY_FILE("", "file with a secret that keys the hashes of the audit log"),
   AUDIT_LOG_FILE_BYTES("67108864", "size at which a file of the audit log ends"),
   AUDIT_LOG_FILE_AGE("24h", "age at which a file of the audit log ends"),
-  AUDIT_LOG_TOTAL_BYTES("1073741824", "size above which the oldest files of it are deleted"),
+  AUDIT_LOG_TOTAL_BYTES(
+      "1073741824", "size above which the oldest files of the audit log are deleted"),
   AUDIT_LOG_REQUIRED("false", "refuse requests while the audit log cannot be written"),
   CONFIG_FILE("", "YAML file with the flag names as keys");
 

@@ -5,6 +5,7 @@ import io.concordkv.base.NetworkUrl;
 import io.concordkv.cli.config.CommandWords;
 import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.discovery.DnsClients;
+import io.concordkv.cli.help.CommandExamples;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.text.GoDurations;
@@ -70,7 +71,7 @@ public final class GatewayCommand {
       return ExitCode.ERROR.number();
     }
     if (arguments.contains("--help") || arguments.contains("-h") || arguments.size() == 1) {
-      System.out.print(USAGE);
+      System.out.print(USAGE + CommandExamples.section("concord etcd gateway"));
       return ExitCode.OK.number();
     }
     try {

@@ -4,6 +4,7 @@ import io.concordkv.cli.config.CommandWords;
 import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.envfile.LocalSetting;
 import io.concordkv.cli.envfile.LocalSettings;
+import io.concordkv.cli.help.CommandExamples;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import java.io.UncheckedIOException;
@@ -43,11 +44,13 @@ public final class ClusterCommand {
   }
 
   public static int run(List<String> arguments) {
-    return run(arguments, usage(), ClusterCommand::change);
+    return run(
+        arguments, usage() + CommandExamples.section("concord cluster"), ClusterCommand::change);
   }
 
   public static int demo(List<String> arguments) {
-    return run(arguments, DemoCluster.USAGE, DemoCluster::run);
+    return run(
+        arguments, DemoCluster.USAGE + CommandExamples.section("concord demo"), DemoCluster::run);
   }
 
   private static void change(CommandWords words) {

@@ -1,6 +1,7 @@
 package io.concordkv.cli.maintenance;
 
 import io.concordkv.cli.config.ConfigException;
+import io.concordkv.cli.help.CommandExamples;
 import io.concordkv.cli.options.AuditSettings;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.server.audit.AuditVerifier;
@@ -28,7 +29,7 @@ public final class AuditCommand {
 
   public static int run(List<String> arguments) {
     if (arguments.contains("--help") || arguments.contains("-h")) {
-      System.out.print(USAGE);
+      System.out.print(USAGE + CommandExamples.section("concord audit"));
       return ExitCode.OK.number();
     }
     var words = arguments.stream().filter(word -> !word.startsWith(KEY_FILE)).toList();

@@ -56,10 +56,7 @@ public final class ValidatorCommand {
     }
   }
 
-  @Command(
-      name = "create",
-      description = "Check all further writes below a prefix",
-      footer = {"", "concord validator create shops --prefix=shop/ --set=schema=@shop.json"})
+  @Command(name = "create", description = "Check all further writes below a prefix")
   static final class Create extends Named {
     @Option(names = "--prefix", required = true, description = "begin of the keys; empty: all keys")
     private String prefix = "";

@@ -6,6 +6,7 @@ import io.concordkv.base.crypt.EncryptionKey;
 import io.concordkv.base.crypt.KeyUsage;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.RealEnv;
+import io.concordkv.cli.help.CommandExamples;
 import io.concordkv.cli.outcome.ExitCode;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +45,7 @@ public final class EncryptionCommand {
 
   public static int run(List<String> arguments) {
     if (arguments.contains("--help") || arguments.contains("-h")) {
-      System.out.print(USAGE);
+      System.out.print(USAGE + CommandExamples.section("concord encryption"));
       return ExitCode.OK.number();
     }
     if (arguments.size() != 2

@@ -6,6 +6,7 @@ import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.cli.config.CommandWords;
 import io.concordkv.cli.config.ConfigException;
+import io.concordkv.cli.help.CommandExamples;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.restoration.OmissionWarnings;
@@ -41,7 +42,7 @@ public final class RecoverCommand {
 
       THIS CAN LOSE ACKNOWLEDGED WRITES: those that only the lost members had. Choose the member with
       the highest raft index that is left. Make sure that no other member runs or will run again, and
-      make a copy of DIR first. Start it afterwards as before, and add new members.
+      copy DIR first. Start it afterwards as before, and add new members.
 
       Keyspaces continue with the replicas in DIR. A transaction over several of them may have lost a
       part of its writes. Keyspaces without a replica in DIR are lost: drop them.
@@ -61,7 +62,7 @@ public final class RecoverCommand {
 
   public static int run(List<String> arguments) {
     if (arguments.contains("--help") || arguments.contains("-h") || arguments.isEmpty()) {
-      System.out.print(USAGE);
+      System.out.print(USAGE + CommandExamples.section("concord recover"));
       return arguments.isEmpty() ? ExitCode.BAD_ARGUMENTS.number() : ExitCode.OK.number();
     }
     try {

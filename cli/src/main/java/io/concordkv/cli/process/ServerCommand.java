@@ -6,6 +6,7 @@ import io.concordkv.cli.config.ServerSetting;
 import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.dump.EncryptedPaths;
 import io.concordkv.cli.gateway.GatewayCommand;
+import io.concordkv.cli.help.CommandExamples;
 import io.concordkv.cli.logging.StartMessages;
 import io.concordkv.cli.options.LogOptions;
 import io.concordkv.cli.options.ServerOptions;
@@ -90,7 +91,8 @@ public record ServerCommand(String name, List<String> prefixes, String dataDir, 
   }
 
   private String usage() {
-    var text = new StringBuilder("Usage: " + name + " [flags]\n\n");
+    var text = new StringBuilder("Usage: " + name + " [flags]\n");
+    text.append(CommandExamples.section(fileAlone ? "concord etcd" : name)).append("\nFlags:\n");
     for (var setting : ServerSetting.values()) {
       var otherwise = setting.otherwise().isEmpty() ? "" : " (" + setting.otherwise() + ")";
       text.append("  --%-30s %s%s%n".formatted(setting.key(), setting.meaning(), otherwise));

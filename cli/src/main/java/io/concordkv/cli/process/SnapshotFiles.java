@@ -9,6 +9,7 @@ import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.config.EncryptionSettings;
 import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.dump.VerifiedSnapshot;
+import io.concordkv.cli.help.CommandExamples;
 import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
@@ -97,7 +98,7 @@ public final class SnapshotFiles {
 
   public static int run(List<String> words) {
     if (words.contains("--help") || words.contains("-h")) {
-      System.out.print(USAGE);
+      System.out.print(USAGE + CommandExamples.section("concord snapshot"));
       return ExitCode.OK.number();
     }
     try {

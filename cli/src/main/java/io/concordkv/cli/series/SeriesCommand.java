@@ -23,12 +23,6 @@ import picocli.CommandLine.Option;
 @Command(
     name = "series",
     description = "Store and read time series",
-    footer = {
-      "",
-      "concord series create metrics --retention=30d",
-      "concord series append metrics 'temperature{room=\"a\"}' 21.5",
-      "concord series range metrics temperature --from=-7d --step=1h --avg --max"
-    },
     subcommands = {
       SeriesCommand.Create.class,
       SeriesCommand.Alter.class,

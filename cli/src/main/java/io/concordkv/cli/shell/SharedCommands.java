@@ -11,6 +11,7 @@ import io.concordkv.cli.command.CommandRunner;
 import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.dump.DumpCommand;
 import io.concordkv.cli.engine.EngineCommand;
+import io.concordkv.cli.help.HelpLayout;
 import io.concordkv.cli.index.IndexCommand;
 import io.concordkv.cli.keyspace.DatacenterCommand;
 import io.concordkv.cli.keyspace.KeyspaceCommand;
@@ -107,6 +108,6 @@ public final class SharedCommands {
       EngineCommand.loadPlugins(line, root.session());
     }
     line.getCommandSpec().preprocessor(new OlderAbbreviations());
-    return line;
+    return HelpLayout.install(line);
   }
 }

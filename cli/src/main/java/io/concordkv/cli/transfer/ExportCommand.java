@@ -24,12 +24,7 @@ import picocli.CommandLine.Parameters;
 /// Prints the pairs below a prefix as rows.
 @Command(
     name = "export",
-    description = "Print all keys, or those with a prefix, as JSON Lines or CSV: [PREFIX]",
-    footer = {
-      "",
-      "concord export shop/ > saved.jsonl",
-      "concord export shop/ --fields=name,place.lat > shops.csv"
-    })
+    description = "Print all keys, or those with a prefix, as JSON Lines or CSV: [PREFIX]")
 public final class ExportCommand extends ClientCommand {
   @Parameters(arity = "0..1", paramLabel = "PREFIX")
   private String prefix = "";

@@ -25,12 +25,7 @@ import tools.jackson.databind.JsonNode;
 /// Stores the rows of a file as pairs.
 @Command(
     name = "import",
-    description = "Store each row of a CSV, JSON Lines or GeoJSON file: FILE [TEMPLATE]",
-    footer = {
-      "",
-      "concord import shops.csv 'shop/{id}'   stores each row as a JSON object",
-      "concord import saved.jsonl             stores the pairs of concord export"
-    })
+    description = "Store each row of a CSV, JSON Lines or GeoJSON file: FILE [TEMPLATE]")
 public final class ImportCommand extends ClientCommand {
   /// Limit of the memory that finds repeated keys.
   private static final long MAX_SEEN_BYTES = Runtime.getRuntime().maxMemory() / 4;

@@ -3,15 +3,27 @@ package io.concordkv.base;
 /// All ways in which a request can fail, each with the message that etcd's clients expect. The
 /// server derives the gRPC status from [Kind], and sends the name in a trailer: never change a
 /// name.
+///
+/// The comment of a constant says what its message leaves out. The manual's list of errors has
+/// both.
 public enum ErrorCode {
+  /// The request has no key. Give one; the key `\0` with the end `\0` means all keys.
   KEY_EMPTY(Kind.INVALID_ARGUMENT, "etcdserver: key is not provided"),
+  /// A put with `ignore_value` or `ignore_lease` needs an existing key. Put it without them.
   KEY_NOT_FOUND(Kind.INVALID_ARGUMENT, "etcdserver: key not found"),
+  /// A put has both a value and `ignore_value`. Leave one out.
   VALUE_PROVIDED(Kind.INVALID_ARGUMENT, "etcdserver: value is provided"),
+  /// A put has both a lease and `ignore_lease`. Leave one out.
   LEASE_PROVIDED(Kind.INVALID_ARGUMENT, "etcdserver: lease is provided"),
+  /// Divide the transaction, or raise `--max-txn-ops`.
   TOO_MANY_OPERATIONS(Kind.INVALID_ARGUMENT, "etcdserver: too many operations in txn request"),
+  /// One branch of a transaction changes a key twice. Keep only the last change.
   DUPLICATE_KEY(Kind.INVALID_ARGUMENT, "etcdserver: duplicate key given in txn request"),
+  /// Only etcd sends this error.
   INVALID_CLIENT_API_VERSION(Kind.INVALID_ARGUMENT, "etcdserver: invalid client api version"),
+  /// The range has an unknown order or sort target. Use one that the API defines.
   INVALID_SORT_OPTION(Kind.INVALID_ARGUMENT, "etcdserver: invalid sort option"),
+  /// Send less data in one request, or raise `--max-request-bytes` on all members.
   REQUEST_TOO_LARGE(Kind.INVALID_ARGUMENT, "etcdserver: request is too large"),
   ANSWER_TOO_LARGE(
       Kind.RESOURCE_EXHAUSTED,
@@ -25,43 +37,85 @@ public enum ErrorCode {
       Kind.RESOURCE_EXHAUSTED,
       "concordkv: the request compares or deletes more than the members can hold at once: split its"
           + " ranges"),
+  /// A compaction has deleted this part of the history. Read the present state, and continue from
+  /// its revision.
   COMPACTED(Kind.OUT_OF_RANGE, "etcdserver: mvcc: required revision has been compacted"),
+  /// The store has not reached this revision. Use a revision from an answer of the same keyspace.
   FUTURE_REVISION(Kind.OUT_OF_RANGE, "etcdserver: mvcc: required revision is a future revision"),
+  /// The alarm `NOSPACE` is active. Delete keys and compact, or raise the quota. Then run `concord
+  /// alarm disarm`.
   NO_SPACE(Kind.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded"),
+  /// The lease has expired or was revoked, and its keys are deleted. Grant a new one.
   LEASE_NOT_FOUND(Kind.NOT_FOUND, "etcdserver: requested lease not found"),
+  /// A lease has this id. Send the id 0, so that the server chooses one.
   LEASE_EXISTS(Kind.FAILED_PRECONDITION, "etcdserver: lease already exists"),
+  /// Grant the lease with a shorter time to live.
   LEASE_TTL_TOO_LARGE(Kind.OUT_OF_RANGE, "etcdserver: too large lease TTL"),
+  /// The watch has ended. Start a new one after the last revision that arrived.
   WATCH_CANCELED(Kind.CANCELED, "etcdserver: watch canceled"),
+  /// No member has this id. `concord member list` prints the ids.
   MEMBER_NOT_FOUND(Kind.NOT_FOUND, "etcdserver: member not found"),
+  /// The cluster already has this member. Check `concord member list` before you add it again.
   MEMBER_EXISTS(Kind.FAILED_PRECONDITION, "etcdserver: member ID already exist"),
+  /// Another member has this peer URL. Choose another URL, or remove that member first.
   PEER_URL_EXISTS(Kind.FAILED_PRECONDITION, "etcdserver: Peer URLs already exists"),
+  /// Write each peer URL as `http://host:port` or `https://host:port`.
   BAD_MEMBER_URLS(Kind.INVALID_ARGUMENT, "etcdserver: given member URLs are invalid"),
+  /// The change would leave too few started members for a quorum. Start or remove the members that
+  /// never ran.
   NOT_ENOUGH_STARTED(
       Kind.UNKNOWN, "etcdserver: re-configuration failed due to not enough started members"),
+  /// The member is no learner, so it needs no promotion.
   NOT_A_LEARNER(Kind.FAILED_PRECONDITION, "etcdserver: can only promote a learner member"),
+  /// The learner still catches up. Repeat the promotion later.
   LEARNER_NOT_READY(
       Kind.FAILED_PRECONDITION,
       "etcdserver: can only promote a learner member which is in sync with leader"),
+  /// Promote or remove a learner first, or raise `--max-learners`.
   TOO_MANY_LEARNERS(Kind.FAILED_PRECONDITION, "etcdserver: too many learner members in cluster"),
+  /// Repeat the call when that change is complete.
   MEMBERS_CHANGING(
       Kind.UNAVAILABLE, "concordkv: another change of the members is not complete yet"),
+  /// The caller and the member belong to different clusters. Check the addresses and the data
+  /// directories.
   CLUSTER_ID_MISMATCH(Kind.FAILED_PRECONDITION, "etcdserver: cluster ID mismatch"),
+  /// The member is at a limit, and did not execute the request. The trailer `concord-limit` names
+  /// the limit. Repeat the request after a pause.
   TOO_MANY_REQUESTS(Kind.RESOURCE_EXHAUSTED, "etcdserver: too many requests"),
+  /// The member knows no leader, and did not execute the request. Ask another member. If the error
+  /// stays, run `concord doctor`.
   NO_LEADER(Kind.UNAVAILABLE, "etcdserver: no leader"),
+  /// Only the leader serves this call. `concord status --cluster` shows its address.
   NOT_LEADER(Kind.FAILED_PRECONDITION, "etcdserver: not leader"),
+  /// The leader changed during the request. Repeat a read. A write may have been executed, so read
+  /// before you repeat it.
   LEADER_CHANGED(Kind.UNAVAILABLE, "etcdserver: leader changed"),
+  /// Only etcd sends this error.
   NOT_CAPABLE(Kind.FAILED_PRECONDITION, "etcdserver: not capable"),
+  /// The member stops. Ask another one. A write may have been executed, so read before you repeat
+  /// it.
   STOPPED(Kind.UNAVAILABLE, "etcdserver: server stopped"),
+  /// No quorum answered in time. A write may have been executed, so read before you repeat it. If
+  /// the error stays, run `concord doctor`.
   TIMEOUT(Kind.UNAVAILABLE, "etcdserver: request timed out"),
+  /// As `TIMEOUT`; the leader probably failed.
   TIMEOUT_LEADER_FAILED(
       Kind.UNAVAILABLE, "etcdserver: request timed out, possibly due to previous leader failure"),
+  /// As `TIMEOUT`; the member probably lost its connection to the others.
   TIMEOUT_CONNECTION_LOST(
       Kind.UNAVAILABLE, "etcdserver: request timed out, possibly due to connection lost"),
+  /// The member still loads its state, or a change of members would endanger the quorum. Start the
+  /// missing members, and repeat the call later.
   UNHEALTHY(Kind.UNAVAILABLE, "etcdserver: unhealthy cluster"),
+  /// The alarm `CORRUPT` is active: a member has other data than the rest. Replace that member, and
+  /// run `concord alarm disarm`.
   CORRUPT(Kind.DATA_LOSS, "etcdserver: corrupt cluster"),
+  /// Finish that downgrade, or run `concord downgrade cancel`.
   DOWNGRADE_IN_PROCESS(
       Kind.FAILED_PRECONDITION, "etcdserver: cluster has a downgrade job in progress"),
+  /// There is nothing to disarm. `concord alarm list` prints the alarms.
   ALARM_NOT_ACTIVE(Kind.FAILED_PRECONDITION, "concordkv: the alarm is not active"),
+  /// The member is a learner, and did not execute the call. Ask a voter.
   NOT_SUPPORTED_FOR_LEARNER(Kind.FAILED_PRECONDITION, "etcdserver: rpc not supported for learner"),
   NOT_SUPPORTED_FOR_WITNESS(
       Kind.FAILED_PRECONDITION,
@@ -85,6 +139,7 @@ public enum ErrorCode {
   SNAPSHOT_FAILED(
       Kind.FAILED_PRECONDITION,
       "concordkv: the snapshot cannot be written: correct the cause, then save it again"),
+  /// The cause follows the text. Correct it, and repeat the command.
   BACKUP_FAILED(Kind.FAILED_PRECONDITION, "concordkv: the backup is not possible"),
   SCHEDULE_NOT_FOUND(
       Kind.NOT_FOUND,
@@ -92,6 +147,7 @@ public enum ErrorCode {
   TOO_MANY_SCHEDULES(
       Kind.FAILED_PRECONDITION,
       "concordkv: a cluster has at most 4 schedules: end one with `concord backup unschedule`"),
+  /// `concord backup verify` names the object. Restore another backup, and save a new one.
   BACKUP_DAMAGED(Kind.DATA_LOSS, "concordkv: an object of the backup is damaged or missing"),
   WITNESS_IS_NO_LEARNER(
       Kind.INVALID_ARGUMENT,
@@ -100,38 +156,66 @@ public enum ErrorCode {
       Kind.INVALID_ARGUMENT,
       "concordkv: each member is replaced once, by a new member with peer URLs of its own or by a"
           + " learner that takes a voter's place"),
+  /// Authentication needs the user `root`. Run `concord user add root` first.
   ROOT_USER_NOT_FOUND(Kind.FAILED_PRECONDITION, "etcdserver: root user does not exist"),
+  /// Run `concord user grant-role root root` first.
   ROOT_ROLE_NOT_GRANTED(Kind.FAILED_PRECONDITION, "etcdserver: root user does not have root role"),
+  /// Choose another name, or change this user.
   USER_EXISTS(Kind.FAILED_PRECONDITION, "etcdserver: user name already exists"),
+  /// The call needs a login, or lacks the name of a user. Log in, as with `--user=NAME`.
   USER_EMPTY(Kind.INVALID_ARGUMENT, "etcdserver: user name is empty"),
+  /// The keyspace has no such user. `concord user list` prints the names.
   USER_NOT_FOUND(Kind.FAILED_PRECONDITION, "etcdserver: user name not found"),
+  /// Choose another name, or change this role.
   ROLE_EXISTS(Kind.FAILED_PRECONDITION, "etcdserver: role name already exists"),
+  /// The keyspace has no such role. `concord role list` prints the names.
   ROLE_NOT_FOUND(Kind.FAILED_PRECONDITION, "etcdserver: role name not found"),
+  /// Give the role a name.
   ROLE_EMPTY(Kind.INVALID_ARGUMENT, "etcdserver: role name is empty"),
+  /// The user does not have this role. `concord user get NAME` prints its roles.
   ROLE_NOT_GRANTED(Kind.FAILED_PRECONDITION, "etcdserver: role is not granted to the user"),
+  /// Check the name and the password. Each etcd keyspace has its own users.
   LOGIN_FAILED(
       Kind.INVALID_ARGUMENT, "etcdserver: authentication failed, invalid user ID or password"),
+  /// The user has no password. Log in with its client certificate.
   LOGIN_WITHOUT_PASSWORD(
       Kind.UNKNOWN, "auth: authentication failed, password was given for no password user"),
+  /// The request lacks the permission to grant. Give a type and a key.
   PERMISSION_NOT_GIVEN(Kind.INVALID_ARGUMENT, "etcdserver: permission not given"),
+  /// No role of the user permits this call or all of its keys. Root can grant that with `concord
+  /// role grant-permission`.
   PERMISSION_DENIED(Kind.PERMISSION_DENIED, "etcdserver: permission denied"),
+  /// The role has no permission for exactly this range. `concord role get NAME` prints its ranges.
   PERMISSION_NOT_GRANTED(
       Kind.FAILED_PRECONDITION, "etcdserver: permission is not granted to the role"),
+  /// The keyspace needs no login. Connect without one, or run `concord auth enable`.
   AUTH_NOT_ENABLED(Kind.FAILED_PRECONDITION, "etcdserver: authentication is not enabled"),
+  /// The token is unknown or has expired. Log in again.
   INVALID_AUTH_TOKEN(Kind.UNAUTHENTICATED, "etcdserver: invalid auth token"),
+  /// The change is not permitted, such as a deletion of `root` while authentication is enabled.
   INVALID_AUTH_MANAGEMENT(Kind.INVALID_ARGUMENT, "etcdserver: invalid auth management"),
+  /// A user or role has changed since the login. Log in again.
   AUTH_REVISION_OLD(Kind.INVALID_ARGUMENT, "etcdserver: revision of auth store is old"),
+  /// The target cannot lead. Choose a running voter with data.
   BAD_LEADER_TRANSFEREE(Kind.FAILED_PRECONDITION, "etcdserver: bad leader transferee"),
+  /// The caller has ended the call. A write may have been executed.
   CANCELED(Kind.CANCELED, "etcdserver: request canceled"),
+  /// The time limit of the caller has passed. A write may have been executed, so read before you
+  /// repeat it.
   DEADLINE_EXCEEDED(Kind.DEADLINE_EXCEEDED, "etcdserver: context deadline exceeded"),
+  /// This release does not send this error.
   NOT_MY_SHARD(Kind.UNAVAILABLE, "concordkv: the key belongs to another shard"),
+  /// `concord engine list` prints the names.
   UNKNOWN_ENGINE(Kind.INVALID_ARGUMENT, "concordkv: there is no such storage engine"),
+  /// Correct the setting. For an engine, `concord engine show ENGINE` prints the ranges.
   BAD_SETTING(Kind.INVALID_ARGUMENT, "concordkv: a setting is unknown or out of its range"),
   BAD_TABLE(Kind.INVALID_ARGUMENT, "concordkv: prepared tables cannot be taken in"),
+  /// Upgrade all members.
   UNKNOWN_COMMAND(Kind.FAILED_PRECONDITION, "concordkv: the command needs a higher feature level"),
   KEYSPACE_NOT_FOUND(
       Kind.NOT_FOUND,
       "concordkv: there is no keyspace of this name; `concord keyspace list` prints the names"),
+  /// Choose another name, or use this keyspace.
   KEYSPACE_EXISTS(Kind.FAILED_PRECONDITION, "concordkv: there is already a keyspace of this name"),
   BAD_KEYSPACE_NAME(
       Kind.INVALID_ARGUMENT,
@@ -142,6 +226,7 @@ public enum ErrorCode {
       "concordkv: the keyspace is closed, but not yet deleted: another keyspace has no quorum and"
           + " must still apply a common transaction. The deletion continues by itself. If that keyspace"
           + " is lost, drop it too"),
+  /// Start its members. If they are lost, use `concord keyspace drop NAME --force`.
   KEYSPACE_IN_DOUBT(
       Kind.FAILED_PRECONDITION,
       "concordkv: the keyspace is closed, but not yet deleted, because it has no quorum"),
@@ -152,6 +237,7 @@ public enum ErrorCode {
   BAD_IDEMPOTENCY_KEY(
       Kind.INVALID_ARGUMENT,
       "concordkv: a commit needs an idempotency key: 16 random bytes, new for each commit"),
+  /// Use another keyspace, or create this one again after the drop.
   KEYSPACE_CLOSING(Kind.FAILED_PRECONDITION, "concordkv: the keyspace is being dropped"),
   NO_REPLICA_HERE(
       Kind.UNAVAILABLE, "concordkv: this member has no replica of the keyspace: ask another one"),
@@ -159,6 +245,7 @@ public enum ErrorCode {
       Kind.FAILED_PRECONDITION,
       "concordkv: keyspaces still need the member: their replicas move to other members now; repeat"
           + " the command, `concord node list` shows how many are left"),
+  /// Start the missing members of these keyspaces first.
   KEYSPACE_WITHOUT_QUORUM(
       Kind.FAILED_PRECONDITION,
       "concordkv: keyspaces have no quorum without the member, so their replicas cannot move"),
@@ -176,7 +263,9 @@ public enum ErrorCode {
       Kind.FAILED_PRECONDITION,
       "concordkv: the shard is being split, and did not execute the call: send it again without the"
           + " header concord-shard"),
+  /// The message usually has the reason. `concord shard list` shows a split that still runs.
   CANNOT_SPLIT(Kind.FAILED_PRECONDITION, "concordkv: the shard cannot be split"),
+  /// Use an etcd keyspace for this call.
   KEYSPACE_IS_SHARDED(
       Kind.FAILED_PRECONDITION, "concordkv: a sharded keyspace does not support this call"),
   KEYSPACE_CLOSED(
@@ -216,11 +305,16 @@ public enum ErrorCode {
       Kind.FAILED_PRECONDITION,
       "concordkv: the member is being drained: choose another one, or let it have replicas again"
           + " with `concord node accept ID`"),
+  /// Add or start a member first, or accept fewer copies with `--force`.
   DRAIN_LOSES_COPIES(
       Kind.FAILED_PRECONDITION,
       "concordkv: no connected member can take the replicas, so these keyspaces would lose a copy"),
+  /// This cluster of a pair did not execute the call. Ask the primary; `concord standby status`
+  /// prints the role.
   NOT_PRIMARY(Kind.UNAVAILABLE, "concordkv: not the primary"),
+  /// The reason follows the text. `concord backup status` shows an unfinished restore.
   RESTORE_REFUSED(Kind.FAILED_PRECONDITION, "concordkv: the restore is refused"),
+  /// The reason follows the text. `concord standby status` prints the state of the pair.
   STANDBY_REFUSED(Kind.FAILED_PRECONDITION, "concordkv: the standby command is refused"),
   COPY_OUTDATED(Kind.ABORTED, "concordkv: the copy was ended, or another job continues it"),
   BAD_JOURNAL_CALL(Kind.INVALID_ARGUMENT, "concordkv: the data of the copy is invalid"),
@@ -250,7 +344,9 @@ public enum ErrorCode {
   TRANSACTION_RANGE_TOO_LARGE(
       Kind.INVALID_ARGUMENT,
       "concordkv: the ranges of a transaction may have 10,000 keys in each keyspace: divide them"),
+  /// The reason follows the text. Correct the call.
   BAD_SERIES(Kind.INVALID_ARGUMENT, "concordkv: invalid call for time series"),
+  /// Delete this key, and write to a keyspace for series only with the calls for series.
   FOREIGN_SERIES_KEY(
       Kind.FAILED_PRECONDITION, "concordkv: a key of a time series was not written by an append"),
   READ_WITHOUT_SHARDS(
@@ -261,17 +357,24 @@ public enum ErrorCode {
       Kind.INVALID_ARGUMENT,
       "concordkv: a comparison over several shards can only require that no key of a range exists,"
           + " or that all keys are older: compare single keys"),
+  /// The reason follows the text. Correct the declaration.
   BAD_DECLARATION(Kind.INVALID_ARGUMENT, "concordkv: the declaration is refused"),
+  /// `concord index list` prints the indexes of a keyspace.
   INDEX_NOT_FOUND(Kind.NOT_FOUND, "concordkv: the index does not exist"),
+  /// The index is being built, or has failed. `concord index describe NAME` prints its status.
   INDEX_NOT_READY(Kind.UNAVAILABLE, "concordkv: the index is not ready"),
+  /// The reason follows the text. Correct the query.
   BAD_QUERY(Kind.INVALID_ARGUMENT, "concordkv: the query is refused"),
   TOO_MANY_INTENTS(
       Kind.RESOURCE_EXHAUSTED,
       "concordkv: the keyspace has 100,000 unfinished transactions, or 64 MiB of their writes,"
           + " which is the limit: try again later"),
+  /// The message names the limit. Free memory of that kind, or give the members a larger heap.
   MEMORY_LIMIT(Kind.RESOURCE_EXHAUSTED, "concordkv: the member has no memory for this call"),
-  /// The name of the validator and the reason follow this text, also that of the next code.
+  /// A validator could not check the value, so nothing was written. Its name and the reason follow
+  /// the text. Check its plugin with `concord plugin list`.
   VALIDATOR_FAILED(Kind.UNAVAILABLE, "concordkv: validator"),
+  /// A validator refuses the value. Its name and the reason follow the text. Correct the value.
   VALUE_REFUSED(Kind.INVALID_ARGUMENT, "concordkv: validator"),
   /// This text follows that of the failed shard, whose status stays.
   PARTLY_DELETED(

@@ -115,10 +115,15 @@ public final class MemberMetrics {
 
     private void collect(MetricSamples out, String id) {
       var of = "etcd_network_peer_";
-      var help = "Traffic with other members.";
-      out.counter(of + "sent_bytes_total", help, sentBytes.sum(), "To", id);
-      out.counter(of + "received_bytes_total", help, receivedBytes.sum(), "From", id);
-      out.counter(of + "sent_failures_total", help, sentFailures.sum(), "To", id);
+      out.counter(of + "sent_bytes_total", "Bytes sent to a member.", sentBytes.sum(), "To", id);
+      out.counter(
+          of + "received_bytes_total",
+          "Bytes received from a member.",
+          receivedBytes.sum(),
+          "From",
+          id);
+      out.counter(
+          of + "sent_failures_total", "Failed sends to a member.", sentFailures.sum(), "To", id);
       var time = "Time from a heartbeat to its answer.";
       out.histogram(of + "round_trip_time_seconds", time, roundTrips, "To", id);
     }
@@ -138,13 +143,20 @@ public final class MemberMetrics {
         "Heartbeats that this leader sent more than an interval too late.",
         lateHeartbeats.sum());
     for (long member : members) {
-      var help = "Connections with other members.";
       var pair = new String[] {"Local", Long.toHexString(self), "Remote", Long.toHexString(member)};
-      out.gauge("etcd_network_known_peers", help, 1, pair);
+      out.gauge("etcd_network_known_peers", "1 for each member of the cluster.", 1, pair);
       if (member != self) {
-        out.flag("etcd_network_active_peers", help, connected.test(member), pair);
+        out.flag(
+            "etcd_network_active_peers",
+            "Whether a member is connected.",
+            connected.test(member),
+            pair);
         long disconnects = peer(member).disconnects.sum();
-        out.counter("etcd_network_disconnected_peers_total", help, disconnects, pair);
+        out.counter(
+            "etcd_network_disconnected_peers_total",
+            "Lost connections to a member.",
+            disconnects,
+            pair);
       }
     }
     peers.forEach((member, peer) -> peer.collect(out, Long.toHexString(member)));
