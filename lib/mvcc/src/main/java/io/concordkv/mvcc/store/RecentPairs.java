@@ -53,6 +53,7 @@ public final class RecentPairs {
   }
 
   /// Caches `pair`. It retains the buffer that its value is a slice of.
+  @SuppressWarnings("ReferenceEquality") // the same array shows that the key was not copied
   void add(KeyValue pair) {
     if (pair.value().length() > MAX_VALUE_BYTES) {
       return;

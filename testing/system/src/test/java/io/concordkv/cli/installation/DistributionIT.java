@@ -128,6 +128,12 @@ final class DistributionIT {
   }
 
   @Test
+  void its_folder_of_programs_may_be_reached_by_a_link() throws IOException {
+    var link = Files.createSymbolicLink(directory.resolve("programs"), home.resolve("bin"));
+    Ran.program(Map.of(), "", List.of(link.resolve("concord").toString(), "--version")).succeeded();
+  }
+
+  @Test
   void it_has_no_start_up_cache_and_no_broken_link() throws IOException {
     assertThat(home.resolve("concord.aot")).doesNotExist();
     assertThat(home.resolve("concord-client.aot")).doesNotExist();
