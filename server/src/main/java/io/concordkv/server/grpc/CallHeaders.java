@@ -159,7 +159,9 @@ final class CallHeaders {
 
   /// The trailers that follow [#response].
   static Http2Headers trailers(Status status, Metadata metadata) {
-    if (status == Status.OK && InternalMetadata.headerCount(metadata) == 0) {
+    if (status.isOk()
+        && status.getDescription() == null
+        && InternalMetadata.headerCount(metadata) == 0) {
       return SUCCESS;
     }
     return ReadOnlyHttp2Headers.trailers(

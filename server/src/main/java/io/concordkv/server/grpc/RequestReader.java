@@ -140,9 +140,10 @@ final class RequestReader {
   // The texts are those of a server in Go.
 
   private StatusException tooLarge(String when, long bytes) {
-    var text = "grpc: received message %slarger than max (%d vs. %d)";
     return Status.RESOURCE_EXHAUSTED
-        .withDescription(text.formatted(when, bytes, limitBytes))
+        .withDescription(
+            "grpc: received message %slarger than max (%d vs. %d)"
+                .formatted(when, bytes, limitBytes))
         .asException();
   }
 

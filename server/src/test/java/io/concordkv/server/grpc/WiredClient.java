@@ -18,6 +18,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
@@ -45,7 +46,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.StringJoiner;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 
 /// A client that writes frames to a [GrpcConnection] in virtual time, and the calls that they
 /// start. The method `Unary` is unary; all others are streams.
@@ -233,8 +234,8 @@ final class WiredClient implements AutoCloseable {
     send((out, promise) -> out.writeWindowUpdate(context, stream, bytes, promise));
   }
 
-  private void send(BiConsumer<DefaultHttp2FrameWriter, ChannelPromise> frame) {
-    frame.accept(writer, client.newPromise());
+  private void send(BiFunction<DefaultHttp2FrameWriter, ChannelPromise, ChannelFuture> frame) {
+    var _ = frame.apply(writer, client.newPromise());
     client.flush();
     var bytes = take(client);
     if (server.isOpen()) {
