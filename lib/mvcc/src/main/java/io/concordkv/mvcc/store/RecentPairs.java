@@ -53,6 +53,7 @@ public final class RecentPairs {
   }
 
   /// Caches `pair`. It retains the buffer that its value is a slice of.
+  @SuppressWarnings("ReferenceEquality") // the same array shows that the key was not copied
   void add(KeyValue pair) {
     if (pair.value().length() > MAX_VALUE_BYTES) {
       return;
@@ -62,14 +63,17 @@ public final class RecentPairs {
       grow();
     }
     // The key may be a slice of a frame with many entries.
+    var key = pair.key().detached();
     insert(
-        new KeyValue(
-            pair.key().detached(),
-            pair.createRevision(),
-            pair.modRevision(),
-            pair.version(),
-            pair.lease(),
-            pair.value()));
+        key.sharedArray() == pair.key().sharedArray()
+            ? pair
+            : new KeyValue(
+                key,
+                pair.createRevision(),
+                pair.modRevision(),
+                pair.version(),
+                pair.lease(),
+                pair.value()));
     while (bytes > MAX_BYTES) {
       var _ = dropOne();
     }
