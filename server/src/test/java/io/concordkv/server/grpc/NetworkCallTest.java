@@ -69,11 +69,11 @@ class NetworkCallTest {
   }
 
   @Test
-  void a_second_request_of_a_unary_call_reaches_the_service_that_refuses_it() {
+  void a_byte_after_the_request_of_a_unary_call_fails_it_before_that_is_parsed() {
     var served = client.start(1, headers("Unary"), 2);
     client.data(1, SMALL, false);
-    client.data(1, SMALL, false);
-    assertThat(served.events).containsExactly("message 3", "message 3");
+    client.data(1, new byte[1], false);
+    assertThat(served.events).containsExactly("cancel");
   }
 
   @Test

@@ -78,7 +78,8 @@ final class ConformanceIT {
   void h2spec_finds_only_known_deviations(boolean tls, @TempDir Path directory) throws IOException {
     // One case opens as many streams as the member permits.
     var streams = "--max-concurrent-streams=100";
-    var member = TestCluster.of("h2spec", 1, streams, "--auto-tls=" + tls, "--peer-auto-tls=" + tls);
+    var member =
+        TestCluster.of("h2spec", 1, streams, "--auto-tls=" + tls, "--peer-auto-tls=" + tls);
     try (var _ = (tls ? member.withHttps() : member).found()) {
       var report = directory.resolve("report.xml");
       var ran =
