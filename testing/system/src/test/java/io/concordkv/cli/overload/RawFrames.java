@@ -93,7 +93,7 @@ final class RawFrames implements AutoCloseable {
     for (int at = 0; at < block.length; at += FRAME_BYTES) {
       int end = Math.min(block.length, at + FRAME_BYTES);
       int flags =
-          (at == 0 && last ? Http2Flags.END_STREAM : 0)
+          ((at == 0 && last) ? Http2Flags.END_STREAM : 0)
               | (end == block.length ? Http2Flags.END_HEADERS : 0);
       frame(at == 0 ? HEADERS : CONTINUATION, flags, latestStream, block, at, end);
     }
@@ -110,7 +110,8 @@ final class RawFrames implements AutoCloseable {
   void send(int stream, byte[] bytes, int frameBytes, boolean last) {
     for (int at = 0; at < bytes.length; at += frameBytes) {
       int end = Math.min(bytes.length, at + frameBytes);
-      frame(DATA, last && end == bytes.length ? Http2Flags.END_STREAM : 0, stream, bytes, at, end);
+      frame(
+          DATA, (last && end == bytes.length) ? Http2Flags.END_STREAM : 0, stream, bytes, at, end);
     }
   }
 
