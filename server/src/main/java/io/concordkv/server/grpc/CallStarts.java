@@ -142,8 +142,9 @@ final class CallStarts {
 
   private static String host(CharSequence name) throws StatusException {
     if (name.length() > MAX_HOST_CHARS) {
-      var text = "the host of a call must have at most %d characters, but %s has %d";
-      throw internal(text.formatted(MAX_HOST_CHARS, CallHeaders.shown(name), name.length()))
+      throw internal(
+              "the host of a call must have at most %d characters, but %s has %d"
+                  .formatted(MAX_HOST_CHARS, CallHeaders.shown(name), name.length()))
           .asException();
     }
     return name.toString();

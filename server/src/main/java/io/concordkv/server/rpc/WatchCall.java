@@ -176,6 +176,8 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
   protected void ended() {
     all.remove(listed);
     handle.close();
-    watches.close();
+    // The node holds the stream until it has run that task. A client may cancel streams faster.
+    watches.charge(KeyspaceMemory.STREAM_BYTES);
+    handle.after(watches::close);
   }
 }
