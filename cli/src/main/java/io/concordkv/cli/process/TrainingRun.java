@@ -3,7 +3,6 @@ package io.concordkv.cli.process;
 import io.concordkv.base.env.RealDirectories;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.process.ServerCommand.Start;
-import io.concordkv.cli.training.TrainingCertificates;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -47,31 +46,19 @@ public final class TrainingRun {
     }
   }
 
-  /// Runs three members under a realistic load, stops them, and restarts them with their data. Then
-  /// it runs three others with TLS.
+  /// Runs three members under a realistic load, stops them, and restarts them with their data.
   private static void rehearse(Path directory) throws IOException, InterruptedException {
     var _ = DirectoryProblem.of(directory);
-    var members = members(directory, "http", List.of());
+    var members = members(directory);
     var endpoints =
         members.stream()
             .map(
                 start -> start.options().advertiseClient().getFirst().substring("http://".length()))
-            .collect(Collectors.joining(","));
-    serve(members, () -> client(List.of("train-load", endpoints), ""));
+            .toList();
+    serve(members, () -> client("train-load", endpoints, ""));
     var record = System.getenv().getOrDefault("CONCORD_TRAIN_COMMANDS_OPTS", "");
-    serve(members, () -> client(List.of("train-commands", endpoints), record));
-    rehearseTls(directory.resolve("tls"));
+    serve(members, () -> client("train-commands", endpoints, record));
     CompilerPriority.lower();
-  }
-
-  /// Starts members with certificates for peers and clients, and sends one request.
-  private static void rehearseTls(Path directory) throws IOException, InterruptedException {
-    var files = TrainingCertificates.in(directory);
-    var members = members(directory, "https", files.serverFlags());
-    var words = new ArrayList<>(files.clientFlags());
-    words.add("--endpoints=" + members.getFirst().options().advertiseClient().getFirst());
-    words.addAll(List.of("put", "a", "1"));
-    serve(members, () -> client(words, ""));
   }
 
   /// Starts all members, runs the work when they are ready, and stops them.
@@ -95,32 +82,27 @@ public final class TrainingRun {
     void run() throws IOException, InterruptedException;
   }
 
-  private static List<Start> members(Path directory, String scheme, List<String> moreFlags)
-      throws IOException {
-    var urls =
-        LoopbackPorts.free(2 * MEMBERS).stream()
-            .map(port -> scheme + "://127.0.0.1:" + port)
-            .toList();
+  private static List<Start> members(Path directory) throws IOException {
+    var ports = LoopbackPorts.free(2 * MEMBERS);
     var cluster =
         IntStream.range(0, MEMBERS)
-            .mapToObj(i -> "n" + i + "=" + urls.get(MEMBERS + i))
+            .mapToObj(i -> "n" + i + "=" + url(ports.get(MEMBERS + i)))
             .collect(Collectors.joining(","));
-    var members = new ArrayList<Start>();
-    for (int i = 0; i < MEMBERS; i++) {
-      var flags = new ArrayList<>(moreFlags);
-      flags.addAll(
-          List.of(
-              "--name=n" + i,
-              "--data-dir=" + directory.resolve("n" + i),
-              "--snapshot-count=" + SNAPSHOT_ENTRIES,
-              "--listen-client-urls=" + urls.get(i),
-              "--advertise-client-urls=" + urls.get(i),
-              "--listen-peer-urls=" + urls.get(MEMBERS + i),
-              "--initial-advertise-peer-urls=" + urls.get(MEMBERS + i),
-              "--initial-cluster=" + cluster));
-      members.add(ServerCommand.server().read(flags, unsetVariables()));
-    }
-    return members;
+    return IntStream.range(0, MEMBERS)
+        .mapToObj(i ->
+            ServerCommand.server()
+                .read(
+                    List.of(
+                        "--name=n" + i,
+                        "--data-dir=" + directory.resolve("n" + i),
+                        "--snapshot-count=" + SNAPSHOT_ENTRIES,
+                        "--listen-client-urls=" + url(ports.get(i)),
+                        "--advertise-client-urls=" + url(ports.get(i)),
+                        "--listen-peer-urls=" + url(ports.get(MEMBERS + i)),
+                        "--initial-advertise-peer-urls=" + url(ports.get(MEMBERS + i)),
+                        "--initial-cluster=" + cluster),
+                    unsetVariables()))
+        .toList();
   }
 
   /// The environment without the settings of servers.
@@ -131,14 +113,17 @@ public final class TrainingRun {
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
+  private static String url(int port) {
+    return "http://127.0.0.1:" + port;
+  }
+
   /// Runs clients in another process, because the cache of servers has no classes of clients.
   ///
   /// @param javaOptions instead of the options that record this process
-  private static void client(List<String> words, String javaOptions)
+  private static void client(String command, List<String> endpoints, String javaOptions)
       throws IOException, InterruptedException {
     var launcher = System.getProperty("concord.launcher", "");
-    var builder = new ProcessBuilder(launcher).inheritIO();
-    builder.command().addAll(words);
+    var builder = new ProcessBuilder(launcher, command, String.join(",", endpoints)).inheritIO();
     builder.environment().put("CONCORD_JAVA_OPTS", javaOptions);
     var clients = builder.start();
     if (!clients.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
