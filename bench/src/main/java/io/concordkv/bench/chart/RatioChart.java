@@ -11,7 +11,7 @@ import java.util.Locale;
 /// of the run, also the lower ones.
 public final class RatioChart {
   private static final int WIDTH = 720;
-  private static final int LEFT = 290;
+  private static final int LEFT = 330;
   private static final int RIGHT = 60;
   private static final int TOP = 44;
   private static final int ROW = 22;
@@ -47,9 +47,9 @@ public final class RatioChart {
       if (cells.length == WORKLOAD_COLUMNS && cells[2].equals("etcd")) {
         var clients = cells[1] + (cells[1].equals("1") ? " client" : " clients");
         bars.add(new Bar(cells[0] + ", " + clients, Double.parseDouble(cells[7])));
-      } else if (cells.length == NEW_NODE_COLUMNS && cells[0].matches(".*, seconds \\d+ to \\d+")) {
-        var seconds = cells[0].substring(cells[0].lastIndexOf(','));
-        bars.add(new Bar("put on a new cluster" + seconds, Double.parseDouble(cells[4])));
+      } else if (cells.length == NEW_NODE_COLUMNS && cells[1].equals("puts/s")) {
+        var label = cells[0].replaceFirst(".*(?=, seconds \\d)", "put on a new cluster");
+        bars.add(new Bar(label, Double.parseDouble(cells[4])));
       }
       if (cells.length == WORKLOAD_COLUMNS && cells[9].matches("[1-9]\\d*")) {
         throw new IllegalArgumentException("calls have failed, so repeat the run: " + line);

@@ -27,7 +27,7 @@ class RatioChartTest {
     assertThat(bars(RUN))
         .containsExactly(
             new Bar("put on a new cluster, seconds 10 to 20", 0.5), new Bar("get, 1 client", 2));
-    assertThat(RatioChart.svg(bars(RUN))).containsSubsequence("width='93'", "width='370'");
+    assertThat(RatioChart.svg(bars(RUN))).containsSubsequence("width='83'", "width='330'");
   }
 
   @Test
