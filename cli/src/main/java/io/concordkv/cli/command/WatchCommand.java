@@ -101,14 +101,25 @@ final class WatchCommand extends ClientCommand {
       }
     } catch (ClientException.Compacted | ClientException.Rejected e) {
       session().err().println("watch was canceled (" + e.getMessage() + ")");
+      print(cancellation(e));
       throw new CommandFailure(ExitCode.INTERRUPTED, "watch is canceled by the server");
     }
+  }
+
+  /// The last message of a watch. Scripts read the revision for their next watch from it.
+  private static WatchResponse cancellation(ClientException cause) {
+    var last = WatchResponse.newBuilder().setCanceled(true);
+    if (cause instanceof ClientException.Compacted compacted && compacted.revision() > 0) {
+      return last.setHeader(compacted.header()).setCompactRevision(compacted.revision()).build();
+    }
+    return last.setCancelReason(String.valueOf(cause.getMessage())).build();
   }
 
   /// Prints one message as a whole, although several watches may run.
   private void print(WatchResponse message) {
     synchronized (out()) {
-      if (message.getEventsCount() == 0 && format() == OutputFormat.SIMPLE) {
+      boolean progress = message.getEventsCount() == 0 && !message.getCanceled();
+      if (progress && format() == OutputFormat.SIMPLE) {
         out().line("progress notify: " + message.getHeader().getRevision()).flush();
       } else {
         printer().watch(message);

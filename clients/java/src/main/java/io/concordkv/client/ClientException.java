@@ -2,6 +2,8 @@ package io.concordkv.client;
 
 import io.concordkv.client.failure.ErrorNames;
 import io.concordkv.client.failure.FailureText;
+import io.concordkv.proto.etcdserverpb.ResponseHeader;
+import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.time.Duration;
@@ -114,24 +116,37 @@ public abstract sealed class ClientException extends RuntimeException {
     private static final String TEXT = "etcdserver: mvcc: required revision has been compacted";
 
     private final long revision;
+    private final ResponseHeader header;
 
-    Compacted(long revision) {
-      this(TEXT, revision);
+    Compacted() {
+      this(WatchResponse.getDefaultInstance());
     }
 
-    private Compacted(String message, long revision) {
-      super(message, new CompactedAt(revision));
-      this.revision = revision;
+    Compacted(WatchResponse last) {
+      this(TEXT, last);
+    }
+
+    private Compacted(String message, WatchResponse last) {
+      super(message, new CompactedAt(last.getCompactRevision()));
+      this.revision = last.getCompactRevision();
+      this.header = last.getHeader();
     }
 
     static Compacted otherHistory() {
-      return new Compacted(TEXT + ": the keyspace has another history, as after a restore", 0);
+      return new Compacted(
+          TEXT + ": the keyspace has another history, as after a restore",
+          WatchResponse.getDefaultInstance());
     }
 
     /// The oldest revision at which a watch can start. 0 in a sharded keyspace, and in another
     /// history: read the range again.
     public long revision() {
       return revision;
+    }
+
+    /// The header of the message that ended the watch. It is empty if [#revision()] is 0.
+    public ResponseHeader header() {
+      return header;
     }
   }
 

@@ -283,7 +283,7 @@ public final class Watcher implements AutoCloseable {
   private @Nullable WatchResponse accept(WatchResponse message, List<WatchPosition> positions) {
     if (message.getCompactRevision() > 0) {
       close();
-      throw new ClientException.Compacted(message.getCompactRevision());
+      throw new ClientException.Compacted(message);
     }
     if (message.getCanceled()) {
       if (renewsLogin(ErrorNames.ofCancelledWatch(message, refusedTokens == 0))) {
@@ -433,7 +433,7 @@ public final class Watcher implements AutoCloseable {
       case OUT_OF_RANGE -> {
         // Only a watch over shards ends in this way.
         close();
-        throw new ClientException.Compacted(0);
+        throw new ClientException.Compacted();
       }
       default -> {
         if (renewsLogin(failure.name())) {

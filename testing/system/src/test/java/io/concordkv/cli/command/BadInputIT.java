@@ -181,4 +181,26 @@ final class BadInputIT {
         .isThrownBy(call::run)
         .withMessage(message);
   }
+
+  @Test
+  void a_compacted_watch_ends_with_the_oldest_revision_for_scripts() {
+    client().kv().put("watched", "1");
+    var header = client().kv().put("watched", "2").getHeader();
+    NODE.ok("compaction " + header.getRevision());
+
+    var ran = NODE.run("watch watched --rev=1 -w json");
+    assertThat(ran.exit()).isEqualTo(5);
+    assertThat(ran.out())
+        .hasLineCount(1)
+        .contains("\"cluster_id\":" + Long.toUnsignedString(header.getClusterId()))
+        .contains("\"CompactRevision\":" + header.getRevision() + ",\"Canceled\":true");
+    assertThat(NODE.run("watch watched --rev=1").out()).isEmpty();
+  }
+
+  @Test
+  void a_refused_watch_ends_with_its_reason_for_scripts() {
+    var ran = NODE.run("watch b a -w json");
+    assertThat(ran.exit()).isEqualTo(5);
+    assertThat(ran.out()).hasLineCount(1).contains("\"Canceled\":true", "range is empty");
+  }
 }
