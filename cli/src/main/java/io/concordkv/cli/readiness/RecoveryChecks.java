@@ -26,17 +26,23 @@ final class RecoveryChecks {
     }
     var status = facts.diagnosis().getCluster().getBackups();
     if (status.getSchedulesCount() == 0) {
-      return failed(
-          "The cluster has no backup schedule.",
-          status.getTargetsCount() == 0
-              ? "Restart the members with --backup-target=nightly=PLACE, and run concord backup schedule nightly --prove-every=7d."
-              : "Run concord backup schedule %s --prove-every=7d.".formatted(status.getTargets(0)));
+      return failed("The cluster has no backup schedule.", firstSchedule(status));
     }
     var results = status.getSchedulesList().stream().map(each -> schedule(status, each)).toList();
     return results.stream()
         .filter(result -> result.status() == CheckResult.Status.PASSED)
         .findFirst()
         .orElse(results.getFirst());
+  }
+
+  private static String firstSchedule(BackupStatusResponse status) {
+    var advice =
+        status.getTargetsCount() == 0
+            ? "Restart the members with --backup-target=nightly=PLACE, and run concord backup schedule nightly"
+            : "Run concord backup schedule " + status.getTargets(0);
+    return status.getFormatInUse()
+        ? advice + " --prove-every=7d."
+        : advice + " --prove-every=7d --yes. Releases without backups cannot open the data then.";
   }
 
   private static CheckResult schedule(BackupStatusResponse status, BackupTargetStatus schedule) {

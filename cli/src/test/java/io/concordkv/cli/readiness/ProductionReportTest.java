@@ -211,4 +211,18 @@ final class ProductionReportTest {
     pair.setProblem("west is silent");
     expect(ProductionCheck.STANDBY, FAILED, "west is silent");
   }
+
+  @Test
+  void the_advised_schedule_has_the_consent_that_only_a_first_backup_needs() {
+    var backups = cluster.getBackupsBuilder().clearSchedules();
+    assertThat(backupAdvice()).contains("--backup-target", "nightly --prove-every=7d --yes.");
+    backups.addTargets("s3");
+    assertThat(backupAdvice()).startsWith("Run concord backup schedule s3 --prove-every=7d --yes.");
+    backups.setFormatInUse(true);
+    assertThat(backupAdvice()).isEqualTo("Run concord backup schedule s3 --prove-every=7d.");
+  }
+
+  private String backupAdvice() {
+    return Objects.requireNonNull(judged().results().get(ProductionCheck.BACKUP)).nextStep();
+  }
 }
