@@ -270,9 +270,8 @@ final class MigrationTarget {
     CommandFailure failure() {
       return new CommandFailure(
           ExitCode.INTERRUPTED,
-          finished
-              ? "another run has finished this migration"
-              : "another run continues this migration");
+          "another run %s this migration. Only the run with --finish says whether it is safe to switch"
+              .formatted(finished ? "has finished" : "continues"));
     }
   }
 }

@@ -192,7 +192,7 @@ final class EtcdMigrationIT {
             .contains("safe to switch", "above etcd's", "concord user passwd NAME:  ann");
       }
       assertThat(run.end()).isEqualTo(5);
-      assertThat(run.text()).contains("another run");
+      assertThat(run.text()).contains("another run", "Only the run with --finish says");
     }
     assertEqual();
     assertThat(into.auth().role("reader").getPermList()).containsExactly(readAll);
