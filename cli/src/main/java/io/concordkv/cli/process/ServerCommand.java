@@ -14,6 +14,7 @@ import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.outcome.ProgramVersion;
 import io.concordkv.node.EtcdDirectoryImport;
 import io.concordkv.node.members.MemberIdentity;
+import io.concordkv.node.protocol.ClusterFeature;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,7 @@ public record ServerCommand(String name, List<String> prefixes, String dataDir, 
     if (has(arguments, "version")) {
       System.out.println("etcd Version: " + ProgramVersion.API);
       System.out.println("ConcordKV Version: " + ProgramVersion.own());
+      System.out.println("Format Version: " + ClusterFeature.FORMAT_VERSION);
       return ExitCode.OK.number();
     }
     if (has(arguments, "help") || arguments.contains("-h")) {

@@ -55,6 +55,9 @@ public enum ClusterFeature {
   /// The newest feature that this release knows.
   public static final ClusterFeature NEWEST = values()[values().length - 1];
 
+  /// The newest version in docs/formats/versions.md. It tells apart builds with the same name.
+  public static final int FORMAT_VERSION = 7;
+
   private final int level;
 
   ClusterFeature(int level) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.proto.v1.DescribeRequest;
 import io.concordkv.proto.v1.DescribeResponse;
 import io.concordkv.proto.v1.MemberDescription;
@@ -109,7 +110,8 @@ interface DescriptionCases extends InspectedCluster {
     assertThat(diagnosis.getFindingsList())
         .noneMatch(finding -> finding.getKind().equals("open-to-web-pages"));
     assertThat(until(() -> concord("doctor").out(), out -> out.contains(" leader ")))
-        .containsPattern("(?s)^[A-Z][a-z ]+: .* leader ");
+        .containsPattern("(?s)^[A-Z][a-z ]+: .* leader ")
+        .contains("+format." + ClusterFeature.FORMAT_VERSION);
     var json =
         until(
             () -> concord("doctor", "-w", "json").out(),

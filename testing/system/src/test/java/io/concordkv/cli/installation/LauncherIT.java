@@ -42,6 +42,17 @@ final class LauncherIT {
   }
 
   @Test
+  void a_server_prints_the_newest_format_version_of_the_manual() throws IOException {
+    var newest =
+        Files.readAllLines(BIN.resolveSibling("docs/formats/versions.md")).stream()
+            .filter(row -> row.matches("\\| \\d+ \\| \\p{XDigit}{7,} .*"))
+            .toList()
+            .getLast();
+    assertThat(run(Map.of(), "concord", "server", "--version").succeeded().lines())
+        .contains("Format Version: " + newest.split(" ")[1]);
+  }
+
+  @Test
   void concord_lists_its_commands() {
     var said = run(Map.of(), "concord", "--help");
     assertThat(said.succeeded()).contains("put", "lease", "move-leader", "concord server");

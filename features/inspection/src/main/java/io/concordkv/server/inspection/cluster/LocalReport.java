@@ -8,6 +8,7 @@ import io.concordkv.node.Node;
 import io.concordkv.node.ReplicaLoad;
 import io.concordkv.node.api.HistoryRetention;
 import io.concordkv.node.command.Alarm;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.table.Member;
 import io.concordkv.proto.v1.DescribeResponse;
 import io.concordkv.proto.v1.MemberDescription;
@@ -96,7 +97,7 @@ public final class LocalReport {
     var runtime = Runtime.getRuntime();
     var report =
         sampled.toBuilder()
-            .setVersion(VERSION)
+            .setVersion(VERSION + "+format." + ClusterFeature.FORMAT_VERSION)
             .setUptimeSeconds(TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos))
             .setTimeMillis(System.currentTimeMillis())
             .setAutoCompaction(!(node.retention() instanceof HistoryRetention.All))
