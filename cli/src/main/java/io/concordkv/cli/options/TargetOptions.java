@@ -21,6 +21,14 @@ public record TargetOptions(Map<String, TargetUrl> targets, @Nullable Encryption
   public static final TargetOptions NONE = new TargetOptions(Map.of(), null);
 
   static TargetOptions of(ServerSettings settings) {
+    var targets = targets(settings);
+    return targets.isEmpty()
+        ? NONE
+        : new TargetOptions(targets, EncryptionSettings.backupKeys(settings::text));
+  }
+
+  /// Reads `--backup-target`. It opens no file and no target.
+  public static Map<String, TargetUrl> targets(ServerSettings settings) {
     var origin = settings.origin(ServerSetting.BACKUP_TARGET);
     var targets = new TreeMap<String, TargetUrl>();
     for (var text : settings.list(ServerSetting.BACKUP_TARGET)) {
@@ -46,8 +54,6 @@ public record TargetOptions(Map<String, TargetUrl> targets, @Nullable Encryption
         throw new ConfigException(origin + ", target " + name + ": " + invalid.reason());
       }
     }
-    return targets.isEmpty()
-        ? NONE
-        : new TargetOptions(targets, EncryptionSettings.backupKeys(settings::text));
+    return targets;
   }
 }

@@ -30,7 +30,7 @@ final class AvailabilityChecks {
     return problems.isEmpty()
         ? MemberRule.all(facts, "The diagnosis has no warning.", new MemberRule("", "", _ -> true))
         : failed(
-            "The diagnosis says: " + listed(problems) + ".",
+            "The diagnosis says: " + listed(problems, "; ") + ".",
             "Run concord doctor for the causes and remedies.");
   }
 

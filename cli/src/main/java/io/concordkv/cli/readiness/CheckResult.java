@@ -42,9 +42,13 @@ public record CheckResult(Status status, String finding, String nextStep) {
   }
 
   static String listed(List<String> names) {
+    return listed(names, ", ");
+  }
+
+  static String listed(List<String> names, String separator) {
     return names.size() <= MAX_NAMES
-        ? String.join(", ", names)
-        : String.join(", ", names.subList(0, MAX_NAMES))
+        ? String.join(separator, names)
+        : String.join(separator, names.subList(0, MAX_NAMES))
             + " and %d more".formatted(names.size() - MAX_NAMES);
   }
 }

@@ -8,6 +8,7 @@ import io.concordkv.proto.v1.MemberSetting;
 import io.concordkv.proto.v1.SilentMember;
 import java.util.ArrayList;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /// A condition for each member with data. A witness sends no report, so it is left out.
 ///
@@ -74,7 +75,11 @@ record MemberRule(String problem, String nextStep, Predicate<MemberReport> condi
       }
     }
     if (!failing.isEmpty()) {
-      return CheckResult.failed(problem.replace("%s", CheckResult.listed(failing)), nextStep);
+      var unchecked = Stream.concat(silent.stream(), older.stream()).toList();
+      return CheckResult.failed(
+          problem.replace("%s", CheckResult.listed(failing))
+              + (unchecked.isEmpty() ? "" : " Not checked: " + CheckResult.listed(unchecked) + "."),
+          nextStep);
     } else if (!silent.isEmpty()) {
       return CheckResult.unknown(
           "No report came from " + CheckResult.listed(silent) + ".",

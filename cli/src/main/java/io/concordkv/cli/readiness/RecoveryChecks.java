@@ -19,7 +19,8 @@ final class RecoveryChecks {
 
   private RecoveryChecks() {}
 
-  /// Passes if one schedule is in order. The check `health` reports other schedules that fail.
+  /// Passes if one schedule is in order, and the members agree on all targets. The check `health`
+  /// reports other schedules that fail.
   static CheckResult backup(ProductionFacts facts) {
     if (!facts.diagnosis().getCluster().hasBackups()) {
       return unknown("The called member does not report its backups.", "Upgrade all members.");
@@ -29,10 +30,14 @@ final class RecoveryChecks {
       return failed("The cluster has no backup schedule.", firstSchedule(status));
     }
     var results = status.getSchedulesList().stream().map(each -> schedule(status, each)).toList();
-    return results.stream()
-        .filter(result -> result.status() == CheckResult.Status.PASSED)
-        .findFirst()
-        .orElse(results.getFirst());
+    var best =
+        results.stream()
+            .filter(result -> result.status() == CheckResult.Status.PASSED)
+            .findFirst()
+            .orElse(results.getFirst());
+    return status.getSchedulesList().stream()
+        .map(each -> SharedTargetCheck.of(facts, each.getName()))
+        .reduce(best, CheckResult::and);
   }
 
   private static String firstSchedule(BackupStatusResponse status) {

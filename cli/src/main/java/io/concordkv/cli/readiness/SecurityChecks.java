@@ -96,7 +96,7 @@ final class SecurityChecks {
             : failed(
                 "These keyspaces admit each client: " + listed(open) + ".",
                 facts.diagnosis().getCluster().getAuthentication()
-                    ? "Give each one a root, as in concord keyspace alter %s --root-password."
+                    ? "Admit only the cluster's root with concord keyspace alter %s --closed. With --root-password, it gets a root of its own."
                         .formatted(open.getFirst())
                     : "Enable authentication first.");
     return present.and(

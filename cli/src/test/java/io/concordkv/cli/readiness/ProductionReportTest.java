@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ProductionReportTest {
   private static final long DAY = Duration.ofDays(1).toMillis();
   private static final String FLAGS =
-      "--listen-client-urls=https://a:1 --listen-peer-urls=https://a:2 --cert-file=c --peer-cert-file=c --peer-trusted-ca-file=c --close-new-keyspaces --end-revoked-streams --quota-backend-bytes=0x100 --strict-detach --strict-peer-cluster";
+      "--listen-client-urls=https://a:1 --listen-peer-urls=https://a:2 --cert-file=c --peer-cert-file=c --peer-trusted-ca-file=c --close-new-keyspaces --end-revoked-streams --quota-backend-bytes=0x100 --strict-detach --strict-peer-cluster --backup-target=nightly=/backups";
 
   private final DescribeResponse.Builder cluster =
       DescribeResponse.newBuilder().setAuthentication(true);
@@ -119,6 +119,9 @@ final class ProductionReportTest {
         "QUOTA --quota-backend-bytes=1001",
         "SAFEGUARDS --force-new-cluster",
         "SAFEGUARDS --strict-reconfig-check=false",
+        "BACKUP --backup-target=",
+        "BACKUP --backup-target=weekly=/backups",
+        "BACKUP --backup-target=nightly=/elsewhere",
         "STANDBY --peer-cluster=west=http://w:1",
         "STANDBY --strict-detach=false"
       })
@@ -145,6 +148,44 @@ final class ProductionReportTest {
     cluster.getMembersBuilder(1).clearReport();
     cluster.addSilentBuilder().setId(2).setReason(SilentMember.Reason.OLDER_RELEASE);
     expect(ProductionCheck.COMPACTION, UNKNOWN, "older release on n2");
+  }
+
+  @Test
+  void a_failure_hides_no_member_that_could_not_be_checked() {
+    cluster.getMembersBuilder(0).getReportBuilder().clearSettings();
+    cluster.getMembersBuilder(1).setReport(report(List.of("--end-revoked-streams=false")));
+    cluster.getMembersBuilder(2).clearReport();
+    expect(ProductionCheck.REVOKED_STREAMS, FAILED, "on n2. Not checked: n3, n1.");
+  }
+
+  @Test
+  void a_target_may_be_spelled_in_another_way() {
+    var flag = "--backup-target=spare=/other, Nightly=file:///backups/";
+    cluster.getMembersBuilder(1).setReport(report(List.of(flag)));
+    expect(ProductionCheck.BACKUP, PASSED, "nightly");
+    cluster.getMembersBuilder(2).clearReport();
+    expect(ProductionCheck.BACKUP, UNKNOWN, "No report came from n3");
+  }
+
+  @Test
+  void the_quotas_of_all_shards_of_a_keyspace_must_fit_each_disk() {
+    cluster.addShardsBuilder().setKeyspace("orders").setQuotaBytes(600).addPlacement(1);
+    var second = cluster.addShardsBuilder().setKeyspace("orders").setQuotaBytes(600);
+    second.addPlacement(2);
+    expect(ProductionCheck.QUOTA, PASSED, "");
+    second.addPlacement(1);
+    expect(ProductionCheck.QUOTA, FAILED, "orders (1200 bytes on n1, which has room for 1000)");
+    second.setQuotaBytes(Long.MAX_VALUE);
+    expect(ProductionCheck.QUOTA, FAILED, "orders");
+  }
+
+  @Test
+  void the_advice_for_a_quota_names_the_room_of_the_smallest_disk() {
+    var flags = List.of("--quota-backend-bytes=900");
+    cluster
+        .getMembersBuilder(1)
+        .setReport(report(flags).setDiskFreeBytes(700).setDiskUsedBytes(50));
+    assertThat(advice(ProductionCheck.QUOTA)).contains("at most 750", "150");
   }
 
   @Test
@@ -215,14 +256,17 @@ final class ProductionReportTest {
   @Test
   void the_advised_schedule_has_the_consent_that_only_a_first_backup_needs() {
     var backups = cluster.getBackupsBuilder().clearSchedules();
-    assertThat(backupAdvice()).contains("--backup-target", "nightly --prove-every=7d --yes.");
+    assertThat(advice(ProductionCheck.BACKUP))
+        .contains("--backup-target", "nightly --prove-every=7d --yes.");
     backups.addTargets("s3");
-    assertThat(backupAdvice()).startsWith("Run concord backup schedule s3 --prove-every=7d --yes.");
+    assertThat(advice(ProductionCheck.BACKUP))
+        .startsWith("Run concord backup schedule s3 --prove-every=7d --yes.");
     backups.setFormatInUse(true);
-    assertThat(backupAdvice()).isEqualTo("Run concord backup schedule s3 --prove-every=7d.");
+    assertThat(advice(ProductionCheck.BACKUP))
+        .isEqualTo("Run concord backup schedule s3 --prove-every=7d.");
   }
 
-  private String backupAdvice() {
-    return Objects.requireNonNull(judged().results().get(ProductionCheck.BACKUP)).nextStep();
+  private String advice(ProductionCheck check) {
+    return Objects.requireNonNull(judged().results().get(check)).nextStep();
   }
 }

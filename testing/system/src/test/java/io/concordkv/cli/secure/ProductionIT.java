@@ -111,6 +111,11 @@ final class ProductionIT {
     assertThat(run(DOCTOR).succeeded()).startsWith("Ready for production: 15 passed");
     follow(DOCTOR + " --endpoints=https://10.0.2.1:2379 --waive=backup");
 
+    follow("concord keyspace create large --quota-bytes=900000000000000000 --user=root");
+    var _ = Eventually.until(() -> run(DOCTOR), ran -> ran.out().contains("fill a disk: large"));
+    follow("concord keyspace alter large --quota-bytes=1000000 --user=root");
+    follow(DOCTOR);
+
     servers.remove(2).stop();
     var degraded = Eventually.until(() -> run(DOCTOR), ran -> ran.out().contains("e3 is down"));
     assertThat(degraded.exit()).isOne();
