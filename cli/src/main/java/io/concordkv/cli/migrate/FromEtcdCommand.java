@@ -201,10 +201,12 @@ final class FromEtcdCommand implements Callable<Integer> {
         long revision = migration.finish();
         boolean secured = target.requiresLogin();
         boolean exposed = !secured && source.requiresLogin();
+        boolean lacksUsers = false;
         if (span.prefix().isEmpty()) {
           try {
             report.users(new UserTransfer(source, target).copy(secured));
           } catch (ClientException.Rejected e) {
+            lacksUsers = secured || exposed;
             session
                 .err()
                 .println(
@@ -218,10 +220,15 @@ final class FromEtcdCommand implements Callable<Integer> {
         leases.renewAll();
         writer.end();
         long reached = target.header(MigrationTarget.RECORD).getRevision();
-        if (span.prefix().isEmpty()) {
-          compact(session, target, reached);
+        boolean compacted = span.prefix().isEmpty() && compact(session, target, reached);
+        report.result(revision, leases.count(), exposed, lacksUsers);
+        report.watches(revision, reached, compacted);
+        if (lacksUsers) {
+          session.out().flush();
+          throw new CommandFailure(
+              ExitCode.ERROR,
+              "the keys are copied, but not all users and roles. Add them as root, with concord user and concord role");
         }
-        report.result(revision, reached, leases.count(), exposed);
       } else {
         migration.follow();
       }
@@ -254,7 +261,7 @@ final class FromEtcdCommand implements Callable<Integer> {
               + keys
               + " keys"
               + (span.prefix().isEmpty() ? "" : " with this prefix")
-              + ", but no unfinished migration: it must be empty");
+              + ", but no unfinished migration: it must be empty for a new one. A migration that has ended with \"Every key is equal\" needs no second --finish");
     }
     int leases = target.call(client -> client.lease().list()).getLeasesCount();
     if (leases > 0 && span.prefix().isEmpty()) {
@@ -265,14 +272,16 @@ final class FromEtcdCommand implements Callable<Integer> {
   }
 
   /// Deletes the history of the migration. A client that continues a watch at an old revision then
-  /// gets an error instead of wrong events.
-  private static void compact(CommandSession session, PatientClient target, long revision)
+  /// gets an error instead of wrong events. Returns false after a failure.
+  private static boolean compact(CommandSession session, PatientClient target, long revision)
       throws InterruptedException {
     try {
       var request = CompactionRequest.newBuilder().setRevision(revision).build();
       var _ = target.call(client -> client.kv().compact(request));
+      return true;
     } catch (ClientException e) {
       session.err().println("note: the history of the target is not compacted: " + e.getMessage());
+      return false;
     }
   }
 }

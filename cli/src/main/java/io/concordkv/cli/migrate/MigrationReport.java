@@ -76,9 +76,9 @@ final class MigrationReport {
   }
 
   /// @param revision revision of the source at which both clusters are equal
-  /// @param reached revision of the target
   /// @param exposed whether the source requires a login, but the target does not
-  void result(long revision, long reached, long leases, boolean exposed) {
+  /// @param lacksUsers whether clients need users that could not be copied
+  void result(long revision, long leases, boolean exposed, boolean lacksUsers) {
     out.line("Every key is equal at revision " + revision + " of etcd. Leases: " + leases + ".");
     if (exposed) {
       out.line("Do not switch yet: etcd requires a login, but the target does not.");
@@ -86,6 +86,8 @@ final class MigrationReport {
           "Give the target its users and the password of root, then run:  concord auth enable "
               + target.selection());
       out.line("After that, start all clients with " + target.selection());
+    } else if (lacksUsers) {
+      out.line("Do not switch yet: the target may lack users and roles of etcd.");
     } else {
       out.line("It is safe to switch: start all clients with " + target.selection());
     }
@@ -95,15 +97,23 @@ final class MigrationReport {
               + " --keyspace-domain. Without one, they reach the keyspace default.");
     }
     out.line("Do not write to etcd any more: its changes are no longer copied.");
+  }
+
+  /// Says what happens to a watch that a program continues at a revision of the source.
+  ///
+  /// @param reached revision of the target
+  /// @param compacted whether the target has no history before `reached`
+  void watches(long revision, long reached, boolean compacted) {
     out.line(
-        reached > revision
+        reached > revision && compacted
             ? "The new cluster is at revision "
                 + reached
                 + ", above etcd's. Programs that continue a watch of etcd are told to read their"
                 + " keys again."
             : "Warning: the new cluster is at revision "
                 + reached
-                + ", below etcd's. A program that continues a watch of etcd would miss changes:"
+                + (reached > revision ? ", and keeps its history" : ", below etcd's")
+                + ". A program that continues a watch of etcd would miss changes:"
                 + " restart all programs that store revisions, such as all of Kubernetes.");
   }
 }

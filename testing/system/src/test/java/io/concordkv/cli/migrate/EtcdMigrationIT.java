@@ -228,6 +228,29 @@ final class EtcdMigrationIT {
 
   @Tag("long")
   @Test
+  void a_target_that_has_refused_the_users_is_not_called_safe() {
+    var _ = from.kv().put("a", "1");
+    var _ = from.auth().addUser("ann", "secret");
+    var _ = into.auth().addUser("root", "secret");
+    var _ = into.auth().grantRole("root", "root");
+    var _ = into.auth().addRole("writer");
+    var all = Permission.newBuilder().setKey(ALL).setRangeEnd(ALL);
+    var _ =
+        into.auth().grantPermission("writer", all.setPermType(Permission.Type.READWRITE).build());
+    var _ = into.auth().addUser("copier", "secret");
+    var _ = into.auth().grantRole("copier", "writer");
+    var _ = into.auth().enable();
+
+    try (var run = new Run("--to-user=copier:secret", "--finish")) {
+      assertThat(run.end()).as(run.text()).isOne();
+      assertThat(run.text())
+          .contains("Do not switch yet", "keeps its history")
+          .doesNotContain("safe to switch", "are told to read");
+    }
+  }
+
+  @Tag("long")
+  @Test
   void a_target_without_authentication_is_not_called_safe_if_the_source_has_it() {
     var _ = from.kv().put("a/1", "1");
     var _ = from.kv().put("b/1", "1");
@@ -325,7 +348,7 @@ final class EtcdMigrationIT {
     var _ = into.kv().put("b/1", "1");
     try (var run = new Run()) {
       assertThat(run.end()).isEqualTo(1);
-      assertThat(run.text()).contains("the target has 1 keys", "must be empty");
+      assertThat(run.text()).contains("the target has 1 keys", "must be empty", "needs no second");
     }
     try (var run = new Run("--to=" + source.endpoints())) {
       assertThat(run.end()).isEqualTo(128);
