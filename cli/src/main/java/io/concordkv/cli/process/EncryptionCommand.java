@@ -117,7 +117,7 @@ public final class EncryptionCommand {
   }
 
   private static int status(Path directory) {
-    var usage = KeyUsage.of(RealEnv.rawFilesIn(directory), "");
+    var usage = KeyUsage.of(RealEnv.rawFilesIn(directory), "", LOCKS);
     System.out.println("%-24s %8s %16s".formatted("KEY", "FILES", "BYTES"));
     usage.forEach((id, count) -> {
       var name =

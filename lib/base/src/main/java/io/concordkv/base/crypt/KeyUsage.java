@@ -4,6 +4,7 @@ import io.concordkv.base.env.EncryptedNames;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
 import java.util.Collections;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -33,9 +34,17 @@ public final class KeyUsage {
   ///
   /// @param files without a layer that decrypts
   public static SortedMap<String, Count> of(FileSystem files, String directory) {
+    return of(files, directory, List.of());
+  }
+
+  /// @param skipped names in `directory` that do not count, such as those of lock files
+  public static SortedMap<String, Count> of(
+      FileSystem files, String directory, List<String> skipped) {
     var usage = new KeyUsage(files);
     for (var name : files.list(directory)) {
-      usage.visit(directory.isEmpty() ? name : directory + "/" + name);
+      if (!skipped.contains(name)) {
+        usage.visit(directory.isEmpty() ? name : directory + "/" + name);
+      }
     }
     return Collections.unmodifiableSortedMap(usage.counts);
   }

@@ -58,7 +58,7 @@ final class EncryptionIT {
       assertThat(start.out() + start.err()).contains("is encrypted, and no key is given");
       var status =
           LocalCommand.printing(EncryptionCommand::run, "status", data.toString()).succeeded();
-      assertThat(status).contains("first");
+      assertThat(status).contains("first").doesNotContain("not encrypted");
 
       for (var part : parts) {
         var command = ServerUnderTest.command(List.of("dump", part, data.toString()));
