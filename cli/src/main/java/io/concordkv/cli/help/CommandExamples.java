@@ -56,13 +56,13 @@ public final class CommandExamples {
       concord connections close 8e9e05c52164694d-2a
       concord check perf --load=s
       concord check datascale --load=s
-      concord backup save ./backups
+      concord backup save ./backups --yes
       concord backup list ./backups
       concord backup verify ./backups --replay
       concord backup restore ./backups
       concord backup restore ./backups --keyspace=orders --as=orders-old
       concord backup prune ./backups --keep=30d --dry-run
-      concord backup schedule nightly --every=24h --keep=7d --prove-every=7d
+      concord backup schedule nightly --every=24h --keep=7d --prove-every=7d --yes
       concord backup unschedule nightly
       concord backup status
       concord snapshot save monday

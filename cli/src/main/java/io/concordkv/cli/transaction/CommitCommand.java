@@ -25,7 +25,8 @@ import picocli.CommandLine.Option;
       "  orders value(\"stock/apples\") = \"4\"     (also create, mod, ver, lease; = != < >)",
       "  orders put stock/apples 3               (also del)",
       "Prints SUCCESS, or FAILURE if a comparison is false. Then nothing is written,",
-      "and the error output names that comparison."
+      "and the error output names that comparison.",
+      "Each keyspace must allow it: concord keyspace alter NAME --transactions"
     })
 final class CommitCommand extends ClientCommand {
   @Option(
