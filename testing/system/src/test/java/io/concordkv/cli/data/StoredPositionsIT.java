@@ -262,6 +262,7 @@ final class StoredPositionsIT {
                   + "\"}]}");
       try (var _ = trial.sink()) {
         trial.deliver("order/kept");
+        await("the position has a history", () -> trial.position().contains("history"));
       }
       assertThat(trial.receiver.resets).isEmpty();
       var backup = save();
