@@ -29,6 +29,7 @@ record ProjectLayout(String root) {
   static {
     SEES.put("base", List.of());
     SEES.put("testkit", List.of("base"));
+    SEES.put("runner", List.of());
     SEES.put("raft", List.of("base"));
     SEES.put("storage", List.of("base"));
     SEES.put("tls", List.of());
@@ -235,7 +236,11 @@ record ProjectLayout(String root) {
   }
 
   private boolean in(String packageName, String place) {
-    var full = root + "." + place;
-    return packageName.equals(full) || packageName.startsWith(full + ".");
+    // The rules ask this for each dependency and module, so it creates no strings.
+    int end = root.length() + 1 + place.length();
+    return packageName.startsWith(place, root.length() + 1)
+        && packageName.startsWith(root)
+        && packageName.charAt(root.length()) == '.'
+        && (packageName.length() == end || packageName.charAt(end) == '.');
   }
 }
