@@ -26,6 +26,11 @@ ENGINE ?=
 TIMES ?=
 DRAWS ?=
 MODULE ?=
+CLASS ?=
+OPTIONS ?=
+AMOUNT ?= full
+AREA ?=
+FROM ?= 8026e547
 BASE ?=
 RUNTIME ?=
 jar := cli/target/concord.jar
@@ -41,22 +46,34 @@ maven-options = $(maven-memory) --sun-misc-unsafe-memory-access=allow
 # Maven with a suitable JDK, or one clear message if there is none.
 maven = JAVA_HOME=$$(bin/find-jdk) && MAVEN_OPTS="$${MAVEN_OPTS-$(maven-options)}" && export JAVA_HOME MAVEN_OPTS && \
   $(MVN) -B -ntp
-# Packages the modules $(1) without tests, and prints a line for each module, and all warnings and errors.
+# Packages with the options $(1), and prints a line for each module, and all warnings and errors.
 # Maven ends with codes for the terminal, and without a line end.
-package = { $(maven) -T 2 -Dstyle.color=never -Dmaven.test.skip=true -pl $(1) -am package; printf '\nexit %s\n' $$?; } | \
+package-with = { $(maven) -T 2 -Dstyle.color=never $(1) package; printf '\nexit %s\n' $$?; } | \
   while read -r first rest; do \
   case "$$first $$rest" in \
     exit\ *) exit "$$rest" ;; \
     '[INFO] Building '*/*]) echo "  $$rest" ;; \
-    ' ' | *'[0m ' | '[INFO] '* | '[WARNING] Overwriting '*) ;; \
+    ' ' | *'[0m ' | '[INFO] '* | '[WARNING] Overwriting '* | *'reading dependency state'* | *'JAR will be empty'*) ;; \
     *) echo "$$first $$rest" ;; \
   esac; done
+# Packages the modules $(1) without tests.
+package = $(call package-with,-Dmaven.test.skip=true -pl $(1) -am)
 java = home=$$(bin/find-jdk) && "$$home/bin/java" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
 bench = -Dconcord.root=. -cp $(bench-jar)
 sim = -cp $(sim-jar)
-# Also runs tests with the tag `long`, and those with the tag `scaled` in full.
+# Runs the tests with the tags $(1) of the classes $(2), or of all if that is empty. See testing/runner.
+run-tests = modules=$$(testing/select.sh --folders '$(MODULE)') && $(java) -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
+  -cp "testing/runner/target/classes:$$(cat testing/runner/target/test-classpath)" io.concordkv.runner.TestRun $$modules \
+  '--tags=$(1)' '--classes=$(2)' "@$$PWD/testing/jvm.args" "-Dconcord.root=$$PWD"
+comma := ,
+# The optimizing compiler would cost short tests more processor time than it saves.
+quick-tests = $(call run-tests,!long & !protocol & !upgrade,$(1)) -XX:TieredStopAtLevel=1 \
+  -Djunit.jupiter.execution.timeout.default=10m $(OPTIONS)
+long-tests = $(call run-tests,$(1),$(2)) -Dconcord.repetitions='$(AMOUNT)' -Dconcord.commit="$$(git rev-parse HEAD 2>/dev/null)" \
+  -Djunit.jupiter.execution.timeout.default=6h $(OPTIONS)
+any-tag := any() | none()
+# For Maven's own runs of tests: includes those with the tag `long`, and runs those with the tag `scaled` in full.
 every-tag = -Plong
-only-its = -Dtest=NoUnitTest -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
 
 # Each target with a plain name.
 .PHONY: $(shell sed -n 's/^\([a-z][a-z0-9-]*\):.*/\1/p' Makefile)
@@ -152,41 +169,40 @@ clean-data: ## stop the cluster, and delete its data and that of the single node
 
 ##@ Test
 
-# Failsafe takes the summary of an earlier run as its own if a module has no test to run.
-# Three modules are built at a time, so that two processors have work while the tests of one module wait.
-test: ## run the tests of all features
-	@rm -rf */target/*-reports */*/target/*-reports
-	@$(maven) -T 3 verify
-	@testing/slowest.sh
+# All modules with their tests. The list has the directories, so that a deleted file counts as a change.
+compiled := target/tests-compiled
+$(compiled): $(sources) $(shell find */pom.xml */*/pom.xml $(wildcard */src/main */src/test */*/src/main */*/src/test))
+	@echo "building ConcordKV and its tests ..."
+	@$(call package-with,-Pfor-runner)
+	@bin/start-up-cache outdated
+	@touch $@
+
+test: $(compiled) ## run the quick tests of all Java modules; only some: MODULE=storage CLASS='Lsm*,WalIT'
+	@$(call quick-tests,$(CLASS))
 
 check: ## test and lint the modules with uncommitted changes, or else those of the last commit; BASE=main: all since that one
 	@modules=$$(testing/select.sh --changed '$(BASE)') || exit; [ -z "$$modules" ] || \
 	  { $(maven) -T 2 -Dselected -Dlint.selected -Dlint.folder= -pl "$$modules" -am verify; }
 
-# SLICE=2/5 takes every fifth class of long integration tests, from the second one on.
-slice = "$$(grep -rlF -e '@Tag("long")' -e '@Tag("scaled")' --include='*IT.java' "$$folder/src/test" | \
-  LC_ALL=C sort | awk -F / -v s=$(SLICE) 'split(s, n) && NR % n[2] == n[1] % n[2] {printf "%s,", $$NF}')"
-only-module = -Dselected -pl "$$folder" -am $(if $(SLICE),-Dfailsafe.failIfNoSpecifiedTests=false -Dit.test=$(slice) )
-# The long tests of the commands are in the module `system`.
-select = folder=$$(testing/select.sh '$(patsubst cli,system,$(MODULE))') &&
+test-long: $(compiled) ## run the long tests: more seeds, crashes at every disk operation, data races, chaos; MODULE, CLASS, AMOUNT=sample
+	@$(call long-tests,long | scaled,$(CLASS))
 
-test-long: ## run the long tests: more seeds, crashes at every disk operation, data races, chaos; MODULE=storage
-	@rm -rf */target/*-reports */*/target/*-reports
-	@$(if $(MODULE),$(select)) $(maven) $(if $(MODULE),$(only-module)) $(every-tag) -Dgroups=long,scaled verify
+test-upgrade: $(compiled) ## build the older commit FROM=8026e547, and upgrade, roll back and finalize its cluster under writes
+	@old=$$(testing/build-release.sh '$(FROM)') && $(call long-tests,upgrade,RollingUpgradeIT) -Dconcord.old="$$old"
 
 lint: ## check the code with Error Prone and NullAway, its format, and for unused dependencies
 	@$(maven) -T 3 -Plint process-test-classes
 
-test-all: lint test test-long test-protocol test-console test-java test-clients sim ## run all checks and tests, then many simulated clusters
+test-all: lint test test-long test-upgrade test-protocol test-console test-java test-clients sim ## run all checks and tests, then many simulated clusters
 
-test-unit: ## run the fast tests
-	@$(maven) test
+test-unit: $(compiled) ## run the quick tests without the integration tests
+	@$(call quick-tests,*Test$(comma)*Property)
 
-test-integration: ## run the tests with real processes, sockets and files
-	@$(maven) $(only-its) verify
+test-integration: $(compiled) ## run the quick tests with real processes, sockets and files
+	@$(call quick-tests,*IT)
 
-test-e2e: ## run etcdctl, jetcd and the launchers against a real cluster
-	@$(maven) $(only-its) -Dit.test='EtcdctlIT,JetcdIT,LauncherIT' verify
+test-e2e: $(compiled) ## run etcdctl, jetcd and the launchers against a real cluster
+	@$(call quick-tests,EtcdctlIT$(comma)JetcdIT$(comma)LauncherIT)
 
 test-go: build ## lint and test the Go client with this build, and with ETCD=path or the etcd in the PATH
 	@clients/go/check.sh '$(ETCD)'
@@ -197,16 +213,13 @@ test-java: install build ## try the Java client on Java 17 with the libraries of
 test-contract: build ## run the contract of all clients with the Java client; the targets of the other clients include it
 	@clients/contract/java.sh '$(ETCD)'
 
-test-kafka: ## kill members and sinks, and compare a real Kafka broker with a scan
+test-kafka: $(compiled) ## kill members and sinks, and compare a real Kafka broker with a scan
 	@$(maven) -q -f plugins/kafka/broker.xml dependency:copy-dependencies
-	@$(maven) -pl :system -am verify -Dit.test=SinkFailoverIT -Dtest=NoUnitTest $(every-tag) \
-	  -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false \
-	  -Dkafka.jars="$$PWD/plugins/kafka/target/dependency"
+	@$(call long-tests,long,SinkFailoverIT) -Dkafka.jars="$$PWD/plugins/kafka/target/dependency"
 
-test-protocol: ## run h2spec and the interop cases of gRPC, with and without TLS; it needs Go
+test-protocol: $(compiled) ## run h2spec and the interop cases of gRPC, with and without TLS; it needs Go
 	@cd testing/protocol && go build -o target/ tool
-	@$(maven) -pl :system -am $(every-tag) $(only-its) -Dit.test=ConformanceIT \
-	  -Dprotocol.programs="$$PWD/testing/protocol/target" verify
+	@$(call long-tests,protocol,ConformanceIT) -Dprotocol.programs="$$PWD/testing/protocol/target"
 
 test-console: build ## check types and lint of the web console, and test it in Chromium
 	@features/console/check.sh
@@ -275,11 +288,13 @@ mutants: SEEDS = 1-200
 mutants: $(sim-jar) ## plant known bugs one by one and check that the simulator notices them: ROWS=R1,R4 or all
 	@$(java) -XX:+UseSerialGC -Xmx2g $(sim) io.concordkv.sim.mutant.MutantSeries '$(SEEDS)' '$(SECONDS)' '$(ROWS)'
 
-mutants-by-tests: ## plant the known bugs that name a test, and check that it fails: ROWS=T7,K4 or all
-	@$(maven) -q -pl :server,:client,:embedded,:sim -am test-compile dependency:build-classpath -Dmdep.outputFile=target/test-classpath
+mutants-by-tests: $(compiled) ## plant the known bugs that name a test, and check that it fails: ROWS=T7,K4 or all
 	@$(maven) -q -N dependency:copy -DoutputDirectory=target/mutants -Dmdep.stripVersion \
 	  -Dartifact='org.junit.platform:junit-platform-console-standalone:$${junit.version}'
 	@testing/sim/mutants/by-tests.sh '$(ROWS)'
+
+mutation: $(compiled) ## let PIT change the code, and list the changes that no test notices: AREA=mvcc or all
+	@testing/mutation/run.sh '$(AREA)'
 
 chaos: SECONDS = 60
 chaos: build $(sim-jar) ## disturb real clusters: RUNS=10 of SECONDS=60, from SEED on
@@ -293,24 +308,22 @@ bank: build $(sim-jar) ## move money between keyspaces of a real cluster under f
 
 bank-restores: SECONDS = 60
 bank-restores: RESTORES = 100
-bank-restores: ## `make bank` with a schedule on S3, then RESTORES=100 restores to random times; it needs rclone 1.65
-	@$(maven) -pl :system -am verify $(every-tag) -Dit.test=RestoredBankIT -Dtest=NoUnitTest \
-	  -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false \
-	  -Dbank.seconds='$(SECONDS)' -Dbank.restores='$(RESTORES)'
+bank-restores: $(compiled) ## `make bank` with a schedule on S3, then RESTORES=100 restores to random times; it needs rclone 1.65
+	@$(call long-tests,long,RestoredBankIT) -Dbank.seconds='$(SECONDS)' -Dbank.restores='$(RESTORES)'
 
 crash: MINUTES = 10
 crash: $(sim-jar) ## kill processes with an embedded store for MINUTES=10, from SEED on
 	@$(java) -XX:+UseSerialGC -Xmx512m $(sim) io.concordkv.sim.crash.CrashSeries '$(MINUTES)' '$(SEED)' target/crash
 
 crash-points: DRAWS = 3
-crash-points: ## cut the power after each disk operation of 2,000 changes, with DRAWS=3 random outcomes; ENGINE=Lsm
-	@$(maven) $(every-tag) -pl :storage -am test -Dtest='$(ENGINE)*CrashTest' -Dconcord.crash.batches=250 \
-	  -Dconcord.crash.draws='$(DRAWS)' -Dsurefire.failIfNoSpecifiedTests=false
+crash-points: MODULE = storage
+crash-points: $(compiled) ## cut the power after each disk operation of 2,000 changes, with DRAWS=3 random outcomes; ENGINE=Lsm
+	@$(call long-tests,$(any-tag),$(ENGINE)*CrashTest) -Dconcord.crash.batches=250 -Dconcord.crash.draws='$(DRAWS)'
 
 every-byte: SEED = 0
-every-byte: ## change each byte of engine and log files in turn; SEED=0 chooses the bits
-	@$(maven) $(every-tag) -pl :storage -am test -Dtest='*EveryByteTest' -Dconcord.damage.step=1 -Dconcord.damage.seed='$(SEED)' \
-	  -Dsurefire.failIfNoSpecifiedTests=false
+every-byte: MODULE = storage
+every-byte: $(compiled) ## change each byte of engine and log files in turn; SEED=0 chooses the bits
+	@$(call long-tests,$(any-tag),*EveryByteTest) -Dconcord.damage.step=1 -Dconcord.damage.seed='$(SEED)'
 
 fuzz: SECONDS = 60
 fuzz: ## give damaged bytes to all decoders, SECONDS=60 each
@@ -318,8 +331,9 @@ fuzz: ## give damaged bytes to all decoders, SECONDS=60 each
 	  -Dfuzz.seconds='$(SECONDS)' -Dsurefire.failIfNoSpecifiedTests=false
 
 stress: TIMES = 20
-stress: ## search for data races with TIMES=20 times the runs of a build
-	@$(maven) $(every-tag) -pl :stress -am test -Dtest='*StressTest' -Dstress.times='$(TIMES)' -Dsurefire.failIfNoSpecifiedTests=false
+stress: MODULE = stress
+stress: $(compiled) ## search for data races with TIMES=20 times the runs of a build
+	@$(call long-tests,$(any-tag),*StressTest) -Dstress.times='$(TIMES)'
 
 differential: REQUESTS = 10000
 differential: SEED = 1

@@ -19,6 +19,7 @@
     <module>proto</module>
     <module>lib/base</module>
     <module>testing/testkit</module>
+    <module>testing/runner</module>
     <module>lib/tls</module>
     <module>lib/raft</module>
     <module>lib/storage</module>
@@ -89,11 +90,11 @@
     <integration.version>7.2.0</integration.version>
     <micrometer.version>1.18.0</micrometer.version>
 
-    <!-- Tests read these: where the checkout is, how golden files are treated, which seeds run. -->
+    <!-- These are for tests that Maven runs itself. Tests read: where the checkout is, how golden files are treated, which seeds run. -->
     <golden>check</golden>
     <seeds/>
-    <!-- The tests with this JUnit tag run in `make test-long`. -->
-    <excludedGroups>long</excludedGroups>
+    <!-- The tests with these JUnit tags have make targets of their own. -->
+    <excludedGroups>long,protocol,upgrade</excludedGroups>
     <!-- The amount of seeds and rounds in tests with the tag `scaled`. -->
     <concord.repetitions>small</concord.repetitions>
     <!-- 1 compiles fast; 4 optimizes, which costs short tests more processor time than it saves. -->
@@ -102,13 +103,7 @@
     <test.limit>10m</test.limit>
     <!-- The results of the linter are below the target folder, unless `make check` builds with it. -->
     <lint.folder>/lint</lint.folder>
-    <!-- Test processes of a module. Each one loads and compiles the same classes again. -->
-    <test.forks>1</test.forks>
-    <integration.forks>${test.forks}</integration.forks>
-    <!-- These sizes avoid full collections while classes load. The verification of bytecode slows each start;
-         the programs that tests launch keep it. -->
-    <test.start.args>-Xms384m -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.start.args>
-    <test.jvm.args>-Xmx1g ${test.start.args} -XX:+UseSerialGC -XX:TieredStopAtLevel=${test.compiler.level} --enable-native-access=ALL-UNNAMED</test.jvm.args>
+    <test.jvm.args>"@${maven.multiModuleProjectDirectory}/testing/jvm.args" -XX:TieredStopAtLevel=${test.compiler.level}</test.jvm.args>
   </properties>
 
   <dependencyManagement>
@@ -285,7 +280,6 @@
         <version>3.6.1</version>
         <configuration>
           <argLine>${test.jvm.args}</argLine>
-          <forkCount>${test.forks}</forkCount>
           <includes>
             <include>**/*Test.java</include>
             <include>**/*Property.java</include>
@@ -307,7 +301,6 @@
         <version>3.6.1</version>
         <configuration>
           <argLine>${test.jvm.args}</argLine>
-          <forkCount>${integration.forks}</forkCount>
           <includes><include>**/*IT.java</include></includes>
           <systemPropertyVariables>
             <concord.root>${maven.multiModuleProjectDirectory}</concord.root>
@@ -332,12 +325,34 @@
       <!-- Includes the long tests, and runs the scaled ones in full. Properties of a module take precedence. -->
       <id>long</id>
       <properties>
-        <excludedGroups/>
+        <excludedGroups>protocol,upgrade</excludedGroups>
         <concord.repetitions>full</concord.repetitions>
         <test.compiler.level>4</test.compiler.level>
-        <test.forks>2</test.forks>
         <test.limit>6h</test.limit>
       </properties>
+    </profile>
+    <profile>
+      <!-- `make test` only builds with Maven. Then testing/runner runs the tests with these class paths. -->
+      <id>for-runner</id>
+      <properties>
+        <skipTests>true</skipTests>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>test-classpath</id>
+                <phase>package</phase>
+                <goals><goal>build-classpath</goal></goals>
+                <configuration><outputFile>${project.build.directory}/test-classpath</outputFile></configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- testing/select.sh marks the modules whose tests are to run. Their dependencies are only built. -->

@@ -12,8 +12,6 @@
 
   <properties>
     <test.compiler.level>1</test.compiler.level>
-    <!-- These tests wait for elections, leases and disks, and the rest of the build waits for them. -->
-    <integration.forks>2</integration.forks>
     <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>
 

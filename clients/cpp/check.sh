@@ -1,6 +1,7 @@
 #!/bin/sh
 # Checks the C++ client: format, lints, all tests and the contract, with sanitizers. The servers are those of this
 # checkout, then the etcd at the path $1 or in the PATH; without one, those of this checkout again.
+# AMOUNT=sample builds once: it leaves out the optimized build, the build from Git, the thread sanitizer and etcd.
 # JOBS is the number of compilers (all processors), CONCORDKV_TEST_PORT the first port (25000).
 set -eu
 cd "$(dirname "$0")"
@@ -50,21 +51,27 @@ build() { # DIRECTORY OPTION...
 }
 mkdir -p "$out"
 
-step "the package, and the program of the README with it"
-build package -DCMAKE_BUILD_TYPE=Release -DCONCORDKV_TESTS=OFF
-cmake --install "$out/package" --prefix "$out/installed" >/dev/null
-(cd tests/package && build readme -DCMAKE_PREFIX_PATH="$out/installed")
 # One source file for each target: the compiler and the linter read the headers once.
-unity='-DCMAKE_BUILD_TYPE=Debug -DCMAKE_UNITY_BUILD=ON -DCMAKE_UNITY_BUILD_BATCH_SIZE=0'
-if commit=$(git rev-parse HEAD 2>/dev/null); then
-  step "the same program with a copy of the last commit"
-  (cd tests/package && build fetched $unity -DREPOSITORY="file://$root" -DCOMMIT="$commit")
-fi
+unity='-DCMAKE_UNITY_BUILD=ON -DCMAKE_UNITY_BUILD_BATCH_SIZE=0'
+address=-fsanitize=address,undefined
 
 step "address and undefined-behaviour sanitizers"
-build address $unity -DCONCORDKV_SANITIZE=address,undefined -DCMAKE_EXPORT_COMPILE_COMMANDS=ON
-step "thread sanitizer"
-build thread $unity -DCONCORDKV_SANITIZE=thread
+build address $unity -DCONCORDKV_SANITIZE=address,undefined -DCMAKE_EXPORT_COMPILE_COMMANDS=ON -DCMAKE_CXX_FLAGS=-g1
+step "the package, and the program of the README with it"
+if [ "${AMOUNT:-full}" = full ]; then
+  build package -DCMAKE_BUILD_TYPE=Release -DCONCORDKV_TESTS=OFF
+  cmake --install "$out/package" --prefix "$out/installed" >/dev/null
+  (cd tests/package && build readme -DCMAKE_PREFIX_PATH="$out/installed" -DCMAKE_EXE_LINKER_FLAGS=)
+  if commit=$(git rev-parse HEAD 2>/dev/null); then
+    step "the same program with a copy of the last commit"
+    (cd tests/package && build fetched $unity -DREPOSITORY="file://$root" -DCOMMIT="$commit")
+  fi
+  step "thread sanitizer"
+  build thread $unity -DCONCORDKV_SANITIZE=thread -DCMAKE_CXX_FLAGS=-g1
+else
+  cmake --install "$out/address" --prefix "$out/installed" >/dev/null
+  (cd tests/package && build readme -DCMAKE_PREFIX_PATH="$out/installed" -DCMAKE_EXE_LINKER_FLAGS=$address)
+fi
 
 step lints
 find "$out/address" -name 'unity_*.cxx' -print0 |
@@ -81,6 +88,7 @@ run address "$root/bin/etcd"
 step "the contract with $root/bin/etcd"
 ../contract/check.sh "'$out/address/tests/concordkv_driver'"
 
+[ "${AMOUNT:-full}" = full ] || exit 0
 export TSAN_OPTIONS="suppressions=$PWD/tests/tsan.supp"
 run thread "${etcd:-$root/bin/etcd}"
 if [ -n "$etcd" ]; then

@@ -45,11 +45,6 @@
         </configuration>
       </plugin>
       <plugin>
-        <!-- The start of Spring and of a server takes longer than the tests. -->
-        <artifactId>maven-failsafe-plugin</artifactId>
-        <configuration><forkCount>1</forkCount></configuration>
-      </plugin>
-      <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <archive>

@@ -13,8 +13,6 @@
 
   <properties>
     <test.compiler.level>1</test.compiler.level>
-    <!-- The rest of the build waits for these tests. -->
-    <test.forks>2</test.forks>
     <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>
 

@@ -20,6 +20,7 @@
   <dependencies>
     <!-- The tests read the classes of all modules, so these are built first. -->
     <dependency><groupId>io.concordkv</groupId><artifactId>cli</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>runner</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>sim</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>junit</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>concordkv-spring-boot-starter</artifactId><version>${project.version}</version><scope>test</scope></dependency>

@@ -11,13 +11,6 @@
   </parent>
   <artifactId>stress</artifactId>
 
-  <properties>
-    <!-- How long each test looks: `make stress` sets more. -->
-    <stress.times>1</stress.times>
-    <!-- Lincheck rewrites classes by an agent that it attaches to its own process. -->
-    <stress.jvm.args>-Djdk.attach.allowAttachSelf=true -XX:+EnableDynamicAgentLoading --add-opens=java.base/java.lang=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED --add-exports=java.base/jdk.internal.util=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</stress.jvm.args>
-  </properties>
-
   <dependencies>
     <dependency><groupId>io.concordkv</groupId><artifactId>storage</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.concordkv</groupId><artifactId>embedded</artifactId><scope>test</scope></dependency>
@@ -32,12 +25,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <argLine>${test.jvm.args} ${stress.jvm.args}</argLine>
-          <systemPropertyVariables>
-            <stress.times>${stress.times}</stress.times>
-          </systemPropertyVariables>
-        </configuration>
+        <configuration><argLine>${test.jvm.args} @test.args</argLine></configuration>
       </plugin>
     </plugins>
   </build>

@@ -13,8 +13,6 @@
   <description>Tests of whole clusters through the commands and the clients.</description>
 
   <properties>
-    <!-- No other module is left to use the second processor. -->
-    <integration.forks>2</integration.forks>
     <jar.skipIfEmpty>true</jar.skipIfEmpty>
     <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>

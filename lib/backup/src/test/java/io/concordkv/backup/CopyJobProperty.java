@@ -6,6 +6,7 @@ import io.concordkv.backup.copy.CopyJob;
 import io.concordkv.backup.copy.CutFinder;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.testkit.Repetitions;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,7 +26,7 @@ final class CopyJobProperty {
   @Test
   @Tag("long")
   void that_holds_for_many_seeds() {
-    LongStream.range(40, 400).forEach(CopyJobProperty::copy);
+    Repetitions.sample(4, 40, 399).forEach(CopyJobProperty::copy);
   }
 
   private static void copy(long seed) {

@@ -10,6 +10,7 @@ import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.crypt.EncryptionKeys;
+import io.concordkv.testkit.Repetitions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
@@ -52,7 +53,7 @@ final class RepositoryTest {
   @Test
   @Tag("long")
   void that_holds_for_many_seeds() {
-    LongStream.range(4, 100).forEach(RepositoryTest::restoreAfterFaults);
+    Repetitions.sample(4, 4, 99).forEach(RepositoryTest::restoreAfterFaults);
   }
 
   private static void restoreAfterFaults(long seed) {

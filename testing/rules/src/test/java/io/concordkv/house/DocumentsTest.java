@@ -37,10 +37,7 @@ class DocumentsTest {
   private static final Set<String> GENERATED =
       Set.of("target", "node_modules", "build", "dist", "data");
   private static final Pattern TARGET = Pattern.compile("(?m)(?:^|`)make ([a-z][a-z-]*)");
-  private static final Pattern TESTS = Pattern.compile("-D(?:it\\.)?test='?([^' ]+)");
-
-  /// Matches no test intentionally, to skip the unit tests.
-  private static final String NO_TEST = "NoUnitTest";
+  private static final Pattern TESTS = Pattern.compile("(?:-Dtest|CLASS)='?([\\w*,#]+)");
 
   @Test
   void links_lead_to_files_and_headings() {
@@ -118,8 +115,8 @@ class DocumentsTest {
     texts.forEach((file, text) ->
         matches(TESTS, text)
             .flatMap(names -> Stream.of(names.split(",")))
-            .map(name -> name.replaceAll("\\$\\(\\w+\\)|#.*", ""))
-            .filter(name -> !name.isEmpty() && !name.equals(NO_TEST))
+            .map(name -> name.replaceAll("#.*", ""))
+            .filter(name -> !name.isEmpty())
             .filter(name -> classes.stream().noneMatch(glob(name).asMatchPredicate()))
             .forEach(name -> missing.add(file + ": " + name)));
     assertThat(missing).isEmpty();

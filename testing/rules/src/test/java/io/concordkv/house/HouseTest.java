@@ -163,10 +163,21 @@ class HouseTest {
     assertThat(TestParts.unknownTags(sources())).isEmpty();
     assertThat(TestParts.ignoredFiles(sources())).isEmpty();
     assertThat(TestParts.withoutFullRun(sources())).as("tests that need the tag scaled").isEmpty();
-    assertThat(Files.readString(ProjectLayout.checkout().resolve("pom.xml")))
-        .contains("<excludedGroups>long</excludedGroups>");
-    assertThat(Files.readString(ProjectLayout.checkout().resolve("Makefile")))
-        .contains("every-tag = -Plong", "$(every-tag) -Dgroups=long,scaled verify");
+  }
+
+  @Test
+  void the_build_machine_runs_each_target_with_tests() throws IOException {
+    var makefile = Files.readString(ProjectLayout.checkout().resolve("Makefile"));
+    var script = Files.readString(ProjectLayout.checkout().resolve(".ci/run"));
+    assertThat(makefile)
+        .contains(
+            "!long & !protocol & !upgrade",
+            "long-tests,long | scaled,",
+            "long-tests,protocol,",
+            "long-tests,upgrade,");
+    assertThat(TestParts.checks(makefile))
+        .contains("test", "test-long", "test-protocol", "test-upgrade", "test-cpp")
+        .isSubsetOf(script.split("[^a-z-]+", -1));
   }
 
   @Test
@@ -193,7 +204,9 @@ class HouseTest {
     return rule.breaches().in(BROKEN, classes);
   }
 
+  /// Imports one directory: the import of a package would open each jar of the class path.
   private static JavaClasses planted() {
-    return new ClassFileImporter().importPackages(BROKEN.root());
+    return new ClassFileImporter()
+        .importPath(Path.of("target/test-classes", BROKEN.root().replace('.', '/')));
   }
 }

@@ -7,18 +7,21 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/// Rules that keep every test in one of the two parts of the build: `make test` leaves out the
-/// tests with the tag `long`, and `make test-long` runs these and those with the tag `scaled`.
+/// Rules that keep every test in a part of the build. `make test` leaves out the tests with the
+/// tags `long`, `protocol` and `upgrade`, which have a make target each. `make test-long` also
+/// repeats those with the tag `scaled`.
 final class TestParts {
-  private static final String LONG = "@Tag(\"long\")";
+  private static final Pattern KNOWN_TAG =
+      Pattern.compile("@Tag\\(\"(long|scaled|protocol|upgrade)\"\\)");
   private static final String SCALED = "@Tag(\"scaled\")";
   private static final Pattern TAG = Pattern.compile("(?m)^\\s*(@Tags?\\b.*)$");
   private static final Pattern TEST =
       Pattern.compile(
           "(?m)^\\s*@(Test|TestFactory|TestTemplate|ParameterizedTest|RepeatedTest)\\b");
 
-  /// The names that the configuration of Surefire and Failsafe includes.
+  /// The names that the runner and the configuration of Maven include.
   private static final Pattern INCLUDED = Pattern.compile(".*(Test|Property|IT)\\.java");
 
   private TestParts() {}
@@ -30,7 +33,7 @@ final class TestParts {
       TAG.matcher(read(file))
           .results()
           .map(tag -> tag.group(1).strip())
-          .filter(tag -> !tag.equals(LONG) && !tag.equals(SCALED))
+          .filter(tag -> !KNOWN_TAG.matcher(tag).matches())
           .forEach(tag -> found.add(file.getFileName() + " has " + tag));
     }
     return found;
@@ -65,6 +68,16 @@ final class TestParts {
       }
     }
     return found;
+  }
+
+  /// Returns the targets that `make test-all` runs for tests and lint.
+  static List<String> checks(String makefile) {
+    return Pattern.compile("(?m)^test-(?:all|clients):([^#]*)")
+        .matcher(makefile)
+        .results()
+        .flatMap(line -> Stream.of(line.group(1).strip().split(" ", -1)))
+        .filter(target -> !target.equals("test-clients"))
+        .toList();
   }
 
   private static String read(Path file) {

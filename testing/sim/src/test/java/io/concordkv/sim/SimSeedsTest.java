@@ -3,6 +3,7 @@ package io.concordkv.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.sim.cluster.RunSetup;
+import io.concordkv.testkit.Repetitions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,8 +39,8 @@ class SimSeedsTest {
   @TestFactory
   Stream<DynamicTest> a_cluster_passes_all_checks_with_more_seeds() {
     return Stream.concat(
-        LongStream.rangeClosed(4, 8).mapToObj(seed -> keepsItsPromises(seed, 3)),
-        LongStream.rangeClosed(2, 6).mapToObj(seed -> keepsItsPromises(seed, 5)));
+        Repetitions.sample(3, 4, 8).mapToObj(seed -> keepsItsPromises(seed, 3)),
+        Repetitions.sample(3, 2, 6).mapToObj(seed -> keepsItsPromises(seed, 5)));
   }
 
   @Test
@@ -51,7 +52,7 @@ class SimSeedsTest {
   @Tag("long")
   @TestFactory
   Stream<DynamicTest> a_seed_that_once_failed_passes() throws IOException {
-    return onceFailed().map(SimSeedsTest::passes);
+    return Repetitions.sample(4, onceFailed().toList()).stream().map(SimSeedsTest::passes);
   }
 
   private static Stream<RunSetup> onceFailed() throws IOException {
@@ -119,7 +120,7 @@ class SimSeedsTest {
   @Tag("long")
   @TestFactory
   Stream<DynamicTest> unlimited_damage_causes_no_wrong_answers_in_longer_runs() {
-    return LongStream.rangeClosed(1, 4)
+    return Repetitions.sample(4, 1, 4)
         .mapToObj(seed -> passes(setup(seed + " BEYOND=1 SECONDS=20")));
   }
 

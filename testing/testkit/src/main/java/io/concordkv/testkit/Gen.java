@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.LongStream;
 
 /// Draws random values for property tests.
 ///
@@ -23,17 +24,19 @@ public final class Gen {
 
   /// Runs `property` with the seeds 1 to `cases`, or with those of the system property `seeds`.
   public static void check(int cases, Consumer<Gen> property) {
-    var range = System.getProperty("seeds", "");
-    if (range.isBlank()) {
-      check(1, cases, property);
-      return;
-    }
-    var ends = range.split("-", 2);
-    check(Long.parseLong(ends[0]), Long.parseLong(ends[ends.length - 1]), property);
+    check(LongStream.rangeClosed(1, cases), property);
   }
 
-  private static void check(long from, long to, Consumer<Gen> property) {
-    for (long seed = from; seed <= to; seed++) {
+  /// Runs `property` with `seeds`, or with those of the system property `seeds`.
+  public static void check(LongStream seeds, Consumer<Gen> property) {
+    var range = System.getProperty("seeds", "");
+    var ends = range.split("-", 2);
+    var chosen =
+        range.isBlank()
+            ? seeds
+            : LongStream.rangeClosed(
+                Long.parseLong(ends[0]), Long.parseLong(ends[ends.length - 1]));
+    for (long seed : chosen.toArray()) {
       try {
         property.accept(new Gen(seed));
       } catch (RuntimeException | Error failure) {

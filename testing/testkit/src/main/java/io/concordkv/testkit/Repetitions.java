@@ -1,16 +1,69 @@
 package io.concordkv.testkit;
 
-/// Chooses how many seeds, rounds or variants a test runs.
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/// Chooses how many seeds, rounds or variants a test runs, by the property `concord.repetitions`:
 ///
-/// A test that uses it needs the JUnit tag `scaled`. Then `make test` runs it with the small
-/// amount, and `make test-long` runs it again with the full one, by `-Dconcord.repetitions=full`.
+/// | amount | run by | seeds and variants |
+/// |---|---|---|
+/// | `small` | `make test` | the first ones |
+/// | `sample` | the build machine | a part of `full`, which the property `concord.commit` chooses |
+/// | `full` | `make test-long` | all |
+///
+/// A test with a small and a full amount needs the JUnit tag `scaled`, or the full one never runs.
 public final class Repetitions {
-  private static final boolean FULL = "full".equals(System.getProperty("concord.repetitions"));
+  private static final Amount AMOUNT =
+      Amount.valueOf(System.getProperty("concord.repetitions", "small").toUpperCase(Locale.ROOT));
+  private static final int COMMIT = System.getProperty("concord.commit", "").hashCode();
+
+  private enum Amount {
+    SMALL,
+    SAMPLE,
+    FULL
+  }
 
   private Repetitions() {}
 
-  /// The amount for this run.
+  /// The value for this run. A sample takes the small one.
   public static <T> T of(T small, T full) {
-    return FULL ? full : small;
+    return AMOUNT == Amount.FULL ? full : small;
+  }
+
+  /// The count or the step for this run. A sample takes the geometric mean.
+  public static int of(int small, int full) {
+    return switch (AMOUNT) {
+      case SMALL -> small;
+      case SAMPLE -> (int) Math.round(Math.sqrt((double) small * full));
+      case FULL -> full;
+    };
+  }
+
+  /// As many of the seeds from 1 to `full` as [#of(int, int)] says.
+  public static LongStream seeds(int small, int full) {
+    int count = of(small, full);
+    int first = AMOUNT == Amount.SAMPLE ? Math.floorMod(COMMIT, full) : 0;
+    return LongStream.range(first, first + (long) count).map(seed -> seed % full + 1);
+  }
+
+  /// All cases of a long test. A sample has one of each `oneIn`, and at least one.
+  public static <T> List<T> sample(int oneIn, List<T> cases) {
+    return AMOUNT == Amount.SAMPLE ? sample(oneIn, cases, COMMIT) : cases;
+  }
+
+  /// As [#sample(int, List)], for the seeds from `first` to `last`.
+  public static LongStream sample(int oneIn, long first, long last) {
+    var all = LongStream.rangeClosed(first, last).boxed().toList();
+    return sample(oneIn, all).stream().mapToLong(Long::longValue);
+  }
+
+  static <T> List<T> sample(int oneIn, List<T> cases, int commit) {
+    int step = Math.min(oneIn, cases.size());
+    return IntStream.range(0, cases.size())
+        .filter(index -> index % step == Math.floorMod(commit, step))
+        .mapToObj(cases::get)
+        .toList();
   }
 }

@@ -63,7 +63,7 @@ class EncryptedFileSystemTest extends FileSystemContract {
   @Test
   void synced_bytes_outside_of_a_torn_write_survive_a_power_cut() {
     Gen.check(
-        Repetitions.of(20, 400),
+        Repetitions.seeds(20, 400),
         gen -> {
           simulation = new Simulation(gen.seed());
           restart(OLD);

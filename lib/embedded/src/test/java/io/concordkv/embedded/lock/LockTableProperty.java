@@ -296,6 +296,6 @@ final class LockTableProperty {
   @ParameterizedTest
   @EnumSource
   void the_table_grants_locks_like_the_model(DeadlockPolicy rule) {
-    Gen.check(Repetitions.of(30, 150), gen -> new Run(gen, rule).run());
+    Gen.check(Repetitions.seeds(30, 150), gen -> new Run(gen, rule).run());
   }
 }

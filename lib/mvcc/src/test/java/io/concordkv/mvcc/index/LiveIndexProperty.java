@@ -21,7 +21,7 @@ final class LiveIndexProperty {
   @Test
   void an_index_equals_a_sorted_map_with_ranks() {
     Gen.check(
-        Repetitions.of(8, 25),
+        Repetitions.seeds(8, 25),
         gen -> {
           var index = new LiveIndex(gen.oneOf(4, 5, 16, 64));
           var model = new TreeMap<Bytes, LiveEntry>();

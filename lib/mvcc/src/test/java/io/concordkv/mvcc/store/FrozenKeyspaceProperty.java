@@ -19,6 +19,7 @@ import io.concordkv.mvcc.browse.ListingQuery;
 import io.concordkv.mvcc.browse.VersionsQuery;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.testkit.Gen;
+import io.concordkv.testkit.Repetitions;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,7 +70,7 @@ final class FrozenKeyspaceProperty {
   @Tag("long")
   @Test
   void listings_and_versions_are_those_of_the_model_in_many_runs() {
-    Gen.check(40, gen -> new FrozenKeyspaceProperty().run(gen));
+    Gen.check(Repetitions.sample(4, 1, 40), gen -> new FrozenKeyspaceProperty().run(gen));
   }
 
   private void run(Gen gen) {

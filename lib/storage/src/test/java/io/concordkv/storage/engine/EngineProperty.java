@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.base.Bytes;
 import io.concordkv.storage.engine.lsm.TinyOptions;
 import io.concordkv.testkit.Gen;
+import io.concordkv.testkit.Repetitions;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -79,7 +80,7 @@ class EngineProperty {
   @Tag("long")
   @Test
   void all_engines_agree_with_a_tree_map_in_many_runs() {
-    Gen.check(12, gen -> new Run(gen).run());
+    Gen.check(Repetitions.sample(4, 1, 12), gen -> new Run(gen).run());
   }
 
   private static final class Run {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class WalProperty {
   @Test
   void the_log_agrees_with_a_list_after_any_crash() {
-    Gen.check(Repetitions.of(100, 300), gen -> run(gen, new WalWorld(gen.seed(), options(gen))));
+    Gen.check(Repetitions.seeds(100, 300), gen -> run(gen, new WalWorld(gen.seed(), options(gen))));
   }
 
   private static WalOptions options(Gen gen) {

@@ -2,6 +2,7 @@ package io.concordkv.sim.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.testkit.Repetitions;
 import java.util.ArrayList;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
@@ -35,7 +36,7 @@ class EngineSwarmTest implements SwarmContract {
   @Tag("long")
   @TestFactory
   Stream<DynamicTest> an_engine_passes_all_checks_with_more_seeds() {
-    return LongStream.concat(LongStream.rangeClosed(16, 60), LongStream.of(DAMAGED_CHECKPOINT))
+    return LongStream.concat(Repetitions.sample(3, 16, 60), LongStream.of(DAMAGED_CHECKPOINT))
         .mapToObj(this::passes);
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.sim.engine.EngineReport;
 import io.concordkv.sim.engine.SwarmContract;
+import io.concordkv.testkit.Repetitions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,7 +45,7 @@ class StoreSwarmTest implements SwarmContract {
   @Tag("long")
   @TestFactory
   Stream<DynamicTest> a_store_passes_all_checks_with_more_seeds() {
-    return LongStream.concat(LongStream.rangeClosed(5, 24), LongStream.of(NO_ROOM_TO_OPEN))
+    return LongStream.concat(Repetitions.sample(3, 5, 24), LongStream.of(NO_ROOM_TO_OPEN))
         .mapToObj(this::passes);
   }
 

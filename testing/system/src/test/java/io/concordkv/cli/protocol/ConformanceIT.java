@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Runs h2spec against a member, and Go's client of the gRPC interop suite against its transport.
 /// `make test-protocol` builds both, and names their folder in the property `protocol.programs`.
-@Tag("long")
+@Tag("protocol")
 final class ConformanceIT {
   private static final String PROGRAMS = System.getProperty("protocol.programs", "");
 

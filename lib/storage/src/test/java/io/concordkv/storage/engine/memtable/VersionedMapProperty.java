@@ -6,6 +6,7 @@ import io.concordkv.base.Bytes;
 import io.concordkv.storage.engine.run.BloomFilter;
 import io.concordkv.storage.engine.run.SortedRun;
 import io.concordkv.testkit.Gen;
+import io.concordkv.testkit.Repetitions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +42,7 @@ final class VersionedMapProperty {
   @ParameterizedTest
   @EnumSource
   void every_reader_sees_the_writes_in_many_runs(MemtableKind kind) {
-    Gen.check(150, gen -> new Model(gen, kind).run());
+    Gen.check(Repetitions.sample(4, 1, 150), gen -> new Model(gen, kind).run());
   }
 
   private static final class Model {

@@ -23,7 +23,7 @@ final class BlockProperty {
 
   @Test
   void a_search_finds_what_a_tree_map_does() {
-    Gen.check(Repetitions.of(300, 1500), this::search);
+    Gen.check(Repetitions.seeds(300, 1500), this::search);
   }
 
   private void search(Gen gen) {

@@ -1,0 +1,105 @@
+package io.concordkv.runner;
+
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/// Prints a line for each class, and a summary. Thread-safe.
+final class RunReport {
+  private static final int SLOWEST = 10;
+  private static final int FAILURES_OF_CLASS = 5;
+  private static final int LINES_OF_FAILURE = 25;
+  private static final int LINE_LENGTH = 400;
+
+  private record Finished(TestClass test, Duration time, ClassResult result) {
+    @Override
+    public String toString() {
+      return String.format(
+          Locale.ROOT,
+          "%-6s %6.1f s %6.1f cpu %4d tests  %s",
+          result.failures().isEmpty() ? "ok" : "FAILED",
+          time.toMillis() / 1000.0,
+          result.processorMillis() / 1000.0,
+          result.tests(),
+          test);
+    }
+  }
+
+  private final RunOptions options;
+  private final PrintStream out;
+  private final Set<TestClass> unfinished;
+  private final List<Finished> finished = new ArrayList<>();
+  private boolean closed;
+
+  RunReport(List<TestClass> classes, RunOptions options, PrintStream out) {
+    this.options = options;
+    this.out = out;
+    unfinished = new LinkedHashSet<>(classes);
+  }
+
+  synchronized void add(TestClass test, Duration time, ClassResult result) {
+    unfinished.remove(test);
+    if (!closed && result.tests() > 0) {
+      finished.add(new Finished(test, time, result));
+      out.println(finished.getLast());
+    }
+  }
+
+  /// Prints the summary, once.
+  ///
+  /// @return whether tests have run, and all selected ones have passed
+  synchronized boolean close() {
+    if (closed) {
+      return false;
+    }
+    closed = true;
+    if (finished.size() > SLOWEST) {
+      out.println("\nThe slowest classes:");
+      finished.stream()
+          .sorted(Comparator.comparing(Finished::time).reversed())
+          .limit(SLOWEST)
+          .forEach(out::println);
+    }
+    int passed = 0;
+    int failed = 0;
+    int skipped = 0;
+    for (var each : finished) {
+      passed += each.result.passed();
+      failed += each.result.failures().size();
+      skipped += each.result.skips().size();
+      each.result.skips().forEach(skip -> out.println("skipped: " + each.test + " " + skip));
+      each.result.failures().stream()
+          .limit(FAILURES_OF_CLASS)
+          .forEach(failure ->
+              out.printf(
+                  "%nFAILED: %s %s%nsee %s%n", each.test, shortened(failure), each.test.output()));
+    }
+    unfinished.forEach(test -> out.println("left out: " + test));
+    var unused =
+        options.globs().stream()
+            .filter(glob -> finished.stream().noneMatch(each -> each.test.matches(glob)))
+            .toList();
+    unused.forEach(glob -> out.println("no test of " + glob + " has the tags " + options.tags()));
+    out.printf("%n%d passed, %d failed, %d skipped%n", passed, failed, skipped);
+    return passed + skipped > 0
+        && failed == 0
+        && unfinished.isEmpty()
+        && unused.isEmpty()
+        && (skipped == 0 || !options.failsOnSkips());
+  }
+
+  private static String shortened(String failure) {
+    return failure
+        .lines()
+        .filter(line -> !line.matches("\\s+at (org\\.junit|java\\.base)\\b.*"))
+        .limit(LINES_OF_FAILURE)
+        .map(line -> line.substring(0, Math.min(line.length(), LINE_LENGTH)))
+        .collect(Collectors.joining("\n"));
+  }
+}
