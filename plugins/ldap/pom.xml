@@ -13,5 +13,6 @@
   <dependencies>
     <dependency><groupId>com.unboundid</groupId><artifactId>unboundid-ldapsdk</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId><scope>provided</scope></dependency>
+    <dependency><groupId>io.concordkv</groupId><artifactId>tls</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

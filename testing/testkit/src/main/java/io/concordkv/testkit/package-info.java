@@ -8,6 +8,8 @@
 /// [SimThreads] runs blocking client threads, one at a time.
 ///
 /// [Gen] draws values for property tests, and [GoldenTranscript] runs transcripts.
+///
+/// [GeneratedPage], [NameServer] and [PluginJar] serve the tests of several modules.
 @NullMarked
 package io.concordkv.testkit;
 

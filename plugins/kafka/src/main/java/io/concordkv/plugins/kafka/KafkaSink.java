@@ -13,7 +13,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
-import org.apache.kafka.clients.producer.KafkaProducer;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.producer.Producer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthorizationException;
@@ -30,25 +32,30 @@ final class KafkaSink implements ChangeSink {
 
   private final String topic;
   private final boolean removesStale;
-  private final Map<String, Object> config;
+  private final Supplier<Producer<byte[], byte[]>> producers;
+  private final Supplier<Consumer<byte[], byte[]>> consumers;
 
   /// Null before the first delivery, and after a failed one.
-  private volatile @Nullable KafkaProducer<byte[], byte[]> producer;
+  private volatile @Nullable Producer<byte[], byte[]> producer;
 
   /// The offset of the last reset in each partition.
   private final Map<TopicPartition, Long> resets = new HashMap<>();
 
   private @Nullable StaleKeys stale;
 
-  KafkaSink(String topic, boolean removesStale, Map<String, Object> config) {
+  KafkaSink(
+      String topic,
+      boolean removesStale,
+      Supplier<Producer<byte[], byte[]>> producers,
+      Supplier<Consumer<byte[], byte[]>> consumers) {
     this.topic = topic;
     this.removesStale = removesStale;
-    this.config = config;
+    this.producers = producers;
+    this.consumers = consumers;
   }
 
-  private KafkaProducer<byte[], byte[]> producer() {
-    KafkaProducer<byte[], byte[]> open =
-        Objects.requireNonNullElseGet(producer, () -> new KafkaProducer<>(config));
+  private Producer<byte[], byte[]> producer() {
+    Producer<byte[], byte[]> open = Objects.requireNonNullElseGet(producer, producers);
     producer = open;
     return open;
   }
@@ -108,7 +115,8 @@ final class KafkaSink implements ChangeSink {
       return true;
     }
     try {
-      var search = Objects.requireNonNullElseGet(stale, () -> new StaleKeys(config, reset, resets));
+      var search =
+          Objects.requireNonNullElseGet(stale, () -> new StaleKeys(consumers.get(), reset, resets));
       stale = search;
       var tombstones = new ArrayList<ProducerRecord<byte[], byte[]>>();
       for (var each : search.step()) {

@@ -6,6 +6,7 @@ import io.concordkv.plugin.PluginSettings;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
@@ -87,7 +88,11 @@ public final class KafkaSinkFactory implements ChangeSinkFactory {
         System.getProperties().putIfAbsent(property, String.join(",", given));
       }
     });
-    return new KafkaSink(topic, !settings.isOn(KEEP_STALE), config);
+    return new KafkaSink(
+        topic,
+        !settings.isOn(KEEP_STALE),
+        () -> new KafkaProducer<>(config),
+        () -> StaleKeys.consumer(config));
   }
 
   private static void check(String name, String value) {

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -32,7 +33,7 @@ final class StaleKeys implements AutoCloseable {
 
   private record Segment(TopicPartition partition, long from, long to, boolean old) {}
 
-  private final KafkaConsumer<byte[], byte[]> consumer;
+  private final Consumer<byte[], byte[]> consumer;
   private final Map<TopicPartition, Long> resets;
   private final byte[] prefix;
   private final byte[] idPrefix;
@@ -49,10 +50,15 @@ final class StaleKeys implements AutoCloseable {
   private byte @Nullable [] next = {0};
 
   /// @param resets the offset of `reset` in each partition
-  StaleKeys(Map<String, Object> ofProducer, SinkChange reset, Map<TopicPartition, Long> resets) {
+  StaleKeys(Consumer<byte[], byte[]> consumer, SinkChange reset, Map<TopicPartition, Long> resets) {
+    this.consumer = consumer;
     this.resets = resets;
     prefix = reset.key();
     idPrefix = (reset.keyspace() + "/").getBytes(StandardCharsets.UTF_8);
+  }
+
+  /// Opens a consumer with those settings of the producer that apply to it.
+  static Consumer<byte[], byte[]> consumer(Map<String, Object> ofProducer) {
     var config = new HashMap<>(ofProducer);
     config.keySet().retainAll(ConsumerConfig.configNames());
     config.remove("interceptor.classes");
@@ -64,8 +70,7 @@ final class StaleKeys implements AutoCloseable {
             "20000",
             "fetch.max.wait.ms",
             "10"));
-    consumer =
-        new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+    return new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
   }
 
   boolean isDone() {

@@ -3,8 +3,9 @@ package io.concordkv.cli.discovery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.discovery.NameServer.Target;
 import io.concordkv.cli.programs.Ran;
+import io.concordkv.testkit.NameServer;
+import io.concordkv.testkit.NameServer.Target;
 import io.concordkv.tls.TlsFailure;
 import java.io.IOException;
 import java.net.InetAddress;

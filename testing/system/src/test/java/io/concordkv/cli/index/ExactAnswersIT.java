@@ -16,14 +16,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Words of all scripts, pages, numbers, times and shapes, over three shards.
+/// Marked words, pages, numbers, times and shapes, over three shards.
 final class ExactAnswersIT {
   private static IndexedServer server;
   private static ConcordClient client;
@@ -64,60 +63,14 @@ final class ExactAnswersIT {
     return run("search " + query + " --all --keys-only").replaceAll("\\w+/", "");
   }
 
+  /// `WordSearchTest` in the module `index` has the cases of all scripts.
   @Test
-  void words_match_in_each_script_and_spelling() {
-    var cases =
-        """
-        chinese; 上海是中国最大的城市; 上海,海,最大的城市,上海*,上海 城市; 海上,上海 -中国,中城
-        chinese; 中华手机为你而来，买iPhone15吧; 手机 -华为,买iph*,IPHONE15; 华为,来买
-        japanese; デジタルカメラとバスとコーヒー; カメラ,ｶﾒﾗ,ﾊﾞｽ,ｺｰﾋｰ; パス,コヒ
-        korean; 서울에서 iPad를; 서울,ipad,\u1109\u1165\u110b\u116e\u11af; 울서
-        thai; ภาษาไทยง่าย น้ำ; ไทย,ง่าย,น้\u0e4d\u0e32; ทไย
-        portuguese; São Paulo informação; sao paulo,informacao,informações,"SÃO paulo"; "paulo são"
-        spanish; información policía; informacion,policia,informaci*; polo
-        french; L’Université; universite,universités,l’univ*; unir
-        turkish; IŞIK İstanbul; ışık,isik,istanbul; ankara
-        spanish; habitaciones informacion comió materia; habitacion,habitación,informaciones,comer; matar
-        portuguese; informações nacao; informacao,informação,informar,nação; forma
-        french; aimees première; aimer,aimé,premier; ami
-        romanian; universităților lucreaza; universitate,universitati,lucrăm; unire
-        hungarian; hazbol kertről almák; ház,kert,alma; hal
-        finnish; kylässä; kyla,kylästä; kala
-        russian; новыи синяя; новая,синий,синии; нора
-        turkish; İstanbul’da kitaplari gözleri çocuğu; istanbul,İstanbul'a,kitap,goz,cocuk; da
-        italian; dell’università; universita,L'università,univ*; dell
-        ; CO₂ m² 5㎏ ㍿ Acme™ 1½ ①Tea H2O; co2,m2,5kg,株式会社,会社,㍿,acme,tea,H₂O,"co2 m2"; 11,co
-        thai; ภาษา\u200bไทย one\u200btwo; ภาษาไทย,ภาษา\u200bไทย,two; ไทยภาษา
-        ; 华为手机 上海 phone; （上海｜北京）,手机 －苹果,ｐｈ＊,phane～１; 手机 －华为,＂上海 手机＂,上海～北京
-        russian; красный; красная,КРАСНЫЙ; краска
-        english; running university; runn*,universit*,univeristy~1,runs; universe*,ran~1,runs*
-        ; Cafe\u0301 Αθήνα ΟΔΟΣ ёлка الشّعب; cafe,café,αθηνα,οδος,елка,الشعب,ΟΔΟΣ*; caf
-        ; Straße Łódź Ærø œuf Đà ＡＢ-1234 wi-fi; strasse,lodz,aero,oeuf,da,AB-12*,wi-f*; AB-13*,w-f*
-        """
-            .lines()
-            .map(line -> line.split("; ", -1))
-            .toList();
+  void the_command_marks_the_matching_words() {
     create(
         "w",
-        IntStream.range(0, cases.size())
-            .mapToObj(i -> "--text=f" + i + ":" + cases.get(i)[0])
-            .collect(Collectors.joining(" ")),
-        IntStream.range(0, cases.size())
-            .mapToObj(i -> "{'f" + i + "':'" + cases.get(i)[1] + "'}")
-            .toArray(String[]::new));
-    for (int i = 0; i < cases.size(); i++) {
-      var own = FieldConditions.exists("f" + i);
-      for (var text : cases.get(i)[2].split(",", -1)) {
-        var page = client.index("w").search(IndexSearch.text(text).where(own).highlight());
-        assertThat(keys(page)).as(text).containsExactly("w/" + i);
-        assertThat(page.getHits(0).getPassagesCount()).as(text).isOne();
-      }
-      for (var text : cases.get(i)[3].split(",", -1)) {
-        assertThat(keys(client.index("w").search(IndexSearch.text(text).where(own))))
-            .as(text)
-            .isEmpty();
-      }
-    }
+        "--text=a:chinese --text=b",
+        "{'a':'上海是中国最大的城市'}",
+        "{'b':'CO₂ m² 5㎏ ㍿ Acme™ 1½ ①Tea H2O'}");
     assertThat(run("search w 中国 --highlight")).contains("上海是[中国]最大");
     assertThat(run("search w co2|会社|tea --highlight"))
         .contains("[CO₂] m² 5㎏ [㍿] Acme™ 1½ ①[Tea] H2O");

@@ -3,7 +3,6 @@ package io.concordkv.cli.plugin;
 import com.unboundid.ldap.listener.InMemoryDirectoryServer;
 import com.unboundid.ldap.listener.InMemoryDirectoryServerConfig;
 import com.unboundid.ldap.listener.InMemoryListenerConfig;
-import com.unboundid.ldap.listener.interceptor.InMemoryOperationInterceptor;
 import io.concordkv.tls.IssuedCertificate;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -47,7 +46,7 @@ final class ExampleDirectory {
   }
 
   /// The listeners are `tls`, `start` for StartTLS, and `plain`.
-  InMemoryDirectoryServer start(InMemoryOperationInterceptor... faults) throws Exception {
+  InMemoryDirectoryServer start() throws Exception {
     var here = InetAddress.getLoopbackAddress();
     var config = new InMemoryDirectoryServerConfig("dc=example");
     config.setSchema(null);
@@ -57,7 +56,6 @@ final class ExampleDirectory {
             "tls", here, 0, tls.getServerSocketFactory(), null),
         InMemoryListenerConfig.createLDAPConfig("start", here, 0, tls.getSocketFactory()),
         InMemoryListenerConfig.createLDAPConfig("plain", here, 0, null));
-    List.of(faults).forEach(config::addInMemoryOperationInterceptor);
     var ldap = new InMemoryDirectoryServer(config);
     for (var dn : List.of("dc=example", "ou=people,dc=example", "ou=groups,dc=example")) {
       ldap.add("dn: " + dn, "objectClass: top");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.testkit.GeneratedPage;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;

@@ -1,4 +1,4 @@
-/// Tests that the help and the reference pages agree with the program.
+/// Tests that the reference of metrics agrees with a running server.
 @NullMarked
 package io.concordkv.cli.reference;
 

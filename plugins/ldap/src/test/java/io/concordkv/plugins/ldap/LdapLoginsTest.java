@@ -1,4 +1,4 @@
-package io.concordkv.cli.plugin;
+package io.concordkv.plugins.ldap;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,7 +12,6 @@ import com.unboundid.ldap.sdk.ResultCode;
 import io.concordkv.plugin.Authenticator;
 import io.concordkv.plugin.LoginVerdict;
 import io.concordkv.plugin.PluginSettings;
-import io.concordkv.plugins.ldap.LdapPlugin;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -32,12 +31,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 @SuppressWarnings("NullAway.Init")
 class LdapLoginsTest {
   @TempDir static Path directory;
-  private static ExampleDirectory example;
+  private static LoopbackDirectory example;
   private static InMemoryDirectoryServer healthy;
 
   @BeforeAll
   static void start() throws Exception {
-    example = new ExampleDirectory(directory);
+    example = new LoopbackDirectory(directory);
     healthy = example.start();
   }
 

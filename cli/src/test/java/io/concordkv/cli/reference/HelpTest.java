@@ -2,7 +2,7 @@ package io.concordkv.cli.reference;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.LocalCommand;
+import io.concordkv.cli.CommandRun;
 import io.concordkv.cli.help.CommandExamples;
 import io.concordkv.cli.help.CommandGroup;
 import io.concordkv.cli.process.SnapshotFiles;
@@ -24,7 +24,7 @@ final class HelpTest {
     AllCommands.root().getSubcommands().values().forEach(each -> names.add(each.getCommandName()));
     assertThat(grouped()).containsExactlyInAnyOrderElementsOf(names);
 
-    var help = LocalCommand.printing(_ -> LocalCommand.run("--help").exit()).succeeded();
+    var help = CommandRun.printing(_ -> CommandRun.run("--help").exit()).succeeded();
     var lines =
         Stream.concat(
             grouped().stream().map(name -> "\n  " + name + " "),
@@ -43,10 +43,8 @@ final class HelpTest {
               .filter(option -> !option.hidden() && !option.inherited())
               .forEach(option -> assertThat(help).contains(option.longestName()));
         });
-    assertThat(LocalCommand.help("endpoint health"))
-        .contains("--cluster")
-        .doesNotContain("--cacert");
-    assertThat(LocalCommand.help("shell")).contains("Examples:");
+    assertThat(CommandRun.help("endpoint health")).contains("--cluster").doesNotContain("--cacert");
+    assertThat(CommandRun.help("shell")).contains("Examples:");
     for (var program : AllCommands.PROGRAMS.keySet()) {
       assertThat(AllCommands.help(program)).contains("\nExamples:\n  concord " + program);
     }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.concordkv.base.crypt.Encryption;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.RealEnv;
-import io.concordkv.cli.LocalCommand;
+import io.concordkv.cli.CommandRun;
 import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Options;
 import java.io.IOException;
@@ -43,8 +43,8 @@ final class EncryptedDirectoryTest {
     assertThat(store.resolve("STORE.enc")).exists();
 
     var backup = directory.resolve("backup");
-    LocalCommand.run("engine", "backup", store.toString(), backup.toString()).succeeded();
-    LocalCommand.run("engine", "compact", store.toString()).succeeded();
+    CommandRun.run("engine", "backup", store.toString(), backup.toString()).succeeded();
+    CommandRun.run("engine", "compact", store.toString()).succeeded();
     assertThat(backup).isNotEmptyDirectory();
   }
 }

@@ -1,6 +1,6 @@
 package io.concordkv.cli.reference;
 
-import static io.concordkv.cli.reference.GeneratedPage.prose;
+import static io.concordkv.testkit.GeneratedPage.prose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.ErrorCode;
@@ -9,6 +9,7 @@ import io.concordkv.cli.help.CommandExamples;
 import io.concordkv.cli.help.CommandGroup;
 import io.concordkv.cli.help.HelpLayout;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.testkit.GeneratedPage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;

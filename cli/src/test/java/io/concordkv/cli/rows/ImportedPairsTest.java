@@ -2,8 +2,7 @@ package io.concordkv.cli.rows;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.LocalCommand;
-import io.concordkv.cli.programs.Ran;
+import io.concordkv.cli.CommandRun;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -11,8 +10,8 @@ import org.junit.jupiter.api.Test;
 
 /// The pairs and reports of `import --dry-run`. Files and results have `'` for `"`.
 final class ImportedPairsTest {
-  private static Ran run(String file, String... words) {
-    return LocalCommand.run(
+  private static CommandRun run(String file, String... words) {
+    return CommandRun.run(
         Map.of(),
         file.replace('\'', '"'),
         Stream.concat(Stream.of("import", "--dry-run", "-"), Stream.of(words)).toList());

@@ -2,9 +2,7 @@ package io.concordkv.cli.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.programs.Ran;
-import java.util.List;
-import java.util.Map;
+import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,8 +17,10 @@ final class ShellWordTest {
 
   @ValueSource(strings = {"", "my programs", "it's", "$HOME", "a;b", "`x`", "\"", "a\\b", "~", "*"})
   @ParameterizedTest
-  void a_shell_reads_the_same_text(String text) {
-    var command = "printf %s " + ShellWord.of(text);
-    assertThat(Ran.program(Map.of(), "", List.of("sh", "-c", command)).succeeded()).isEqualTo(text);
+  void a_shell_reads_the_same_text(String text) throws Exception {
+    var shell = new ProcessBuilder("sh", "-c", "printf %s " + ShellWord.of(text)).start();
+    shell.getOutputStream().close();
+    assertThat(shell.getInputStream()).asString(StandardCharsets.UTF_8).isEqualTo(text);
+    assertThat(shell.waitFor()).isZero();
   }
 }

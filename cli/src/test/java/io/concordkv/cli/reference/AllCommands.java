@@ -1,6 +1,6 @@
 package io.concordkv.cli.reference;
 
-import io.concordkv.cli.LocalCommand;
+import io.concordkv.cli.CommandRun;
 import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.local.ClusterCommand;
@@ -57,6 +57,6 @@ final class AllCommands {
   /// Returns the help of one of the [#PROGRAMS].
   static String help(String program, String... subcommand) {
     var words = Stream.concat(Stream.of(subcommand), Stream.of("--help")).toArray(String[]::new);
-    return LocalCommand.printing(Objects.requireNonNull(PROGRAMS.get(program)), words).succeeded();
+    return CommandRun.printing(Objects.requireNonNull(PROGRAMS.get(program)), words).succeeded();
   }
 }

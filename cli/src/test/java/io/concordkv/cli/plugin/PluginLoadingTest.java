@@ -3,7 +3,7 @@ package io.concordkv.cli.plugin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.cli.LocalCommand;
+import io.concordkv.cli.CommandRun;
 import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Options;
 import io.concordkv.plugin.PluginSettings;
@@ -23,13 +23,13 @@ import tools.jackson.core.JsonParser;
 class PluginLoadingTest {
   @Test
   void the_list_explains_each_unusable_plugin(@TempDir Path plugins) throws IOException {
-    FaultyPlugin.install(plugins.resolve("good"), 1);
-    FaultyPlugin.install(plugins.resolve("later"), LoadedPlugin.API_VERSION + 1);
-    FaultyPlugin.install(plugins, 1);
+    EnginePlugin.install(plugins.resolve("good"), 1);
+    EnginePlugin.install(plugins.resolve("later"), LoadedPlugin.API_VERSION + 1);
+    EnginePlugin.install(plugins, 1);
     Files.createDirectory(plugins.resolve("empty"));
     Files.writeString(Files.createDirectory(plugins.resolve("damaged")).resolve("a.jar"), "text");
 
-    var listed = LocalCommand.run("plugin", "list", "-w", "json", "--plugin-dir=" + plugins);
+    var listed = CommandRun.run("plugin", "list", "-w", "json", "--plugin-dir=" + plugins);
 
     assertThat(listed.exit()).isEqualTo(1);
     assertThat(listed.out())
@@ -37,22 +37,22 @@ class PluginLoadingTest {
             "7.1",
             "[\"Authenticator\",\"WriteValidator\",\"EngineProvider\"]",
             "upgrade ConcordKV",
-            "plugin faulty.jar: there is no such folder",
+            "plugin plugin.jar: there is no such folder",
             "plugin empty: exactly one jar",
             "plugin damaged: cannot read");
-    assertThat(LocalCommand.run("engine", "list", "--plugin-dir=" + plugins.resolve("none")).err())
+    assertThat(CommandRun.run("engine", "list", "--plugin-dir=" + plugins.resolve("none")).err())
         .contains("is no directory");
   }
 
   @Test
   void a_store_moves_to_the_engine_of_a_plugin(@TempDir Path plugins, @TempDir Path store)
       throws IOException {
-    FaultyPlugin.install(plugins.resolve("engine"), 1);
+    EnginePlugin.install(plugins.resolve("engine"), 1);
     try (var db = ConcordDb.open(store, Options.DEFAULT.withEngine("lsm"))) {
       db.put(Bytes.of("a"), Bytes.of("1"));
     }
     try {
-      LocalCommand.run(
+      CommandRun.run(
               "engine",
               "migrate",
               "--plugin-dir=" + plugins,
@@ -71,14 +71,14 @@ class PluginLoadingTest {
   @Test
   void a_failed_engine_is_named_and_loses_nothing(@TempDir Path plugins, @TempDir Path store)
       throws IOException {
-    FaultyPlugin.install(plugins.resolve("brittle"), 1);
+    EnginePlugin.install(plugins.resolve("brittle"), 1);
     try (var db = ConcordDb.open(store, Options.DEFAULT.withEngine("lsm"))) {
       db.put(Bytes.of("a"), Bytes.of("1"));
     }
-    System.setProperty(FaultyPlugin.BROKEN, "true");
+    System.setProperty(EnginePlugin.BROKEN, "true");
     try {
       var failed =
-          LocalCommand.run(
+          CommandRun.run(
               "engine",
               "migrate",
               "--plugin-dir=" + plugins,
@@ -90,7 +90,7 @@ class PluginLoadingTest {
         assertThat(db.get(Bytes.of("a"))).isEqualTo(Bytes.of("1"));
       }
     } finally {
-      System.clearProperty(FaultyPlugin.BROKEN);
+      System.clearProperty(EnginePlugin.BROKEN);
       Engines.unregister("third-party");
     }
   }

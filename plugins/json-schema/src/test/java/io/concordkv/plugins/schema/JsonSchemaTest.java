@@ -1,4 +1,4 @@
-package io.concordkv.cli.plugin;
+package io.concordkv.plugins.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.concordkv.plugin.PluginSettings;
 import io.concordkv.plugin.WriteValidator;
 import io.concordkv.plugin.host.PluginThreads;
-import io.concordkv.plugins.schema.JsonSchemaPlugin;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -119,7 +119,7 @@ class JsonSchemaTest {
   void long_repetitions_work_on_the_threads_of_a_member() {
     new PluginThreads("test", 1)
         .call(
-            PluginMembers.PATIENCE,
+            Duration.ofMinutes(1),
             () -> {
               for (int most : List.of(1000, 1024, 65_535)) {
                 separates("^.{1," + most + "}$", "a".repeat(most), "a".repeat(most + 1));

@@ -1,4 +1,4 @@
-package io.concordkv.cli.discovery;
+package io.concordkv.testkit;
 
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -11,26 +11,26 @@ import java.util.List;
 import java.util.Map;
 
 /// A DNS server on the loopback interface with SRV records.
-final class NameServer implements AutoCloseable {
+public final class NameServer implements AutoCloseable {
   private static final int SRV = 33;
   private static final int SERVER_FAILURE = 2;
   private static final int NO_SUCH_NAME = 3;
 
   /// @param host ends with a dot
-  record Target(String host, int port) {}
+  public record Target(String host, int port) {}
 
   private final DatagramSocket socket;
   private final Map<String, List<Target>> records;
 
   /// @param records targets by the name of the service, without a final dot. The lookup of a name
   ///   with an empty list fails
-  NameServer(Map<String, List<Target>> records) throws IOException {
+  public NameServer(Map<String, List<Target>> records) throws IOException {
     this.records = Map.copyOf(records);
     this.socket = new DatagramSocket(0, InetAddress.getLoopbackAddress());
     Thread.ofVirtual().start(this::serve);
   }
 
-  String url() {
+  public String url() {
     return "dns://127.0.0.1:" + socket.getLocalPort();
   }
 

@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.ConcordException;
-import io.concordkv.cli.discovery.NameServer.Target;
 import io.concordkv.cli.options.DiscoveryOptions;
+import io.concordkv.testkit.NameServer;
+import io.concordkv.testkit.NameServer.Target;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

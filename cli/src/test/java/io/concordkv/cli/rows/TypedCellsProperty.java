@@ -2,7 +2,7 @@ package io.concordkv.cli.rows;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.LocalCommand;
+import io.concordkv.cli.CommandRun;
 import io.concordkv.testkit.Repetitions;
 import java.time.LocalDate;
 import java.time.format.DateTimeFormatter;
@@ -125,7 +125,7 @@ final class TypedCellsProperty {
     }
     boolean byCell = random.nextBoolean();
     var ran =
-        LocalCommand.run(
+        CommandRun.run(
             Map.of(),
             file.toString(),
             List.of("import", "--dry-run", "-", byCell ? "{#}/{a}" : "{#}/"));

@@ -1,4 +1,0 @@
-@NullMarked
-package io.concordkv.cli.text;
-
-import org.jspecify.annotations.NullMarked;
