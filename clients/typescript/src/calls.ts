@@ -13,7 +13,7 @@ import { toBuffer } from "./keys.js";
 import { Generations, type Headers, historyOf, Member, NEEDS_LEADER, type Request, type Stream } from "./member.js";
 import { type CallOptions, type ClientOptions, checkOptions, loadTls, type User } from "./options.js";
 import { Store } from "./proto/concord/store_pb.js";
-import { Auth, Watch } from "./proto/etcd/rpc_pb.js";
+import { Auth, Cluster, Watch } from "./proto/etcd/rpc_pb.js";
 import { selectProxies } from "./proxy.js";
 import { type CallKind, type Limits, Router } from "./router.js";
 import { keyspaceOf } from "./texts.js";
@@ -71,7 +71,10 @@ export class Calls {
       keyspace: name,
       header: `concord-token-${name}`,
     }));
-    if (followMembersMillis) followMembers(this, followMembersMillis, connect).catch(ignoreFailure);
+    if (followMembersMillis) {
+      const listMembers = () => this.send("read", Cluster.method.memberList, { linearizable: true }, {});
+      followMembers(this.router, listMembers, followMembersMillis, connect, this.life.signal).catch(ignoreFailure);
+    }
   }
 
   /** Returns a scope that ends with the client and with the signal of the caller. */

@@ -1,25 +1,26 @@
 // Endpoints that follow the members of the cluster.
 
-import type { Calls } from "./calls.js";
 import { type Endpoint, isLoopback, parseEndpoint } from "./endpoints.js";
 import type { Member } from "./member.js";
-import { Cluster, type Member as Listed } from "./proto/etcd/rpc_pb.js";
+import type { Member as Listed, MemberListResponse } from "./proto/etcd/rpc_pb.js";
+import type { Router } from "./router.js";
 import { sleep } from "./waiting.js";
 
 const ANY_HOST = /^(0\.0\.0\.0|[0:]*:[0:]*)$/;
 
-/** Updates the members of the router in each period, until the client is closed. */
+/** Updates the members of the router in each period, until `signal` is aborted. */
 export async function followMembers(
-  calls: Calls,
+  router: Router,
+  listMembers: () => Promise<MemberListResponse>,
   periodMillis: number,
   connect: (endpoint: Endpoint) => Member,
+  signal: AbortSignal,
 ): Promise<never> {
-  const { router } = calls;
   const given = router.members.map((member) => member.endpoint);
   const followed = new Map<string, Member>();
   for (;;) {
-    const list = await calls.send("read", Cluster.method.memberList, { linearizable: true }, {}).catch(() => undefined);
-    calls.life.signal.throwIfAborted();
+    const list = await listMembers().catch(() => undefined);
+    signal.throwIfAborted();
     if (list?.members.length) {
       const wanted = usableEndpoints(list.members, given);
       for (const [id, member] of followed) {
@@ -35,7 +36,7 @@ export async function followMembers(
         router.members = [...router.members, member];
       }
     }
-    await sleep(periodMillis, calls.life.signal, { keepsProcess: false });
+    await sleep(periodMillis, signal, { keepsProcess: false });
   }
 }
 
