@@ -79,6 +79,10 @@ public final class ConcordServer implements AutoCloseable {
   }
 
   /// Binds all ports and starts to serve. Throws [UncheckedIOException] if a port cannot be bound.
+  ///
+  /// @deprecated use the overload with an [AuditLog], which may be null
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public static ConcordServer open(Node node, ServerConfig config, IoLoop loop) {
     return open(node, config, loop, null);
   }

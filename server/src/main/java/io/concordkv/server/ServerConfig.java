@@ -55,6 +55,10 @@ public record ServerConfig(
   }
 
   /// With the shipped plugins only.
+  ///
+  /// @deprecated use the builder
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public ServerConfig(
       List<ListenAddress> listen,
       List<ListenAddress> http,

@@ -17,6 +17,9 @@ public final class CommandRunner {
   private CommandRunner() {}
 
   /// @param others further commands, which other packages have
+  /// @deprecated use [#add] and [#commands]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public static CommandLine line(RootCommand root, Object... others) {
     return add(new CommandLine(root), commands(others));
   }

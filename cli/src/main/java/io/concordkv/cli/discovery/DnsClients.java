@@ -40,6 +40,10 @@ public final class DnsClients {
   }
 
   /// As [#find(String, String, boolean)], with records of both kinds.
+  ///
+  /// @deprecated use [#find(String, String, boolean)]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public static List<InetSocketAddress> find(String domain, String service) {
     return find(domain, service, true);
   }

@@ -43,6 +43,9 @@ public record StartOptions(
         PairRules.DEFAULT);
   }
 
+  /// @deprecated use the canonical constructor
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public StartOptions(
       String walDir,
       boolean forceNewCluster,

@@ -26,6 +26,10 @@ public final class TrainingCommands {
   }
 
   /// Runs common commands with the servers at `endpoints`.
+  ///
+  /// @deprecated use the overload with a program
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public static int run(List<String> endpoints) {
     return run(
         endpoints,

@@ -28,6 +28,9 @@ public final class SnapshotRestoration {
   /// @param index the last log entry that the state contains
   /// @param omitted the data of the old cluster that the new one lacks
   public record Done(long cluster, long member, long index, OmittedData omitted) {
+    /// @deprecated use the canonical constructor
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
     public Done(long cluster, long member, long index) {
       this(cluster, member, index, OmittedData.NONE);
     }

@@ -56,6 +56,9 @@ public final class UnsafeRecovery {
       this(cluster, member, index, shards, unusable, List.of());
     }
 
+    /// @deprecated use the canonical constructor
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
     public Done(long cluster, long member, long index) {
       this(cluster, member, index, List.of(), List.of());
     }

@@ -157,6 +157,10 @@ public final class ReplicaHost implements AutoCloseable {
   /// without a quorum. Use it only after the permanent loss of the quorum. Entries that only the
   /// lost members had are lost. If those members return, the group has two different histories.
   /// Call it instead of [#start]; `then` receives the index of the entry after it is durable.
+  ///
+  /// @deprecated use [#forceAndRead]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public void force(
       ReplicaConfig config, SnapshotMark applied, ConfigurationEntry next, LongConsumer then) {
     var _ = forceAndRead(config, applied, next, then);

@@ -150,6 +150,10 @@ public final class IndexView implements AutoCloseable {
   }
 
   /// All groups of the matching keys.
+  ///
+  /// @deprecated use the overload with slices; slice 0 of 1 has all groups
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public ShardQueryResponse.Builder aggregate(
       AggregateRequest request, @Nullable List<TermRange> readable, QueryAllowance allowance)
       throws IOException {

@@ -43,6 +43,9 @@ public record Span(Bytes key, Bytes end) {
     return single() ? key.successor() : end.equals(ZERO) ? null : end;
   }
 
+  /// @deprecated build a [KeyRange] from [#key] and [#upper]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public KeyRange range() {
     return new KeyRange(key, upper());
   }

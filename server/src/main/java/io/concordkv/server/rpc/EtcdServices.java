@@ -302,13 +302,15 @@ public final class EtcdServices implements KeyspaceStreams {
     closeNew = close;
   }
 
-  /// Returns the services of another keyspace. They share the limits of this process. Services for
-  /// the whole cluster refuse all calls.
+  /// @deprecated use the overload with `closed` set to false
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public EtcdServices ofKeyspace(String name, HostedShard store, KeyspaceMembers members) {
     return ofKeyspace(name, store, false, members);
   }
 
-  /// As [#ofKeyspace(String, HostedShard, KeyspaceMembers)].
+  /// Returns the services of another keyspace. They share the limits of this process. Services for
+  /// the whole cluster refuse all calls.
   ///
   /// @param closed whether only the cluster's root may use the keyspace until it has authentication
   public EtcdServices ofKeyspace(
@@ -440,6 +442,9 @@ public final class EtcdServices implements KeyspaceStreams {
   }
 
   /// Whether a leader is known. The value may be slightly out of date.
+  ///
+  /// @deprecated the server does not use it
+  @Deprecated
   public boolean hasLeader() {
     return leaderRule.hasLeader();
   }

@@ -46,6 +46,10 @@ public record AuthOptions(
   }
 
   /// As [#ofKeyspace(TokenKeyspace)], for tokens that have the name alone.
+  ///
+  /// @deprecated use [#ofKeyspace(TokenKeyspace)]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public AuthOptions ofKeyspace(String name) {
     return ofKeyspace(TokenKeyspace.named(name));
   }

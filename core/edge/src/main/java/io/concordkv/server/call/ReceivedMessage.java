@@ -7,6 +7,9 @@ public sealed interface ReceivedMessage<Q> {
   /// @param bytes size on the wire
   /// @param memoryBytes estimated size in the heap
   record Message<Q>(Q value, int bytes, long memoryBytes) implements ReceivedMessage<Q> {
+    /// @deprecated use the canonical constructor
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
     public Message(Q value, int bytes) {
       this(value, bytes, bytes);
     }

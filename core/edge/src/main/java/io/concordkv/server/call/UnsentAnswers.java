@@ -78,6 +78,10 @@ public final class UnsentAnswers {
   }
 
   /// For a call to the default keyspace.
+  ///
+  /// @deprecated use the overload with a keyspace
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public void add(ServerCall<?, ?> call, long size) {
     add(KeyspaceDescriptor.DEFAULT.name(), call, size);
   }
@@ -93,6 +97,10 @@ public final class UnsentAnswers {
   }
 
   /// For a call to the default keyspace.
+  ///
+  /// @deprecated use the overload with a keyspace
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public void remove(ServerCall<?, ?> call) {
     remove(KeyspaceDescriptor.DEFAULT.name(), call);
   }
@@ -121,6 +129,10 @@ public final class UnsentAnswers {
   }
 
   /// For a call to the default keyspace.
+  ///
+  /// @deprecated use the overload with a keyspace
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public boolean full(ServerCall<?, ?> call, Runnable resume) {
     return full(KeyspaceDescriptor.DEFAULT.name(), call, resume);
   }

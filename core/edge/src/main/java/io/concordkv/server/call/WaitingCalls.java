@@ -25,6 +25,10 @@ public final class WaitingCalls {
   private final MemoryAccount memory;
 
   /// With a budget of its own, for the whole heap.
+  ///
+  /// @deprecated use the constructor with a memory account
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public WaitingCalls(LocalMethods methods, OpenStreams streams) {
     this(
         methods,

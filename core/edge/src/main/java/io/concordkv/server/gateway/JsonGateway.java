@@ -70,6 +70,10 @@ public final class JsonGateway {
   }
 
   /// With a budget of its own, for the whole heap.
+  ///
+  /// @deprecated use the constructor with a memory account
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public JsonGateway(LocalMethods methods, int messageBytes, BiConsumer<Duration, Runnable> timer) {
     this(
         methods,

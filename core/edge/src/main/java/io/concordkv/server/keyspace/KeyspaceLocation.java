@@ -11,6 +11,9 @@ public sealed interface KeyspaceLocation {
   ///
   /// @param closed whether only the cluster's root may use the keyspace until it has authentication
   record Here(HostedShard store, boolean closed) implements KeyspaceLocation {
+    /// @deprecated use the canonical constructor
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
     public Here(HostedShard store) {
       this(store, false);
     }

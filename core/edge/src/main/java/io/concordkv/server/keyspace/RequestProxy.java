@@ -40,6 +40,10 @@ public final class RequestProxy implements MetricSource {
   private final LongAdder calls = new LongAdder();
 
   /// With a budget of its own, for the whole heap.
+  ///
+  /// @deprecated use the constructor with a memory budget
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public RequestProxy(NodeChannels channels) {
     this(channels, MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory()));
   }

@@ -38,16 +38,25 @@ public final class SelectedKeyspace extends ServerStreamTracer.Factory {
   }
 
   /// The value of the header of the current call; null if it has none.
+  ///
+  /// @deprecated use [#keyspace]
+  @Deprecated
   public static @Nullable String ofCurrentCall() {
     return NAME.get();
   }
 
   /// The value of the header for shards of the current call; null if it has none.
+  ///
+  /// @deprecated use [#shard]
+  @Deprecated
   public static @Nullable String shardOfCurrentCall() {
     return SHARD.get();
   }
 
   /// Whether the current call may be a page of one of the [OlderScans].
+  ///
+  /// @deprecated use [OlderScans#includes]
+  @Deprecated
   public static boolean isOlderScan() {
     return OLDER_SCAN.get();
   }

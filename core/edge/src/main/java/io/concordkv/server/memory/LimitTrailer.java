@@ -36,6 +36,10 @@ public final class LimitTrailer implements ServerInterceptor {
 
   private static final AtomicLong NEXT_LOG_NANOS = new AtomicLong(System.nanoTime());
 
+  /// @deprecated the ports of a server call [#report] themselves
+  @Deprecated
+  public LimitTrailer() {}
+
   /// The explanation of a refusal; null for other errors.
   public static @Nullable String of(Status status) {
     return status.getCause() instanceof ConcordException refusal ? refusal.getMessage() : null;

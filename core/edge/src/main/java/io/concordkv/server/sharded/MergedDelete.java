@@ -22,6 +22,9 @@ public final class MergedDelete {
   private MergedDelete() {}
 
   /// With a budget of its own, for the whole heap. Blocks.
+  ///
+  /// @deprecated use the overload with an [AssembledAnswer]
+  @Deprecated
   public static DeleteRangeResponse run(
       ShardRequests requests, List<Long> shards, DeleteRangeRequest request)
       throws StatusException {

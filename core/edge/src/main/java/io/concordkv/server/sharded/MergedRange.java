@@ -46,6 +46,9 @@ public final class MergedRange {
   }
 
   /// With a budget of its own, for the whole heap. Blocks.
+  ///
+  /// @deprecated use the overload with an [AssembledAnswer]
+  @Deprecated
   public static RangeResponse read(ShardRequests requests, List<Long> shards, RangeRequest request)
       throws StatusException {
     try (var memory = AssembledAnswer.ofHeap()) {

@@ -47,6 +47,9 @@ public final class RangeChunks {
   }
 
   /// With a budget of its own, for the whole heap. Blocks.
+  ///
+  /// @deprecated use the overload with an [AssembledAnswer]
+  @Deprecated
   public static void read(
       ShardRequests requests, List<Long> shards, RangeRequest request, Sink sink)
       throws StatusException {

@@ -54,6 +54,10 @@ public final class ShardAccess {
   private final String keyspace;
 
   /// Admits only the role `root`.
+  ///
+  /// @deprecated use the constructor with users and a keyspace
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public ShardAccess(PermissionRule permissions, ServerServiceDefinition logins) {
     this(permissions, logins, null, "");
   }

@@ -73,6 +73,10 @@ public final class ShardWatches {
   private boolean retired;
 
   /// A split ends `requests`.
+  ///
+  /// @deprecated use the constructor with a handler of splits
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public ShardWatches(ShardRequests requests, long shard) {
     this(requests, shard, _ -> requests.end(SplitRetries.INTERRUPTED));
   }

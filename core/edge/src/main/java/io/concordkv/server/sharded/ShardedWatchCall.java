@@ -65,6 +65,10 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
   private long serial;
 
   /// With a budget of its own, for the whole heap.
+  ///
+  /// @deprecated use the constructor with a memory account
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public ShardedWatchCall(
       ServerCall<ReceivedMessage<WatchRequest>, WatchResponse> call,
       Metadata headers,

@@ -55,6 +55,9 @@ public final class UserAccounts {
   /// @param header for the answer to a login without a session
   /// @param scope for a signed token
   public record Login(AuthUser user, long revision, Header header, TokenScope scope) {
+    /// @deprecated use the canonical constructor
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
     public Login(AuthUser user, long revision, Header header) {
       this(user, revision, header, TokenScope.UNKNOWN);
     }
@@ -80,6 +83,10 @@ public final class UserAccounts {
   }
 
   /// Without a quota for users and roles.
+  ///
+  /// @deprecated use the constructor with a quota
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public UserAccounts(
       RequestDispatcher requests,
       AccessControl access,
@@ -246,6 +253,10 @@ public final class UserAccounts {
   }
 
   /// As [#enroll(String, List, long, Reply)], for a password that was checked just now.
+  ///
+  /// @deprecated use [#enroll(String, List, long, Reply)]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public void enroll(String name, List<String> roles, Reply<Login> reply) {
     enroll(name, roles, AuthChange.Enroll.PRESENT, reply);
   }

@@ -32,6 +32,9 @@ public record BackgroundLimits(
 
   public static final BackgroundLimits DEFAULT = builder().build();
 
+  /// @deprecated use the builder
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public BackgroundLimits(
       long snapshotBytesPerSecond,
       int snapshotChunkBytes,

@@ -231,6 +231,8 @@ public record NodeConfig(
       return this;
     }
 
+    /// @deprecated the server does not use it
+    @Deprecated
     public Builder maxEntryBytes(int maxEntryBytes) {
       this.maxEntryBytes = maxEntryBytes;
       return this;

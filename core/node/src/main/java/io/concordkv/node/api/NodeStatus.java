@@ -29,6 +29,9 @@ public record NodeStatus(
     List<String> errors,
     List<String> damages,
     boolean loading) {
+  /// @deprecated use the canonical constructor
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public NodeStatus(
       long databaseBytes,
       long liveBytes,

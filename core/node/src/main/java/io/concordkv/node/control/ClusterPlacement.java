@@ -82,6 +82,9 @@ public final class ClusterPlacement {
       members = List.copyOf(members);
     }
 
+    /// @deprecated use the canonical constructor
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
     public ShardState(
         ShardDescriptor shard,
         String keyspace,

@@ -149,6 +149,9 @@ public final class EtcdSnapshotFile implements AutoCloseable {
     return revision.isEmpty() ? -1 : EtcdRows.Revision.read(revision).main();
   }
 
+  /// @deprecated use [#eachLeaseWithTime]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public void eachLease(Consumer<StoredLease> consumer) {
     eachLeaseWithTime((lease, _) -> consumer.accept(lease));
   }

@@ -102,6 +102,10 @@ public final class BaseRows {
   }
 
   /// Adds the rows to the batch of the log entry `index`. The first piece deletes the old ones.
+  ///
+  /// @deprecated use the overload with `withUsers` set to true
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public static void write(JournalItem.BasePiece piece, long index, WriteBatch batch) {
     write(piece, index, true, batch);
   }

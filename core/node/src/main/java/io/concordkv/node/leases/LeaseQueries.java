@@ -96,6 +96,10 @@ public final class LeaseQueries implements ShardComponent {
   }
 
   /// Reports no metrics.
+  ///
+  /// @deprecated use the constructor with a receiver of metrics
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public LeaseQueries(
       NodeConfig config,
       Clock clock,

@@ -36,6 +36,9 @@ public final class NodeSnapshots implements ShardComponent {
   /// @param keyspaces the other keyspaces of the cluster, which it lacks
   public record Saved(
       String directory, long index, int tables, int newTables, List<String> keyspaces) {
+    /// @deprecated use the canonical constructor
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
     public Saved(String directory, long index, int tables, int newTables) {
       this(directory, index, tables, newTables, List.of());
     }
@@ -73,6 +76,9 @@ public final class NodeSnapshots implements ShardComponent {
   /// Its snapshots do not name the keyspaces that they lack.
   ///
   /// @param flush requests that all applied entries are written to tables
+  /// @deprecated use the constructor with the names of the other keyspaces
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public NodeSnapshots(
       Env env,
       String parent,

@@ -20,6 +20,10 @@ public final class ShardMaintenance {
   private final MemberComparison comparison;
 
   /// Builds parts that leave the log as it is.
+  ///
+  /// @deprecated use the constructor with a [ReplicaHost]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public ShardMaintenance(ShardContext shard, String directory, StateScans scans) {
     this(shard, directory, scans, null);
   }

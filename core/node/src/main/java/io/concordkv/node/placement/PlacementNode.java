@@ -34,6 +34,9 @@ public record PlacementNode(
     this(id, zone, machine, state, ready, "");
   }
 
+  /// @deprecated use the constructor with a [State]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public PlacementNode(long id, String zone, String machine, boolean keeps, boolean ready) {
     this(id, zone, machine, keeps ? State.ACCEPTING : State.FORCED, ready);
   }

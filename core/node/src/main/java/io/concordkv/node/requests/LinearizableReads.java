@@ -97,6 +97,10 @@ public final class LinearizableReads implements ShardComponent {
   }
 
   /// Reports no metrics.
+  ///
+  /// @deprecated use the constructor with a receiver of metrics
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public LinearizableReads(NodeConfig config, Clock clock, Replica replica) {
     this(config, clock, (_, _) -> {}, replica);
   }

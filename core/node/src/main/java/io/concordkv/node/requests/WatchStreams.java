@@ -30,6 +30,9 @@ public final class WatchStreams implements ShardComponent {
   /// Any thread may call it.
   ///
   /// @param refusal returns the reason why a span may not be watched, or null
+  /// @deprecated use the overload with `follow`
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public WatchHandle open(WatchSink sink, Function<Span, @Nullable String> refusal) {
     return open(sink, refusal, _ -> null);
   }

@@ -52,6 +52,10 @@ public final class ClusterPair implements Standby {
   private boolean closed;
 
   /// Called on the loop.
+  ///
+  /// @deprecated use the constructor with [MemberRules]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public ClusterPair(ClusterJournals journals) {
     this(journals, MemberRules.DEFAULT);
   }
@@ -196,6 +200,8 @@ public final class ClusterPair implements Standby {
         });
   }
 
+  /// @deprecated use [StandbyStatus#lagMillis]
+  @Deprecated
   @Override
   public long lagMillis() {
     var copy = driver.copy();

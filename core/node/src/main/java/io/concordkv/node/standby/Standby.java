@@ -78,6 +78,9 @@ public interface Standby {
 
   /// The lag of a standby in milliseconds. Only the leader of the default shard knows it; -1
   /// elsewhere. On the loop.
+  ///
+  /// @deprecated use [StandbyStatus#lagMillis]
+  @Deprecated
   long lagMillis();
 
   void status(Reply<StandbyStatus> reply);

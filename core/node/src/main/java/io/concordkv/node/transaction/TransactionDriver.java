@@ -71,6 +71,9 @@ public final class TransactionDriver implements Transactions {
   private @Nullable Timer timer;
   private boolean closed;
 
+  /// @deprecated use the constructor with [LeaderRules]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public TransactionDriver(
       Env env,
       long self,

@@ -68,6 +68,10 @@ public final class CopyJob {
   private boolean stopped;
 
   /// Starts a job that commits as often as it can.
+  ///
+  /// @deprecated use the constructor with [Options]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public CopyJob(
       Env env, JournalSource source, JournalSink sink, Duration poll, Listener listener) {
     this(env, source, sink, new Options(poll, Duration.ZERO, 8, List.of()), listener);

@@ -69,6 +69,9 @@ public final class RepositorySink implements DatedSink {
     return new RepositorySink(worker, claim, objectBytes, "", skipped);
   }
 
+  /// @deprecated use the overload with a claim of the repository
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public static RepositorySink resume(RepositoryWorker worker, int objectBytes, String id) {
     return resume(worker, objectBytes, RepositoryClaim.again(worker.repository(), 0), id);
   }

@@ -164,6 +164,9 @@ public final class BackupHistory {
   }
 
   /// The objects, in the order of their items.
+  ///
+  /// @deprecated the server does not use it
+  @Deprecated
   public List<Part> parts() {
     return Collections.unmodifiableList(parts);
   }

@@ -147,6 +147,10 @@ public final class ScheduleRunner {
   }
 
   /// As the other method, for a cluster without ids and without proofs.
+  ///
+  /// @deprecated use the overload with the identity of the source
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public TargetState sweep(BackupSchedule wanted) {
     return sweep(wanted, SourceIdentity.UNKNOWN, null);
   }

@@ -39,6 +39,10 @@ public final class BlockSeal {
 
   /// @param keys null: blocks are not encrypted. Otherwise blocks without encryption are refused,
   ///   because anybody could have written them
+  ///
+  /// @deprecated use the constructor with a compression
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public BlockSeal(@Nullable EncryptionKeys keys, IntFunction<byte[]> entropy) {
     this(keys, entropy, BlockCompression.JAVA);
   }

@@ -55,6 +55,9 @@ public final class FileBudget {
   }
 
   /// The limit of open files of the process.
+  ///
+  /// @deprecated the server does not use it
+  @Deprecated
   public int processFiles() {
     return processFiles;
   }

@@ -31,6 +31,8 @@ public final class SpanTree<T> {
     }
   }
 
+  /// @deprecated the server does not use it
+  @Deprecated
   public boolean isEmpty() {
     return root == null;
   }

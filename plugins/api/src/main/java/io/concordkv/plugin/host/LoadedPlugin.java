@@ -82,6 +82,8 @@ public final class LoadedPlugin {
     return name;
   }
 
+  /// @deprecated the server does not use it
+  @Deprecated
   public Path folder() {
     return folder;
   }

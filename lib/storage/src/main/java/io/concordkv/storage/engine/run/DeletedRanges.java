@@ -98,6 +98,9 @@ public final class DeletedRanges implements RangeTombstones {
   }
 
   /// The approximate size in a table.
+  ///
+  /// @deprecated the server does not use it
+  @Deprecated
   public long bytes() {
     return Arrays.stream(ranges).mapToLong(DeletedRanges::bytes).sum();
   }

@@ -58,6 +58,10 @@ public final class WriteThrottle {
   }
 
   /// Sets the pressure of an engine without late work in its flush interval.
+  ///
+  /// @deprecated use the overload with `ofInterval`
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public void setPressure(double pressure) {
     setPressure(pressure, 0);
   }

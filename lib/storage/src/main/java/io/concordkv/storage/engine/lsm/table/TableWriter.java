@@ -248,6 +248,9 @@ public final class TableWriter {
   }
 
   /// Closes the file but leaves it. The next open of the store removes it.
+  ///
+  /// @deprecated the server does not use it
+  @Deprecated
   public void close() {
     file.close();
   }
