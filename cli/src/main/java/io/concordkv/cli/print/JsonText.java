@@ -4,12 +4,17 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.concordkv.base.json.JsonQuoting;
 import java.util.Base64;
 import java.util.List;
 
 /// Formats messages as JSON in the dialect of etcdctl: names of the protocol, numbers as numbers,
 /// bytes in base64, enums by number, and no fields with default values.
 public final class JsonText {
+  /// Go also escapes the characters that are unsafe in HTML and JavaScript.
+  private static final JsonQuoting QUOTING =
+      new JsonQuoting(c -> c == '<' || c == '>' || c == '&' || c == 0x2028 || c == 0x2029);
+
   private final StringBuilder text = new StringBuilder();
   private boolean comma;
 
@@ -48,35 +53,13 @@ public final class JsonText {
 
   public JsonText string(String value) {
     separate();
-    text.append('"');
-    value.chars().forEach(this::character);
-    text.append('"');
+    QUOTING.append(text, value);
     comma = true;
     return this;
   }
 
   public JsonText base64(ByteString value) {
     return string(Base64.getEncoder().encodeToString(value.toByteArray()));
-  }
-
-  private void character(int c) {
-    switch (c) {
-      case '"' -> text.append("\\\"");
-      case '\\' -> text.append("\\\\");
-      case '\n' -> text.append("\\n");
-      case '\r' -> text.append("\\r");
-      case '\t' -> text.append("\\t");
-      case '\b' -> text.append("\\b");
-      case '\f' -> text.append("\\f");
-      case '<', '>', '&', 0x2028, 0x2029 -> text.append("\\u%04x".formatted(c));
-      default -> {
-        if (c < ' ') {
-          text.append("\\u%04x".formatted(c));
-        } else {
-          text.append((char) c);
-        }
-      }
-    }
   }
 
   private void separate() {

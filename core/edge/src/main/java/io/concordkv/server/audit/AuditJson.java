@@ -1,65 +1,33 @@
 package io.concordkv.server.audit;
 
 import com.google.protobuf.ByteString;
-import java.io.StringWriter;
-import java.util.Arrays;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
-import tools.jackson.core.JsonGenerator;
-import tools.jackson.core.ObjectWriteContext;
-import tools.jackson.core.SerializableString;
-import tools.jackson.core.io.CharacterEscapes;
-import tools.jackson.core.io.SerializedString;
-import tools.jackson.core.json.JsonFactory;
+import io.concordkv.base.json.JsonQuoting;
+import java.util.Base64;
 
 /// A JSON object on one line, without its closing brace.
 final class AuditJson {
   /// Longer texts and keys are cut off.
   static final int MAX_TEXT = 1024;
 
+  private static final JsonQuoting QUOTING = new JsonQuoting(AuditJson::isInvisible);
+
   private final StringBuilder text = new StringBuilder(256);
 
-  /// Escapes all characters that a terminal or an editor may hide or take as the end of a line.
-  private static final class InvisibleCharacters extends CharacterEscapes {
-    static final JsonFactory JSON =
-        JsonFactory.builder().characterEscapes(new InvisibleCharacters()).build();
-
-    private final int[] ascii = standardAsciiEscapesForJSON();
-
-    InvisibleCharacters() {
-      Arrays.fill(ascii, 0, ' ', ESCAPE_CUSTOM);
-      ascii[0x7F] = ESCAPE_CUSTOM;
-    }
-
-    @Override
-    public int[] getEscapeCodesForAscii() {
-      return ascii;
-    }
-
-    @Override
-    public @Nullable SerializableString getEscapeSequence(int c) {
-      return switch (Character.getType(c)) {
-        case Character.CONTROL,
-            Character.FORMAT,
-            Character.SURROGATE,
-            Character.LINE_SEPARATOR,
-            Character.PARAGRAPH_SEPARATOR ->
-            new SerializedString("\\u%04x".formatted(c));
-        default -> null;
-      };
-    }
-  }
-
-  private static String json(Consumer<JsonGenerator> value) {
-    var out = new StringWriter();
-    try (var json = InvisibleCharacters.JSON.createGenerator(ObjectWriteContext.empty(), out)) {
-      value.accept(json);
-    }
-    return out.toString();
+  /// Whether a terminal or an editor may hide a character, or take it as the end of a line.
+  private static boolean isInvisible(int character) {
+    return switch (Character.getType(character)) {
+      case Character.CONTROL,
+          Character.FORMAT,
+          Character.SURROGATE,
+          Character.LINE_SEPARATOR,
+          Character.PARAGRAPH_SEPARATOR ->
+          true;
+      default -> false;
+    };
   }
 
   static String quote(String value) {
-    return json(json -> json.writeString(value));
+    return QUOTING.append(new StringBuilder(), value).toString();
   }
 
   AuditJson text(String name, String value) {
@@ -85,11 +53,8 @@ final class AuditJson {
       return quote(key.toStringUtf8());
     }
     var start = whole ? key : key.substring(0, MAX_TEXT);
-    return json(json ->
-        json.writeStartObject()
-            .writeBinaryProperty("base64", start.toByteArray())
-            .writeNumberProperty("length", key.size())
-            .writeEndObject());
+    var base64 = Base64.getEncoder().encodeToString(start.toByteArray());
+    return "{\"base64\":\"" + base64 + "\",\"length\":" + key.size() + "}";
   }
 
   @Override

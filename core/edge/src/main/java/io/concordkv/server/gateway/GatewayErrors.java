@@ -1,5 +1,6 @@
 package io.concordkv.server.gateway;
 
+import io.concordkv.base.json.JsonQuoting;
 import io.concordkv.server.memory.LimitTrailer;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Status;
@@ -12,6 +13,8 @@ import java.util.TreeMap;
 final class GatewayErrors {
   /// The HTTP status of a request that its client ended.
   private static final int CLIENT_CLOSED = 499;
+
+  private static final JsonQuoting QUOTING = new JsonQuoting(c -> c == '\b' || c == '\f');
 
   private GatewayErrors() {}
 
@@ -43,34 +46,13 @@ final class GatewayErrors {
     var message = message(status);
     return "{\"code\":"
         + status.getCode().value()
-        + (message.isEmpty() ? "" : ",\"message\":" + quoted(message))
+        + (message.isEmpty() ? "" : ",\"message\":" + QUOTING.append(new StringBuilder(), message))
         + "}";
   }
 
   private static String message(Status status) {
     var description = status.getDescription();
     return description == null ? "" : description;
-  }
-
-  private static String quoted(String text) {
-    var quoted = new StringBuilder("\"");
-    for (int i = 0; i < text.length(); i++) {
-      char next = text.charAt(i);
-      switch (next) {
-        case '"', '\\' -> quoted.append('\\').append(next);
-        case '\n' -> quoted.append("\\n");
-        case '\r' -> quoted.append("\\r");
-        case '\t' -> quoted.append("\\t");
-        default -> {
-          if (next < ' ') {
-            quoted.append("\\u%04x".formatted((int) next));
-          } else {
-            quoted.append(next);
-          }
-        }
-      }
-    }
-    return quoted.append('"').toString();
   }
 
   static int httpStatus(Status.Code code) {
