@@ -1,9 +1,9 @@
 package io.concordkv.cli.access;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.command.EncodedRange;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.cli.text.ByteText;
+import io.concordkv.client.kv.PrefixRange;
 
 /// The keys of a permission.
 ///
@@ -21,7 +21,7 @@ record PermissionRange(ByteString key, ByteString end) {
 
   /// Returns ` (prefix key)` if the range has all keys with a prefix, otherwise an empty text.
   String prefixText() {
-    return !key.isEmpty() && !end.isEmpty() && EncodedRange.afterPrefix(key).equals(end)
+    return !key.isEmpty() && !end.isEmpty() && PrefixRange.of(key).end().equals(end)
         ? " (prefix " + shown(key) + ")"
         : "";
   }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.text.ByteText;
+import io.concordkv.client.kv.PrefixRange;
 import java.util.List;
 
 /// A key range as the API encodes it.
@@ -29,22 +30,20 @@ public record EncodedRange(ByteString key, ByteString end) {
     }
     var key = ByteText.encode(arguments.getFirst());
     if (prefix || fromKey) {
-      var first = key.isEmpty() ? ZERO : key;
-      return new EncodedRange(first, fromKey || key.isEmpty() ? ZERO : afterPrefix(key));
+      var range = PrefixRange.of(key);
+      return new EncodedRange(range.key(), fromKey ? ZERO : range.end());
     }
     var end = arguments.size() > 1 ? ByteText.encode(arguments.get(1)) : ByteString.EMPTY;
     return new EncodedRange(key, end);
   }
 
   /// Returns the smallest key that is greater than all keys with this prefix.
+  ///
+  /// @deprecated use [PrefixRange#end]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public static ByteString afterPrefix(ByteString prefix) {
-    for (var i = prefix.size() - 1; i >= 0; i--) {
-      if (prefix.byteAt(i) != (byte) 0xff) {
-        var last = ByteString.copyFrom(new byte[] {(byte) (prefix.byteAt(i) + 1)});
-        return prefix.substring(0, i).concat(last);
-      }
-    }
-    return ZERO;
+    return PrefixRange.of(prefix).end();
   }
 
   private static CommandFailure bad(String message) {

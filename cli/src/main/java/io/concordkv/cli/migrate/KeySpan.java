@@ -1,7 +1,7 @@
 package io.concordkv.cli.migrate;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.cli.command.EncodedRange;
+import io.concordkv.client.kv.PrefixRange;
 
 /// The keys of a migration: all keys, or those with a prefix.
 ///
@@ -12,9 +12,8 @@ record KeySpan(ByteString prefix, ByteString start, ByteString end) {
   static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   static KeySpan of(ByteString prefix) {
-    return prefix.isEmpty()
-        ? new KeySpan(prefix, ZERO, ZERO)
-        : new KeySpan(prefix, prefix, EncodedRange.afterPrefix(prefix));
+    var range = PrefixRange.of(prefix);
+    return new KeySpan(prefix, range.key(), range.end());
   }
 
   /// Returns the smallest key after `key`.

@@ -94,6 +94,7 @@ final class TxnTextTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation")
   void the_end_of_a_prefix_skips_bytes_with_the_maximum_value() {
     var prefix = ByteString.copyFrom(new byte[] {'a', (byte) 0xff});
     assertThat(EncodedRange.afterPrefix(prefix).toStringUtf8()).isEqualTo("b");
