@@ -35,36 +35,68 @@ record ProtectionRules(
   /// @param cluster the users of `default`
   /// @param tenants the users of the [#models] that have their own
   @Nullable Guard choose(AuthCopy cluster, Map<KeyspaceDescriptor, AuthCopy> tenants) {
-    var own = guard(replaced, cluster, tenants);
     var inherited = guard(original, cluster, tenants);
     if (target.isSharded()) {
-      if (tenants.entrySet().stream()
-          .anyMatch(
-              each -> each.getValue().enabled() && (!guessed || each.getKey().equals(replaced)))) {
-        throw SinkCalls.refusal(
-            "the saved keyspace is sharded, so it cannot keep the users of the present one. With --users=saved, it gets those of default");
-      } else if (inherited != null
-          && !guessed
-          && cluster.roles().stream()
-              .anyMatch(role ->
-                  !role.permissionsIn(inherited.from).containsAll(role.permissionsIn(name)))) {
-        throw conflict(inherited);
-      }
+      checkSharded(cluster, tenants, inherited);
       return null;
-    } else if (inherited == null || (guessed && own != null)) {
+    }
+    var own = guard(replaced, cluster, tenants);
+    return guessed ? chooseGuessed(cluster, own, inherited) : chooseNamed(own, inherited);
+  }
+
+  /// A sharded keyspace has the users of `default`. So no model may have users of its own, and no
+  /// role may gain a permission through the new name. A guessed original does not count.
+  private void checkSharded(
+      AuthCopy cluster, Map<KeyspaceDescriptor, AuthCopy> tenants, @Nullable Guard inherited) {
+    if (tenants.entrySet().stream()
+        .anyMatch(
+            each -> each.getValue().enabled() && (!guessed || each.getKey().equals(replaced)))) {
+      throw SinkCalls.refusal(
+          "the saved keyspace is sharded, so it cannot keep the users of the present one. With --users=saved, it gets those of default");
+    } else if (inherited != null
+        && !guessed
+        && cluster.roles().stream()
+            .anyMatch(role ->
+                !role.permissionsIn(inherited.from).containsAll(role.permissionsIn(name)))) {
+      throw conflict(inherited);
+    }
+  }
+
+  /// Chooses between the protection of the replaced keyspace and that of the original.
+  ///
+  /// | replaced | original | result |
+  /// |---|---|---|
+  /// | any | open or absent | as the replaced one |
+  /// | open or absent | protected | as the original, without permissions for sharded keyspaces |
+  /// | only root | protected | only root |
+  /// | users | the same users | these users |
+  /// | users | other users, or only root | rejected |
+  private @Nullable Guard chooseNamed(@Nullable Guard own, @Nullable Guard inherited) {
+    if (inherited == null) {
       return own;
-    } else if (guessed && !cluster.enabled()) {
+    }
+    var users = inherited.users.withoutSharded();
+    if (own == null) {
+      return new Guard(inherited.from, users);
+    } else if (own.users.enabled() && !own.users.withoutSharded().equals(users)) {
+      throw conflict(inherited);
+    }
+    return own;
+  }
+
+  /// The guess may be wrong, so the users of the original get no access. If only the original is
+  /// protected, the copy admits only the cluster's root, which needs authentication.
+  private static @Nullable Guard chooseGuessed(
+      AuthCopy cluster, @Nullable Guard own, @Nullable Guard inherited) {
+    if (own != null || inherited == null) {
+      return own;
+    } else if (!cluster.enabled()) {
       throw SinkCalls.refusal(
           "this may be a copy of the protected keyspace "
               + inherited.from
               + ". Repeat it with the present release of `concord`");
-    } else if (own == null) {
-      return new Guard(inherited.from, guessed ? AuthCopy.NONE : inherited.users.withoutSharded());
-    } else if (own.users.enabled()
-        && !own.users.withoutSharded().equals(inherited.users.withoutSharded())) {
-      throw conflict(inherited);
     }
-    return own;
+    return new Guard(inherited.from, AuthCopy.NONE);
   }
 
   private static @Nullable Guard guard(
