@@ -1,7 +1,6 @@
 package io.concordkv.server.copy;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.Node;
@@ -75,10 +74,6 @@ public final class JournalService implements ServerFeature {
         .access()
         .requireLatestRoot(
             reply,
-            () ->
-                call.attempt(
-                    new GuardedJournalCall(
-                            node, kind, payload, call, Completion.of(reply::done, reply::failed))
-                        ::start));
+            () -> call.attempt(new GuardedJournalCall(node, kind, payload, call, reply)::start));
   }
 }

@@ -1,19 +1,16 @@
 package io.concordkv.node.api;
 
+import io.concordkv.backup.journal.Completion;
 import io.concordkv.base.ConcordException;
 import java.util.function.Consumer;
 
-/// The receiver of the answer to a request. The node calls exactly one of [#done] and [#failed],
-/// once, on its loop.
+/// The [Completion] of a request, with its caller. The node calls exactly one of [#done] and
+/// [#failed], once, on its loop.
 ///
 /// A caller may end its call before the answer: it cancels, or its deadline passes. The node then
 /// does nothing more for the request. It fails the request with `CANCELED` if it has changed
 /// nothing and never will, and with `TIMEOUT` if a leader may have taken the request.
-public interface Reply<T> {
-  void done(T answer);
-
-  void failed(ConcordException error);
-
+public interface Reply<T> extends Completion<T> {
   /// The sender of the request, whose permissions count.
   default Caller caller() {
     return Caller.NOBODY;

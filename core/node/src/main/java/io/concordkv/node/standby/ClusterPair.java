@@ -244,8 +244,7 @@ public final class ClusterPair implements Standby {
   }
 
   private <T> void start(Reply<T> reply, Consumer<Completion<T>> command) {
-    var completion = Completion.<T>of(reply::done, reply::failed);
-    context.env().loop().post(() -> context.latest(completion, () -> command.accept(completion)));
+    context.env().loop().post(() -> context.latest(reply, () -> command.accept(reply)));
   }
 
   private void change(Reply<StandbyStatus> reply, Consumer<Completion<Boolean>> command) {
