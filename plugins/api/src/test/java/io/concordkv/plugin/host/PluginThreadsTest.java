@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class PluginThreadsTest {
@@ -31,15 +32,12 @@ final class PluginThreadsTest {
   void waiting_calls_have_a_limit_and_continue_after_a_cancellation() throws InterruptedException {
     var hanging = threads.call(LONG, this::hang);
     started.await();
-    var last = threads.call(LONG, () -> "waited");
-    for (int i = 1; i < 4096; i++) {
-      last = threads.call(LONG, () -> "waited");
-    }
+    var waiting = Stream.generate(() -> threads.call(LONG, () -> "waited")).limit(4096).toList();
     assertThatThrownBy(threads.call(LONG, () -> "one more")::join)
         .hasMessageContaining("too many calls");
 
     hanging.cancel(true);
 
-    assertThat(last.join()).isEqualTo("waited");
+    assertThat(waiting.getLast().join()).isEqualTo("waited");
   }
 }
