@@ -54,7 +54,7 @@ final class MemberUses {
           if (file.toString().endsWith(".class")) {
             var type = ClassFile.of().parse(file);
             scanned.put(name(type), type);
-          } else if (file.getParent().endsWith("META-INF/services")) {
+          } else if (file.startsWith(directory.resolve("META-INF/services"))) {
             Files.readAllLines(file).forEach(line -> services.add(line.strip().replace('.', '/')));
           }
         }
@@ -72,8 +72,9 @@ final class MemberUses {
         var signature = "." + member.name().stringValue() + member.type().stringValue();
         var owner = member.owner().asInternalName();
         usedMembers.add(owner + signature);
-        if (scanned.containsKey(owner) && !member.name().equalsString("<init>")) {
-          ancestors(scanned.get(owner)).forEach(above -> usedMembers.add(name(above) + signature));
+        var type = scanned.get(owner);
+        if (type != null && !member.name().equalsString("<init>")) {
+          ancestors(type).forEach(above -> usedMembers.add(name(above) + signature));
         }
       } else if (entry instanceof ClassEntry type) {
         named.add(type.asInternalName());

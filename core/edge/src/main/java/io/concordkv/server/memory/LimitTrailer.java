@@ -38,6 +38,7 @@ public final class LimitTrailer implements ServerInterceptor {
 
   /// @deprecated the ports of a server call [#report] themselves
   @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public LimitTrailer() {}
 
   /// The explanation of a refusal; null for other errors.
