@@ -52,6 +52,10 @@ public final class ClusterPair implements Standby {
   private boolean closed;
 
   /// Called on the loop.
+  ///
+  /// @deprecated use the constructor with [MemberRules]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public ClusterPair(ClusterJournals journals) {
     this(journals, MemberRules.DEFAULT);
   }
@@ -196,6 +200,8 @@ public final class ClusterPair implements Standby {
         });
   }
 
+  /// @deprecated use [StandbyStatus#lagMillis]
+  @Deprecated
   @Override
   public long lagMillis() {
     var copy = driver.copy();
@@ -238,8 +244,7 @@ public final class ClusterPair implements Standby {
   }
 
   private <T> void start(Reply<T> reply, Consumer<Completion<T>> command) {
-    var completion = Completion.<T>of(reply::done, reply::failed);
-    context.env().loop().post(() -> context.latest(completion, () -> command.accept(completion)));
+    context.env().loop().post(() -> context.latest(reply, () -> command.accept(reply)));
   }
 
   private void change(Reply<StandbyStatus> reply, Consumer<Completion<Boolean>> command) {

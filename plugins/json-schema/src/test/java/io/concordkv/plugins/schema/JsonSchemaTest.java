@@ -1,0 +1,213 @@
+package io.concordkv.plugins.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.concordkv.plugin.PluginSettings;
+import io.concordkv.plugin.WriteValidator;
+import io.concordkv.plugin.host.PluginThreads;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.json.JsonMapper;
+
+class JsonSchemaTest {
+  private static WriteValidator validator(String schema) {
+    return new JsonSchemaPlugin().create(new PluginSettings(Map.of("schema", schema)));
+  }
+
+  private static String verdict(String schema, String value) throws Exception {
+    return validator(schema)
+        .validate(new byte[1], value.getBytes(StandardCharsets.UTF_8))
+        .orElse("accepted");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      textBlock =
+          """
+          {"properties":{"a":{"minimum":1}}} ; {"a":0} ; /a: must have a minimum
+          {"multipleOf":0.01} ; 19.99 ; accepted
+          {"multipleOf":3} ; 1e999999999 ; too large
+          {"type":"integer"} ; 1.0 ; accepted
+          {"anyOf":[{"type":"string"},{"type":"null"}]} ; null ; accepted
+          {"not":{"oneOf":[{"const":1},{"const":2}]}} ; 2 ; must not
+          {"allOf":[{"properties":{"a":{}}}],"unevaluatedProperties":false} ; {"a":1} ; accepted
+          {"allOf":[{"properties":{"a":{}}}],"unevaluatedProperties":false} ; {"b":1} ; unevaluated
+          {"$schema":"http://json-schema.org/draft-07/schema#","items":[{"type":"null"}]} ; [1] ; null expected
+          {"$schema":"http://json-schema.org/draft-04/schema#","required":["a"]} ; {} ; required
+          {"$id":"urn:a","$defs":{"n":{"type":"null"}},"items":{"$ref":"#/$defs/n"}} ; [1] ; null expected
+          {"pattern":"^\\\\u00e4[a-z(]{1,63}$"} ; "äb(" ; accepted
+          {"pattern":"^(a+)+$"} ; "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa!" ; does not match
+          {"$ref":"#"} ; 1 ; too many steps
+          false ; 1 ; false
+          {"$schema":"http://json-schema.org/schema#","prefixItems":[{"type":"null"}]} ; [1] ; null expected
+          {"$schema":"http://json-schema.org/schema#","minimum":1,"exclusiveMinimum":true} ; 1 ; minimum
+          {"pattern":"((a{1000}[)]){1000}){1000}"} ; "a" ; does not match
+          {} ; '' ; not JSON
+          {} ; 1 2 ; not JSON
+          {} ; {"a":1,"a":2} ; Duplicate
+          """)
+  void a_value_gets_its_verdict(String schema, String value, String expected) throws Exception {
+    assertThat(verdict(schema, value)).contains(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      textBlock =
+          """
+          { ; not JSON at line 1
+          {"type":"strng"} ; /type
+          {"properties":{"a":{"$ref":"#/$defs/none"}}} ; none
+          {"$schema":"urn:other"} ; not allowed
+          {"$ref":"classpath:draft-07/schema"} ; not allowed
+          {"properties":{"a":{"pattern":"(a)\\\\1"}}} ; back references
+          {"pattern":"(?i)a"} ; flags
+          {"pattern":"(?=a)^?"} ; repeats nothing
+          {"pattern":"(?=a"} ; Unclosed
+          {"pattern":"a++"} ; repeats nothing
+          """)
+  void a_bad_schema_is_refused_at_once(String schema, String expected) {
+    assertThatThrownBy(() -> validator(schema))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining(expected);
+  }
+
+  private static String match(String pattern, String text) throws Exception {
+    var json = JsonMapper.shared();
+    return verdict(
+        json.writeValueAsString(Map.of("pattern", pattern)), json.writeValueAsString(text));
+  }
+
+  /// A lookahead selects the other engine.
+  private static void separates(String pattern, String valid, String invalid) throws Exception {
+    for (var each : List.of(pattern, "(?=)" + pattern)) {
+      assertThat(match(each, valid)).as(each).isEqualTo("accepted");
+      assertThat(match(each, invalid)).as(each).contains("does not match");
+    }
+  }
+
+  @Test
+  void patterns_have_the_meaning_of_ecmascript() throws Exception {
+    separates("^\\S+$", "a\u0085", "a\u00a0");
+    separates("^[^\\S\\n][\\s-_]$", "\ufeff-", " A");
+    separates("^.$", "😀", "\r");
+    separates("^a$", "a", "a\n");
+    separates("^[^]*[x]$", "\nx", "\n");
+    separates("^[^]]$", "a", "]");
+    separates("^[a&&[.]+\\.{x}$", "&[.{x}", "b.{x}");
+    separates("^\\ud83d\\ude00\\u{1F600}\\cJ[\\b]\\0\\v$", "😀😀\n\b\0\13", "😀😀\n\b\0\n");
+    separates("^(?<a_b>\\p{Letter})\\p{Script=Greek}$", "éπ", "éa");
+    separates("^\\w+?(?<!_|-)$", "a_b", "a_");
+    separates("^(?!^[-+.]*$)[+-]?0*\\d*\\.?\\d*$", "-1.50", "-.");
+  }
+
+  @Test
+  void long_repetitions_work_on_the_threads_of_a_member() {
+    new PluginThreads("test", 1)
+        .call(
+            Duration.ofMinutes(1),
+            () -> {
+              for (int most : List.of(1000, 1024, 65_535)) {
+                separates("^.{1," + most + "}$", "a".repeat(most), "a".repeat(most + 1));
+              }
+              assertThat(match("^((a?){1000}){3}$", "aa")).isEqualTo("accepted");
+              return true;
+            })
+        .join();
+  }
+
+  @Test
+  void backtracking_has_limits() throws Exception {
+    assertThat(match("(?=a)(a+)+$", "a".repeat(60) + "!")).contains("too many steps");
+    assertThat(match("(|)".repeat(60) + "(?!)", "")).contains("too many steps");
+    assertThat(match("(?=a)(a|bc)*$", "a".repeat(500_000))).contains("too many steps");
+  }
+
+  @Test
+  void the_mismatches_of_finished_alternatives_do_not_count() throws Exception {
+    var constants = IntStream.range(0, 250).mapToObj(i -> "{\"const\":" + i + "}").toList();
+    var schema = "{\"anyOf\":[{\"items\":{\"oneOf\":" + constants + "}},{\"minItems\":102}]}";
+    assertThat(verdict(schema, "[" + "249,".repeat(100) + "1]")).isEqualTo("accepted");
+    assertThat(verdict(schema, "[" + "250,".repeat(101) + "1]")).isEqualTo("accepted");
+    assertThat(verdict(schema, "[" + "249,".repeat(100) + "250]")).startsWith("/100: ");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"date,2024-02-29,2023-02-29", "email,a@example.com,a", "regex,a+,("})
+  void formats_are_checked_on_request(String format, String valid, String invalid)
+      throws Exception {
+    var schema = "{\"format\":\"" + format + "\"}";
+    var checking =
+        new JsonSchemaPlugin()
+            .create(new PluginSettings(Map.of("schema", schema, "check-formats", "true")));
+    long retained = checking.retainedBytes();
+    for (var text : List.of(valid, invalid, "a".repeat(5000))) {
+      var value = "\"" + text + "\"";
+      assertThat(verdict(schema, value)).isEqualTo("accepted");
+      assertThat(checking.validate(new byte[1], value.getBytes(StandardCharsets.UTF_8)).isEmpty())
+          .isEqualTo(text.equals(valid));
+    }
+    assertThat(checking.retainedBytes()).isEqualTo(retained);
+  }
+
+  @Test
+  void a_schema_reads_no_file(@TempDir Path directory) throws IOException {
+    var file = Files.writeString(directory.resolve("other.json"), "{}").toUri();
+    assertThatThrownBy(() -> validator("{\"items\":{\"$ref\":\"" + file + "\"}}"))
+        .hasMessageContaining("not allowed");
+  }
+
+  @ParameterizedTest
+  @Tag("long")
+  @CsvSource({"anyOf,false", "allOf,true"})
+  void an_exponential_schema_ends(String keyword, String last) throws Exception {
+    var levels =
+        IntStream.range(0, 40)
+            .mapToObj(i ->
+                "'d%d':{'%s':[{'$ref':'#/$defs/d%3$d'},{'$ref':'#/$defs/d%3$d'}]},"
+                    .formatted(i, keyword, i + 1))
+            .collect(Collectors.joining());
+    var schema = "{'$ref':'#/$defs/d0','$defs':{" + levels + "'d40':" + last + "}}";
+    assertThat(verdict(schema.replace('\'', '"'), "1")).contains("too many steps");
+  }
+
+  @Test
+  void copies_of_long_texts_count() throws Exception {
+    var text = "a".repeat(30_000);
+    assertThatThrownBy(() -> validator("{\"$id\":\"urn:" + text + "\"}"))
+        .hasMessageContaining("1000 characters");
+    var schema =
+        "{'$defs':{'n':{'not':{'title':'%s'}}},'anyOf':[%sfalse]}"
+            .formatted(text, "{'$ref':'#/$defs/n'},".repeat(100));
+    assertThat(verdict(schema.replace('\'', '"'), "1")).contains("too many steps");
+  }
+
+  @Test
+  void a_long_text_reserves_less_than_many_items() {
+    var text = ("\"" + "a".repeat(300_000) + "\"").getBytes(StandardCharsets.UTF_8);
+    var items = ("[" + "{},".repeat(40_000) + "1]").getBytes(StandardCharsets.UTF_8);
+    assertThat(validator("{}").memoryBytes(text)).isLessThan(5 << 20);
+    assertThat(validator("{}").memoryBytes(items)).isGreaterThan(20 << 20);
+  }
+
+  @Test
+  void a_value_has_limits() throws Exception {
+    assertThat(verdict("{}", "[".repeat(100) + "]".repeat(100))).contains("too large");
+    assertThat(verdict("{}", "[" + "1,".repeat(100_000) + "1]")).contains("too large");
+    assertThat(validator("{}").validate(new byte[1], new byte[] {'"', -1, '"'})).isPresent();
+  }
+}
