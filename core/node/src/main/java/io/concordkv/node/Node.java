@@ -344,17 +344,20 @@ public final class Node {
 
   /// Transfers leadership if possible, closes, and then runs `stopped`. Any thread may call it.
   public void stop(Runnable stopped) {
-    env.loop()
-        .post(() -> {
-          if (closed) {
-            stopped.run();
-          } else {
-            shards.leaveLeadership(() -> {
-              close();
-              stopped.run();
-            });
-          }
-        });
+    var loop = env.loop();
+    Runnable end =
+        () -> {
+          close();
+          stopped.run();
+        };
+    loop.post(() -> {
+      if (closed) {
+        stopped.run();
+      } else {
+        // The last transfer can end within other work that still needs the log, such as a removal.
+        shards.leaveLeadership(() -> loop.post(end));
+      }
+    });
   }
 
   private void close() {
