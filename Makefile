@@ -174,8 +174,9 @@ compiled := target/tests-compiled
 $(compiled): $(sources) $(shell find */pom.xml */*/pom.xml $(wildcard */src/main */src/test */*/src/main */*/src/test))
 	@echo "building ConcordKV and its tests ..."
 	@$(call package-with,-Pfor-runner)
+	@touch $(jar) $(sim-jar) $(bench-jar)
 	@bin/start-up-cache outdated
-	@touch $@
+	@mkdir -p target && touch $@
 
 test: $(compiled) ## run the quick tests of all Java modules; only some: MODULE=storage CLASS='Lsm*,WalIT'
 	@$(call quick-tests,$(CLASS))
@@ -193,7 +194,7 @@ test-upgrade: $(compiled) ## build the older commit FROM=8026e547, and upgrade, 
 lint: ## check the code with Error Prone and NullAway, its format, and for unused dependencies
 	@$(maven) -T 3 -Plint process-test-classes
 
-test-all: lint test test-long test-upgrade test-protocol test-console test-java test-clients sim ## run all checks and tests, then many simulated clusters
+test-all: lint lint-queries test test-long test-upgrade test-protocol test-console test-java test-clients sim ## run all checks and tests, then many simulated clusters
 
 test-unit: $(compiled) ## run the quick tests without the integration tests
 	@$(call quick-tests,*Test$(comma)*Property)
@@ -225,7 +226,7 @@ test-console: build ## check types and lint of the web console, and test it in C
 	@features/console/check.sh
 
 test-cpp: build ## lint and test the C++ client with this build, and with ETCD=path or the etcd in the PATH
-	@clients/cpp/check.sh '$(ETCD)'
+	@AMOUNT='$(AMOUNT)' clients/cpp/check.sh '$(ETCD)'
 
 test-python: build ## the same for the Python client
 	@clients/python/check.sh '$(ETCD)'
@@ -233,8 +234,7 @@ test-python: build ## the same for the Python client
 test-typescript: build ## the same for the TypeScript client
 	@clients/typescript/check.sh '$(ETCD)'
 
-test-spring: build ## install the Spring Boot starter, and run two instances of its example while members are killed
-	@$(maven) -q -Dmaven.test.skip=true -pl clients/spring -am install
+test-spring: install build ## install the Spring Boot starter, and run two instances of its example while members are killed
 	@examples/spring/check.sh
 
 test-clients: test-contract test-go test-cpp test-python test-typescript test-spring ## run the tests of all these

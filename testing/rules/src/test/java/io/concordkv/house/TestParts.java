@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 final class TestParts {
   private static final Pattern KNOWN_TAG =
       Pattern.compile("@Tag\\(\"(long|scaled|protocol|upgrade)\"\\)");
-  private static final String SCALED = "@Tag(\"scaled\")";
+  private static final Pattern AMOUNT = Pattern.compile("Repetitions\\.(of|seeds)\\(");
   private static final Pattern TAG = Pattern.compile("(?m)^\\s*(@Tags?\\b.*)$");
   private static final Pattern TEST =
       Pattern.compile(
@@ -63,7 +63,8 @@ final class TestParts {
     var found = new ArrayList<Path>();
     for (var file : NamingRules.javaFiles(directories)) {
       var text = read(file);
-      if (text.contains("Repetitions.of(") && TEST.matcher(text).find() && !text.contains(SCALED)) {
+      boolean repeated = text.contains("@Tag(\"scaled\")") || text.contains("@Tag(\"long\")");
+      if (AMOUNT.matcher(text).find() && TEST.matcher(text).find() && !repeated) {
         found.add(file);
       }
     }

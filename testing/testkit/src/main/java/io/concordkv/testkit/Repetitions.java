@@ -13,7 +13,8 @@ import java.util.stream.LongStream;
 /// | `sample` | the build machine | a part of `full`, which the property `concord.commit` chooses |
 /// | `full` | `make test-long` | all |
 ///
-/// A test with a small and a full amount needs the JUnit tag `scaled`, or the full one never runs.
+/// A test with a small and a full amount needs the JUnit tag `scaled` or `long`, or the full one
+/// never runs.
 public final class Repetitions {
   private static final Amount AMOUNT =
       Amount.valueOf(System.getProperty("concord.repetitions", "small").toUpperCase(Locale.ROOT));

@@ -9,6 +9,7 @@ import io.concordkv.proto.v1.DescribeRequest;
 import io.concordkv.proto.v1.ScheduleBackupRequest;
 import io.concordkv.proto.v1.ShardDescription;
 import io.concordkv.sim.chaos.BankRun;
+import io.concordkv.testkit.Repetitions;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -60,7 +61,7 @@ final class RestoredBankIT {
             from.set(System.currentTimeMillis());
           }));
       var states = new HashSet<Long>();
-      int restores = Integer.getInteger("bank.restores", 10);
+      int restores = Integer.getInteger("bank.restores", Repetitions.of(2, 10));
       new SplittableRandom(1)
           .longs(restores, from.get(), System.currentTimeMillis())
           .forEach(millis -> states.add(restore(url, millis)));

@@ -30,6 +30,7 @@ public final class Load implements AutoCloseable {
   private final AtomicLong lastBegunOfAcknowledged = new AtomicLong(System.nanoTime());
   private final CountDownLatch stop = new CountDownLatch(1);
   private final List<Thread> writers = new ArrayList<>();
+  private volatile int awaited;
 
   public Load(TestCluster cluster) {
     this.cluster = cluster;
@@ -57,11 +58,11 @@ public final class Load implements AutoCloseable {
     }
   }
 
-  /// Pauses briefly, because starting nodes need the processor, too. Returns immediately when the
-  /// load stops.
+  /// Pauses briefly, and longer while the test waits for something else: starting nodes need the
+  /// processor, too. Returns immediately when the load stops.
   private void pause() {
     try {
-      var _ = stop.await(5, TimeUnit.MILLISECONDS);
+      var _ = stop.await(acknowledged.size() < awaited ? 5 : 20, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -77,6 +78,7 @@ public final class Load implements AutoCloseable {
   }
 
   public void awaitAcknowledged(int count) {
+    awaited = count;
     Eventually.holds(
         count + " writes are acknowledged",
         Duration.ofMinutes(3),

@@ -7,6 +7,7 @@ import io.concordkv.cli.cluster.Load;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
+import io.concordkv.testkit.Repetitions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,7 +20,7 @@ final class LeaderKillIT {
   /// Use `-Dkills=100` for measurements.
   private static final int KILLS = Integer.getInteger("kills", 1);
 
-  private static final int MORE_KILLS = 5;
+  private static final int MORE_KILLS = Repetitions.of(2, 5);
 
   @Test
   void no_acknowledged_write_is_lost_when_leaders_are_killed() {

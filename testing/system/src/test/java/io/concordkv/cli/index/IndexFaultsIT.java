@@ -16,6 +16,7 @@ import io.concordkv.client.kv.KvBatch;
 import io.concordkv.proto.v1.FieldCondition;
 import io.concordkv.proto.v1.KeyspaceSettings;
 import io.concordkv.proto.v1.Partitioning;
+import io.concordkv.testkit.Repetitions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("long")
 final class IndexFaultsIT {
-  private static final int KEYS = Integer.getInteger("index.keys", 60_000);
+  private static final int KEYS = Integer.getInteger("index.keys", Repetitions.of(15_000, 60_000));
   private static final Duration PATIENCE = IndexedServer.PATIENCE.multipliedBy(1 + KEYS / 500_000);
 
   private static ConcordClient client(TestCluster cluster, int member, String keyspace) {

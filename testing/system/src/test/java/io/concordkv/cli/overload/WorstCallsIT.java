@@ -15,6 +15,7 @@ import io.concordkv.proto.v1.ReadRequest;
 import io.concordkv.proto.v1.StoreGrpc;
 import io.concordkv.proto.v1.WatchRangeRequest;
 import io.concordkv.proto.v1.Write;
+import io.concordkv.testkit.Repetitions;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.ArrayList;
@@ -93,7 +94,7 @@ final class WorstCallsIT {
         members.create(keyspace, keyspace.equals("sharded") ? 16 : 0);
         members.fill(keyspace, keyspace.equals("sharded"));
       }
-      for (var method : WorstCalls.methods()) {
+      for (var method : Repetitions.sample(4, WorstCalls.methods())) {
         var shapes =
             WorstCalls.shapes(method).stream()
                 .map(shape -> new WorstCalls.Call(List.of(shape), 0))
