@@ -29,6 +29,7 @@ RUN bin/start-up-cache
 # Flags take precedence over these variables.
 ENV PATH=/opt/concordkv/bin:$PATH \
   CONCORD_DATA_DIR=/data \
+  CONCORD_AUTO_FINALIZE_UPGRADES=false \
   CONCORD_STRICT_DETACH=true \
   CONCORD_STRICT_PEER_CLUSTER=true \
   CONCORD_CLOSE_NEW_KEYSPACES=true \

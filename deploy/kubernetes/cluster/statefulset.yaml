@@ -67,6 +67,8 @@ spec:
               value: concord-0=http://concord-0.concord-members:2380,concord-1=http://concord-1.concord-members:2380,concord-2=http://concord-2.concord-members:2380
             - name: CONCORD_STRICT_PEER_CLUSTER
               value: "true"
+            - name: CONCORD_AUTO_FINALIZE_UPGRADES
+              value: "false"
             - name: CONCORD_STRICT_DETACH
               value: "true"
             - name: CONCORD_CLOSE_NEW_KEYSPACES

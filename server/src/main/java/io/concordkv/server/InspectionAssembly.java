@@ -11,6 +11,7 @@ import io.concordkv.server.inspection.cluster.LeadershipCalls;
 import io.concordkv.server.inspection.cluster.LocalReport;
 import io.concordkv.server.inspection.cluster.OwnCertificates;
 import io.concordkv.server.inspection.cluster.SessionCalls;
+import io.concordkv.server.inspection.cluster.UpgradeCalls;
 import io.concordkv.server.inspection.keys.BrowseCalls;
 import io.concordkv.server.inspection.leases.LeaseCalls;
 import io.concordkv.server.inspection.load.HotspotCalls;
@@ -50,6 +51,7 @@ final class InspectionAssembly {
     subjects.add(new ConnectionCalls(node.id(), survey, others.members(), clients.connections()));
     subjects.add(new LeadershipCalls(node, survey));
     subjects.add(new DescriptionCalls(node, survey, localReport(node, config, load)));
+    subjects.add(new UpgradeCalls(node));
     subjects.add(new LoadCalls(survey, load));
     subjects.add(new HotspotCalls(survey, hotspots, config.slowCalls()));
     subjects.add(new LeaseCalls(node));

@@ -80,6 +80,8 @@ public enum ServerSetting {
       "{\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\": false, \"compress\":"
           + " false}",
       "megabytes of a log file, days and number of replaced files"),
+  AUTO_FINALIZE_UPGRADES(
+      "true", "false: an upgrade can be rolled back until `concord upgrade finalize`"),
   STRICT_RECONFIG_CHECK("true", "refuse member changes that would lose the quorum"),
   NODE_LABELS(
       "", "labels of this member, which keep replicas apart: datacenter=east,zone=a,machine=m1"),

@@ -151,6 +151,8 @@ public final class CommandExamples {
       concord shard split 7
       concord shard balance --by=count
       concord datacenter list
+      concord upgrade status
+      concord upgrade finalize
       concord downgrade validate 3.6
       concord downgrade enable 3.6
       concord downgrade cancel

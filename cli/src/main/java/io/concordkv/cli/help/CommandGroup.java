@@ -13,7 +13,8 @@ public enum CommandGroup {
   COPIES("Back up and move data", "backup snapshot standby import export migrate make-mirror"),
   ACCESS("Control access", "user role auth encryption audit"),
   APPLICATIONS("Build applications", "keyspace transaction lock elect index series validator sink"),
-  MEMBERS("Change members and placement", "member move-leader node shard datacenter downgrade"),
+  MEMBERS(
+      "Change members and placement", "member move-leader node shard datacenter upgrade downgrade"),
   STORAGE("Maintain and repair storage", "compact defrag recover dump engine"),
   PROGRAM("Learn about this program", "help options version plugin completion");
 

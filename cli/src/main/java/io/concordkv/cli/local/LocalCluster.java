@@ -163,6 +163,9 @@ public final class LocalCluster {
       if (System.getenv("CONCORD_CORS") == null) {
         command.add("--cors=none");
       }
+      if (System.getenv("CONCORD_AUTO_FINALIZE_UPGRADES") == null) {
+        command.add("--auto-finalize-upgrades=false");
+      }
       command.addAll(plan.serverFlags(node));
       command.addAll(moreFlags.apply(node));
       var process =

@@ -72,7 +72,8 @@ final class NodeSettings {
         settings.duration(ServerSetting.REPLACE_AFTER),
         PlacementSettings.balancing(settings),
         settings.number(ServerSetting.SHARD_SPLIT_BYTES, 0, Long.MAX_VALUE),
-        settings.flag(ServerSetting.STRICT_DETACH));
+        settings.flag(ServerSetting.STRICT_DETACH),
+        settings.flag(ServerSetting.AUTO_FINALIZE_UPGRADES));
   }
 
   private static LeaderRules leaders(ServerSettings settings) {

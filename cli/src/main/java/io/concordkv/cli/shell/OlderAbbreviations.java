@@ -13,7 +13,8 @@ import picocli.CommandLine.Model.CommandSpec;
 final class OlderAbbreviations implements IParameterPreprocessor {
   /// The shortest abbreviation of each such command.
   private static final Map<String, String> SHORTEST =
-      Map.of("put", "p", "version", "v", "watch", "w", "downgrade", "do", "status", "st");
+      Map.of(
+          "put", "p", "version", "v", "watch", "w", "downgrade", "do", "status", "st", "user", "u");
 
   /// @param words the first one is on top
   @Override

@@ -25,6 +25,7 @@ import io.concordkv.cli.maintenance.DoctorCommand;
 import io.concordkv.cli.maintenance.DowngradeCommand;
 import io.concordkv.cli.maintenance.EndpointCommand;
 import io.concordkv.cli.maintenance.SnapshotCommand;
+import io.concordkv.cli.maintenance.UpgradeCommand;
 import io.concordkv.cli.migrate.MigrationCommand;
 import io.concordkv.cli.mirror.MakeMirrorCommand;
 import io.concordkv.cli.plugin.PluginCommand;
@@ -63,6 +64,7 @@ public final class SharedCommands {
             new DefragCommand(),
             new AlarmCommand(),
             new DoctorCommand(),
+            new UpgradeCommand(),
             new DowngradeCommand(),
             new SnapshotCommand(),
             new ClusterBackupCommand(),

@@ -1,5 +1,6 @@
 package io.concordkv.node;
 
+import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Bootstrap;
@@ -52,6 +53,10 @@ final class HostedShards {
   private LongFunction<ReadBarriers> barriers = _ -> (_, _, _) -> {};
 
   private Supplier<@Nullable ConcordException> clusterRefusal = () -> null;
+
+  /// False while this member may have to roll back to format 5, which has no such tables.
+  private boolean valueHeads;
+
   private boolean followPosted;
   private boolean closed;
 
@@ -69,7 +74,12 @@ final class HostedShards {
     this.env = env;
     levels =
         new FeatureLevels(
-            env.clock(), identity.member(), () -> defaultShard().stateMachine(), transport);
+            env.clock(),
+            identity.member(),
+            () -> defaultShard().stateMachine(),
+            transport,
+            config.members().autoFinalize(),
+            identity.isFounderSinceFinalization());
     leases =
         new ShardedLeases(
             env,
@@ -82,12 +92,14 @@ final class HostedShards {
         new NodeContext(
             env, bootstrap, identity, host, transport, levels, this::defaultShard, leases);
     var site = ShardSite.ofDefault(identity);
-    var engine = ShardEngines.ofDefault(env, site, config.lsm());
+    valueHeads = config.members().autoFinalize() || identity.isFounderSinceFinalization();
+    var engine = ShardEngines.ofDefault(env, site, config.lsm(), valueHeads);
     defaultShard = new HostedShard(node, config, site, engine, new ClusterEvents(members));
     limits = new ShardLimits(new NodeLimits(env, config, host), config.background().quotaBytes());
     limits.add(defaultShard, ShardMap.EMPTY);
     shards.put(defaultShard.id(), defaultShard);
     wake(defaultShard.id());
+    defaultShard.stateMachine().tables().histories().observe(this::followIds);
     // This map is durable, so no restart can bring the dropped shards back.
     var durable = defaultShard.stateMachine().shardMap();
     host.forgetRemoved(durable::wasDropped);
@@ -116,9 +128,23 @@ final class HostedShards {
     }
   }
 
+  private void followIds(HistoryIds ids) {
+    if (ids.isKnown() && !valueHeads) {
+      valueHeads = true;
+      shards.values().forEach(shard -> shard.stateMachine().engine().allowValueHeads());
+    }
+  }
+
+  boolean allowsValueHeads() {
+    return valueHeads;
+  }
+
   /// Adds a replica that has just opened.
   void add(HostedShard shard) {
     connect(shard);
+    if (valueHeads) {
+      shard.stateMachine().engine().allowValueHeads();
+    }
     shards.put(shard.id(), shard);
     wake(shard.id());
   }

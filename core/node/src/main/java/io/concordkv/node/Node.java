@@ -23,6 +23,7 @@ import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.copy.IdAssignment;
 import io.concordkv.node.limits.NodeSizes;
 import io.concordkv.node.maintenance.LogLossHorizon;
+import io.concordkv.node.members.ClusterUpgrade;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.members.MemberIntroductions;
 import io.concordkv.node.sharded.ShardSplits;
@@ -76,6 +77,7 @@ public final class Node {
   private final LostMapVersions lostVersions;
   private final ClusterJournals journals;
   private final IdAssignment ids;
+  private final ClusterUpgrade upgrade;
   private final BackupSchedules backups;
   private final ClusterPair pair;
   private final TransactionDriver transactions;
@@ -143,6 +145,14 @@ public final class Node {
     journals = new ClusterJournals(copies, transport, shards::journal);
     ids = new IdAssignment(copies, isNew && identity.founder());
     hosted.whenReady(ids::sweep);
+    upgrade =
+        new ClusterUpgrade(
+            env,
+            shards.levels(),
+            hosted.stateMachine(),
+            hosted.parts.context.writes(),
+            () -> access.leadsCluster() && access.hasAppliedEarlierTerms());
+    hosted.whenReady(upgrade::sweep);
     pair = new ClusterPair(journals, config.members());
     shards.obey(pair::refusal);
     lostVersions = new LostMapVersions(hosted.stateMachine()::shardMap, keyspaces()::change);
@@ -257,6 +267,11 @@ public final class Node {
     return control.keyspaces();
   }
 
+  /// The state of an upgrade, and its finalization. On the loop.
+  public ClusterUpgrade upgrade() {
+    return upgrade;
+  }
+
   /// Splits of shards.
   public ShardSplits splits() {
     return splits;
@@ -363,6 +378,7 @@ public final class Node {
     }
     closed = true;
     transactions.close();
+    upgrade.close();
     splits.close();
     pair.close();
     backups.close();
@@ -391,6 +407,7 @@ public final class Node {
       var due = shards.sweep();
       control.sweep();
       ids.sweep();
+      upgrade.sweep();
       backups.sweep();
       due.stream()
           .filter(shard -> shard.parts.sharded)

@@ -243,11 +243,12 @@ final class ShardMapFollower {
     boolean fresh = !host.has(id);
     boolean mayRenew = host.mayRenew(id);
     var caches = defaultShard.stateMachine().engine().caches().share();
+    boolean heads = shards.allowsValueHeads();
     opening.add(id);
     env.workers()
         .run(
             Lane.BACKGROUND,
-            () -> ShardEngines.prepare(env, site, settings.lsm(), caches, fresh, mayRenew),
+            () -> ShardEngines.prepare(env, site, settings.lsm(), caches, fresh, mayRenew, heads),
             env.loop(),
             engine -> opened(site, settings, engine));
   }

@@ -1,7 +1,5 @@
 package io.concordkv.node;
 
-import io.concordkv.base.ByteReader;
-import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
@@ -61,7 +59,7 @@ public final class SnapshotRestoration {
       OmittedData known,
       Consumer<Done> then) {
     refuseSettled(env.files());
-    long directoryId = new ByteReader(Bytes.wrap(env.entropy(8))).u64() | 1;
+    long directoryId = MemberIdentity.newDirectoryId(env);
     var identity = MemberIdentity.of(bootstrap, directoryId);
     var engine = LsmEngine.openDeterministic(env, "state", config.lsm());
     var omitted = known.plus(OmittedData.read(engine));

@@ -14,6 +14,7 @@ import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.members.ClusterMembership;
+import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.table.Member;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
@@ -30,6 +31,7 @@ import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Nodes in one simulation, connected by memory.
@@ -72,6 +74,9 @@ public final class TestNodes {
     /// Sees each frame of this node with its receiver, and returns its delay.
     public BiFunction<Long, Frame, Duration> delays = (_, _) -> Duration.ZERO;
 
+    /// Changes each frame of this node, for example into that of an older release.
+    UnaryOperator<Frame> rewrites = frame -> frame;
+
     private One(MemoryNetwork network, SimEnv env) {
       this.network = network;
       this.env = env;
@@ -85,7 +90,8 @@ public final class TestNodes {
       var delayed = new ArrayDeque<Runnable>();
       return new Transport() {
         @Override
-        public void send(long toNode, Frame frame) {
+        public void send(long toNode, Frame original) {
+          var frame = rewrites.apply(original);
           if (mute) {
             return;
           }
@@ -155,14 +161,30 @@ public final class TestNodes {
 
   /// As [#found(int, NodeConfig)], with the memory of a heap of `heapBytes`; 0: unlimited.
   public static TestNodes found(int size, NodeConfig config, long heapBytes) {
-    var all = new TestNodes(config);
+    var all = of(size, config);
     all.heapBytes = heapBytes;
-    for (int i = 0; i < size; i++) {
-      all.founders.put("n" + i, List.of(url("n" + i)));
-    }
     all.founders.keySet().forEach(all::start);
     all.settle();
     return all;
+  }
+
+  /// Describes a cluster, and starts no member.
+  static TestNodes of(int size, NodeConfig config) {
+    var all = new TestNodes(config);
+    for (int i = 0; i < size; i++) {
+      all.founders.put("n" + i, List.of(url("n" + i)));
+    }
+    return all;
+  }
+
+  /// Starts a founder whose directory a release before format 8 has created.
+  One startUpgraded(String name) {
+    var bootstrap = new Bootstrap(name, "t", founders, clients(name), true, null);
+    var files = simulation.env(name).files();
+    files.createDirectories("");
+    MemberIdentity.of(bootstrap, 1).write(files);
+    simulation.kill(name);
+    return start(name);
   }
 
   static String url(String name) {

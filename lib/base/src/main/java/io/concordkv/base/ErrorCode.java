@@ -325,6 +325,12 @@ public enum ErrorCode {
       Kind.FAILED_PRECONDITION,
       "concordkv: a member is unreachable or runs an older release without this: start all members"
           + " with this release first"),
+  /// A member has `--auto-finalize-upgrades=false`, so the cluster writes only data that the
+  /// previous release can read.
+  UPGRADE_NOT_FINALIZED(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: this needs a newer data format, and the upgrade is not finalized: run `concord"
+          + " upgrade finalize`, after which no rollback is possible"),
   KEYSPACE_WITHOUT_TRANSACTIONS(
       Kind.FAILED_PRECONDITION,
       "concordkv: the keyspace takes no part in transactions: allow it with `concord keyspace alter"

@@ -8,10 +8,14 @@ import io.concordkv.proto.v1.DescribeRequest;
 import io.concordkv.proto.v1.DescribeResponse;
 import io.concordkv.proto.v1.DescribeSessionRequest;
 import io.concordkv.proto.v1.DescribeSessionResponse;
+import io.concordkv.proto.v1.DescribeUpgradeRequest;
+import io.concordkv.proto.v1.DescribeUpgradeResponse;
 import io.concordkv.proto.v1.DiagnoseRequest;
 import io.concordkv.proto.v1.DiagnoseResponse;
 import io.concordkv.proto.v1.EventsRequest;
 import io.concordkv.proto.v1.EventsResponse;
+import io.concordkv.proto.v1.FinalizeUpgradeRequest;
+import io.concordkv.proto.v1.FinalizeUpgradeResponse;
 import io.concordkv.proto.v1.HotKeysRequest;
 import io.concordkv.proto.v1.HotKeysResponse;
 import io.concordkv.proto.v1.InspectionGrpc;
@@ -108,6 +112,21 @@ public final class InspectionClient {
   public void transferLeader(long shard, long from, long to) {
     var request = TransferLeaderRequest.newBuilder().setShard(shard).setFrom(from).setTo(to);
     calls.call(InspectionGrpc.getTransferLeaderMethod(), request.build(), false);
+  }
+
+  /// The data format of the cluster and of each member. It needs the root of the default keyspace.
+  public DescribeUpgradeResponse upgrade() {
+    return read(
+        InspectionGrpc.getDescribeUpgradeMethod(), DescribeUpgradeRequest.getDefaultInstance());
+  }
+
+  /// Finalizes an upgrade, after which no rollback is possible. It needs all members, and the root
+  /// of the default keyspace. A repeated call changes nothing.
+  public FinalizeUpgradeResponse finalizeUpgrade() {
+    return calls.call(
+        InspectionGrpc.getFinalizeUpgradeMethod(),
+        FinalizeUpgradeRequest.getDefaultInstance(),
+        true);
   }
 
   /// The recent load of the members. It needs the root of the default keyspace.

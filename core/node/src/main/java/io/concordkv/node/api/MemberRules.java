@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 /// @param balancing what the leader balances; null: it moves no replica to balance nodes
 /// @param splitBytes the size above which this node splits the shards that it leads; 0: none
 /// @param strictDetach whether a primary with a fence refuses to detach from a silent standby
+/// @param autoFinalize whether the cluster may finalize an upgrade by itself. One member without it
+///   holds the upgrade
 public record MemberRules(
     boolean strict,
     int maxLearners,
@@ -22,7 +24,8 @@ public record MemberRules(
     Duration replaceAfter,
     @Nullable BalancingStrategy balancing,
     long splitBytes,
-    boolean strictDetach) {
+    boolean strictDetach,
+    boolean autoFinalize) {
   public static final Duration REPLACE_AFTER = Duration.ofMinutes(10);
 
   public static final MemberRules DEFAULT = new MemberRules(true, 1, 0);
@@ -48,6 +51,25 @@ public record MemberRules(
       @Nullable BalancingStrategy balancing,
       long splitBytes) {
     this(strict, maxLearners, promotionMargin, replaceAfter, balancing, splitBytes, false);
+  }
+
+  public MemberRules(
+      boolean strict,
+      int maxLearners,
+      long promotionMargin,
+      Duration replaceAfter,
+      @Nullable BalancingStrategy balancing,
+      long splitBytes,
+      boolean strictDetach) {
+    this(
+        strict,
+        maxLearners,
+        promotionMargin,
+        replaceAfter,
+        balancing,
+        splitBytes,
+        strictDetach,
+        true);
   }
 
   public MemberRules {

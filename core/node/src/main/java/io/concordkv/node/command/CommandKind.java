@@ -58,7 +58,8 @@ public enum CommandKind {
   DECLARING_SHARD_MAP(42, ClusterFeature.DECLARATIONS),
 
   /// As [#DECLARING_SHARD_MAP], for time series in partitions.
-  SERIES_SHARD_MAP(70, ClusterFeature.SERIES_PARTITIONS);
+  SERIES_SHARD_MAP(70, ClusterFeature.SERIES_PARTITIONS),
+  FINALIZE_UPGRADE(71, ClusterFeature.FINALIZATION);
 
   private static final @Nullable CommandKind[] BY_NUMBER = new CommandKind[256];
 
@@ -117,7 +118,8 @@ public enum CommandKind {
 
   boolean isAboutMembers() {
     return (number >= PUBLISH.number && number <= UPDATE_MEMBER.number)
-        || (number >= RECOVER.number && number <= RELEASE_MEMBERS.number);
+        || (number >= RECOVER.number && number <= RELEASE_MEMBERS.number)
+        || this == FINALIZE_UPGRADE;
   }
 
   /// Decodes a command of this kind, behind its envelope.
@@ -131,6 +133,7 @@ public enum CommandKind {
       case PURGE -> new Command.Purge(purgeStep(in));
       case BACKUP_SCHEDULE, EXTENDED_SCHEDULE -> ScheduleChange.read(in);
       case HISTORY -> HistoryChange.read(in);
+      case FINALIZE_UPGRADE -> FinalizeUpgrade.read(in);
       case NOTICE -> notice(in);
       case UPDATE_SHARD_MAP,
           SITE_SHARD_MAP,

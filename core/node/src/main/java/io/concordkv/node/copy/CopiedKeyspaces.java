@@ -99,6 +99,11 @@ final class CopiedKeyspaces {
     if (catalog.featureLevel() > ClusterFeature.NEWEST.level()) {
       throw refusal("the data is from a newer release. Upgrade this cluster first");
     }
+    // Replayed records pass no gate of features.
+    if (catalog.featureLevel() > context.shards().cluster().tables().baseline().level()) {
+      throw refusal(
+          "the data has a newer format than this cluster. Upgrade all members, and run `concord upgrade finalize`");
+    }
     if (draft.map().version() == 0 && copies.sink().plan() == null) {
       // The first change of the map needs all members. A failover must not depend on that.
       draft.touch();

@@ -15,12 +15,16 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Holds back the commands of a [ClusterFeature] until every member has confirmed that it knows the
 /// feature. An older member would stop at such a command.
 ///
 /// The node that sends the command asks all members, since the leader may itself run an older
 /// release. After the first such command, the stored state keeps older releases away.
+///
+/// A member can also hold an upgrade. Features that the previous release does not know are then
+/// refused, until [ClusterUpgrade] has finalized the upgrade. One such member is enough.
 public final class FeatureLevels {
   /// A confirmation is valid for this time: the member may restart with another release.
   private static final Duration VALID = Duration.ofSeconds(2);
@@ -36,10 +40,12 @@ public final class FeatureLevels {
   private final long self;
   private final Supplier<ShardStateMachine> shard;
   private final Transport transport;
+  private final boolean autoFinalize;
+  private final boolean founder;
   private final TreeMap<Long, Confirmed> confirmed = new TreeMap<>();
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
 
-  private record Confirmed(int level, long nanos) {}
+  private record Confirmed(NodeFrames.FeatureLevel told, long nanos) {}
 
   private record Waiting(
       ClusterFeature feature, long endNanos, Runnable task, Consumer<ConcordException> failed) {}
@@ -47,35 +53,85 @@ public final class FeatureLevels {
   /// @param shard the default shard, whose members are all nodes
   public FeatureLevels(
       Clock clock, long self, Supplier<ShardStateMachine> shard, Transport transport) {
+    this(clock, self, shard, transport, true, false);
+  }
+
+  /// @param autoFinalize false: this member holds upgrades
+  /// @param founder see [MemberIdentity#isFounderSinceFinalization]
+  public FeatureLevels(
+      Clock clock,
+      long self,
+      Supplier<ShardStateMachine> shard,
+      Transport transport,
+      boolean autoFinalize,
+      boolean founder) {
+    this.autoFinalize = autoFinalize;
+    this.founder = founder;
     this.clock = clock;
     this.self = self;
     this.shard = shard;
     this.transport = transport;
   }
 
-  /// Runs `task` when all members know `feature`, or `failed` if one does not confirm it in time.
-  /// On the loop.
+  /// Whether the cluster has finalized an upgrade to a release with `feature`. Until then, code
+  /// outside the log must write the previous format. A true answer stays valid, so it may be passed
+  /// to other threads. After a start, it can be false until the log is replayed. On the loop.
+  public boolean isFinalized(ClusterFeature feature) {
+    var baseline = shard.get().tables().baseline();
+    return baseline.level() >= feature.max(ClusterFeature.FINALIZATION).level();
+  }
+
+  /// Whether this member belongs to a new cluster, which has yet to store its first level.
+  boolean isFounding() {
+    return founder && !isFinalized(ClusterFeature.FINALIZATION);
+  }
+
+  /// Whether this member keeps the cluster from finalizing the present upgrade by itself.
+  boolean holds() {
+    return !autoFinalize && !isFounding() && !isFinalized(ClusterFeature.NEWEST);
+  }
+
+  /// Whether `feature` would prevent a rollback, and a member is known to hold the upgrade.
+  private boolean isHeld(ClusterFeature feature) {
+    if (feature.level() <= shard.get().tables().baseline().level()) {
+      return false;
+    }
+    expire();
+    return holds() || confirmed.values().stream().anyMatch(each -> each.told.holds());
+  }
+
+  /// Runs `task` when all members know `feature`, or `failed` if one holds the upgrade or does not
+  /// confirm the feature in time. On the loop.
   public void await(ClusterFeature feature, Runnable task, Consumer<ConcordException> failed) {
     await(feature, PATIENCE, task, failed);
   }
 
-  /// Tells `then` whether all members know `feature`; false if one does not confirm it soon. For
-  /// changes that can do without it. On the loop.
+  /// Tells `then` whether all members know `feature`; false if one holds the upgrade or does not
+  /// confirm it soon. For changes that can do without it. On the loop.
   public void check(ClusterFeature feature, Consumer<Boolean> then) {
     await(feature, SHORT_PATIENCE, () -> then.accept(true), _ -> then.accept(false));
   }
 
   /// As [#check], but silent members do not count. For a command that must work without them. An
   /// older one stops at it after its return, until it is upgraded.
+  ///
+  /// A held feature counts as known. Its command is then refused with the remedy, whereas a
+  /// fallback would outlast the upgrade.
   public void checkAnswering(ClusterFeature feature, Consumer<Boolean> then) {
     check(
         feature,
-        all -> then.accept(all || unconfirmed(feature).stream().noneMatch(confirmed::containsKey)));
+        all ->
+            then.accept(
+                all
+                    || isHeld(feature)
+                    || unconfirmed(feature).stream().noneMatch(confirmed::containsKey)));
   }
 
   private void await(
       ClusterFeature feature, Duration patience, Runnable task, Consumer<ConcordException> failed) {
-    if (unconfirmed(feature).isEmpty()) {
+    if (isHeld(feature)) {
+      failed.accept(new ConcordException(ErrorCode.UPGRADE_NOT_FINALIZED));
+    } else if (unconfirmed(feature).isEmpty()) {
       task.run();
     } else if (waiting.size() == MAX_WAITING) {
       failed.accept(new ConcordException(ErrorCode.TOO_MANY_REQUESTS));
@@ -100,17 +156,32 @@ public final class FeatureLevels {
     if (implied || !feature.needsConfirmation() || shard.get().tables().uses(feature)) {
       return List.of();
     }
-    long now = clock.nanos();
-    confirmed.values().removeIf(each -> now - each.nanos > VALID.toNanos());
+    expire();
     return shard.get().members().stream()
         .map(Member::id)
         .filter(member -> member != self && !knows(member, feature.level()))
         .toList();
   }
 
+  private void expire() {
+    long now = clock.nanos();
+    confirmed.values().removeIf(each -> now - each.nanos > VALID.toNanos());
+  }
+
   private boolean knows(long member, int level) {
-    var told = confirmed.get(member);
-    return told != null && told.level >= level;
+    var answer = confirmed.get(member);
+    return answer != null && answer.told.level() >= level;
+  }
+
+  /// Asks `member` for its level, and returns its last answer; null if none came since `nanos`.
+  NodeFrames.@Nullable FeatureLevel toldSince(long member, long nanos) {
+    if (member == self) {
+      return new NodeFrames.FeatureLevel(
+          ClusterFeature.NEWEST.level(), true, ClusterFeature.FORMAT_VERSION, holds());
+    }
+    transport.send(member, NodeFrames.featureLevel(false));
+    var answer = confirmed.get(member);
+    return answer == null || answer.nanos - nanos < 0 ? null : answer.told;
   }
 
   private void ask() {
@@ -124,9 +195,9 @@ public final class FeatureLevels {
 
   public void receive(long from, NodeFrames.FeatureLevel told) {
     if (!told.reply()) {
-      transport.send(from, NodeFrames.featureLevel(true));
+      transport.send(from, NodeFrames.featureLevel(true, holds()));
     } else {
-      confirmed.put(from, new Confirmed(told.level(), clock.nanos()));
+      confirmed.put(from, new Confirmed(told, clock.nanos()));
       release();
     }
   }
@@ -151,6 +222,9 @@ public final class FeatureLevels {
   }
 
   private void release() {
+    var held = waiting.stream().filter(each -> isHeld(each.feature)).toList();
+    waiting.removeAll(held);
+    held.forEach(each -> each.failed.accept(new ConcordException(ErrorCode.UPGRADE_NOT_FINALIZED)));
     var ready = waiting.stream().filter(each -> unconfirmed(each.feature).isEmpty()).toList();
     waiting.removeAll(ready);
     ready.forEach(each -> each.task.run());

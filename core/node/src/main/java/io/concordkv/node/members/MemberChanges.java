@@ -6,6 +6,7 @@ import io.concordkv.base.env.Clock;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.EnvelopeCodec;
+import io.concordkv.node.command.FinalizeUpgrade;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.placement.DepartureCheck;
 import io.concordkv.node.requests.DepartureFence;
@@ -89,7 +90,11 @@ public final class MemberChanges implements ShardComponent {
 
   /// Returns the reason of a refusal; null: proposed, but not yet committed.
   public @Nullable ErrorCode propose(Bytes encoded) {
-    if (!(EnvelopeCodec.decode(encoded).command() instanceof Command.Membership command)) {
+    var decoded = EnvelopeCodec.decode(encoded).command();
+    if (decoded instanceof FinalizeUpgrade) {
+      return propose(ConfigChange.of(), encoded, false);
+    }
+    if (!(decoded instanceof Command.Membership command)) {
       return ErrorCode.UNKNOWN_COMMAND;
     }
     var refused = check(command);
@@ -101,7 +106,11 @@ public final class MemberChanges implements ShardComponent {
     if (departs && !fence.admitsDeparture()) {
       return ErrorCode.MEMBERS_CHANGING;
     }
-    return switch (replica.changeConfig(change(command), encoded)) {
+    return propose(change(command), encoded, departs);
+  }
+
+  private @Nullable ErrorCode propose(ConfigChange change, Bytes encoded, boolean departs) {
+    return switch (replica.changeConfig(change, encoded)) {
       case ProposeResult.Accepted(var position) -> {
         if (departs) {
           fence.departureProposed(position);

@@ -87,6 +87,17 @@ public record MemberIdentity(
     return new MemberIdentity(cluster, self, directoryId, true, founders);
   }
 
+  /// A random id for a new directory. It is even, and those of releases before format 8 are odd.
+  public static long newDirectoryId(Env env) {
+    return (new ByteReader(Bytes.wrap(env.entropy(8))).u64() | 2) & ~1L;
+  }
+
+  /// Whether this member founded its cluster with a release that finalizes upgrades. If such a
+  /// cluster has no finalization yet, it is new and has no release to roll back to.
+  public boolean isFounderSinceFinalization() {
+    return founder && (directoryId & 1) == 0;
+  }
+
   /// Whether the directory already holds a node.
   public static boolean isSettled(FileSystem files) {
     return files.exists(FILE);
@@ -97,7 +108,7 @@ public record MemberIdentity(
     var files = env.files();
     if (!isSettled(files)) {
       refuseForeign(files, bootstrap.lenient());
-      var fresh = of(bootstrap, new ByteReader(Bytes.wrap(env.entropy(8))).u64() | 1);
+      var fresh = of(bootstrap, newDirectoryId(env));
       fresh.write(files);
       return fresh;
     }

@@ -4,64 +4,85 @@ package io.concordkv.node.protocol;
 /// knows one knows all before it.
 ///
 /// A level is never reused. It keeps older releases away in two ways:
-/// - `FeatureLevels` holds back the commands of a feature until all members have confirmed it.
+/// - `FeatureLevels` holds back the commands of a feature until all members have confirmed it, and
+///   while a member holds the upgrade.
 /// - A shard stores the highest level of its tables. An older release refuses to open it.
 public enum ClusterFeature {
   /// Keys, leases, members and alarms.
-  BASE(1),
+  BASE(1, 1),
 
   /// An older release would serve the keys of users to everybody.
-  USERS(2),
+  USERS(2, 2),
 
   /// The shard map. An older release would open only a part of the data.
-  KEYSPACES(3),
+  KEYSPACES(3, 2),
 
   /// An older release would renew a lease and keep its recorded time. Members confirm this feature
   /// with frames of its own, which are older than the levels (`LeaseTimeReaders`).
-  LEASE_TIMES(4),
+  LEASE_TIMES(4, 2),
 
   /// Transactions over several keyspaces. An older release would ignore their locks.
-  TRANSACTIONS(5),
+  TRANSACTIONS(5, 2),
 
   /// An older release would refuse all calls to a sharded keyspace. The commands and rows are
   /// older, so no shard stores this level.
-  SHARDING(6),
+  SHARDING(6, 2),
 
   /// Closed keyspaces, the reset of their root, and ranked keyspaces. An older release cannot read
   /// their rows.
-  CLOSED_KEYSPACES(7),
+  CLOSED_KEYSPACES(7, 3),
   /// Journals, restores and standby clusters. An older release would write without a record.
-  JOURNALS(8),
+  JOURNALS(8, 4),
   /// The datacenters of keyspaces, and witnesses in all shards, which an older leader would remove.
-  DATACENTERS(9),
+  DATACENTERS(9, 4),
 
   /// Declarations of indexes, time series and validators. An older release cannot read their rows.
-  DECLARATIONS(10),
+  DECLARATIONS(10, 4),
   /// Permissions, leases and splits in sharded keyspaces. An older release would end the copies of
   /// a lease early, and serve a shard that was split.
-  GROWING_SHARDS(11),
+  GROWING_SHARDS(11, 4),
 
   /// A promotion bumps the revision before it ends intents. Only the log has this command, so no
   /// shard stores this level.
-  EARLY_BUMPS(12),
+  EARLY_BUMPS(12, 5),
 
   /// The ids of the founding and of histories, and the other additions of format version 6. An
   /// older release would keep an id after the replacement of its data.
-  HISTORIES(13),
+  HISTORIES(13, 6),
 
   /// Time series in partitions. An older release cannot read their keys.
-  SERIES_PARTITIONS(14);
+  SERIES_PARTITIONS(14, 7),
+
+  /// The finalization of upgrades. It stores the newest level of its release, which is this one or
+  /// a later one.
+  FINALIZATION(15, 8);
 
   /// The newest feature that this release knows.
   public static final ClusterFeature NEWEST = values()[values().length - 1];
 
   /// The newest version in docs/formats/versions.md. It tells apart builds with the same name.
-  public static final int FORMAT_VERSION = 7;
+  public static final int FORMAT_VERSION = 8;
 
   private final int level;
+  private final int format;
 
-  ClusterFeature(int level) {
+  ClusterFeature(int level, int format) {
     this.level = level;
+    this.format = format;
+  }
+
+  /// The newest feature of a release that knows the levels up to `level`.
+  public static ClusterFeature upTo(int level) {
+    var newest = BASE;
+    for (var feature : values()) {
+      newest = feature.level <= level ? feature : newest;
+    }
+    return newest;
+  }
+
+  /// The version in docs/formats/versions.md that added it.
+  public int format() {
+    return format;
   }
 
   /// The number in frames and in stored states.

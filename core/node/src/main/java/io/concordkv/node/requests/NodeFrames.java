@@ -16,7 +16,14 @@ import java.util.List;
 /// about leases, hashes and features. The format is docs/formats/node-frames.md.
 public final class NodeFrames {
   /// @param reply whether this answers a question
-  public record FeatureLevel(int level, boolean reply) {}
+  /// @param format the format version of the sender's release
+  /// @param holds whether the sender keeps the cluster from finalizing an upgrade by itself
+  public record FeatureLevel(int level, boolean reply, int format, boolean holds) {
+    /// The frame of a release before format 8.
+    public FeatureLevel(int level, boolean reply) {
+      this(level, reply, ClusterFeature.upTo(level).format(), false);
+    }
+  }
 
   /// @param remove whether to delete the replica; otherwise this is a question
   public record RemoveReplica(long term, boolean remove) {}
@@ -138,13 +145,22 @@ public final class NodeFrames {
   }
 
   public static Frame featureLevel(boolean reply) {
-    return frame(
-        1, FrameKind.LEVEL, new ByteWriter().u32(ClusterFeature.NEWEST.level()).flag(reply));
+    return featureLevel(reply, false);
+  }
+
+  /// Older releases ignore the fields after `reply`.
+  public static Frame featureLevel(boolean reply, boolean holds) {
+    var out = new ByteWriter().u32(ClusterFeature.NEWEST.level()).flag(reply);
+    return frame(1, FrameKind.LEVEL, out.u8(ClusterFeature.FORMAT_VERSION).flag(holds));
   }
 
   public static FeatureLevel readFeatureLevel(Bytes payload) {
     var in = new ByteReader(payload);
-    return new FeatureLevel(in.u32(), in.flag());
+    int level = in.u32();
+    boolean reply = in.flag();
+    return in.remaining() == 0
+        ? new FeatureLevel(level, reply)
+        : new FeatureLevel(level, reply, in.u8(), in.flag());
   }
 
   public static Frame removeReplica(long group, long term, boolean remove) {

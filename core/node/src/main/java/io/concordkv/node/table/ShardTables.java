@@ -35,6 +35,7 @@ public final class ShardTables {
   private final CopyTable copies = add(new CopyTable(new ClusterCopies()));
   private final ScheduleTable schedules = add(new ScheduleTable());
   private final HistoryTable histories = add(new HistoryTable(copies.copies()));
+  private final UpgradeTable upgrade = add(new UpgradeTable());
   private final LeaseTimes leaseTimes;
   private final AuthTable auth;
   private final ArrayDeque<Long> mapChangeMillis = new ArrayDeque<>(0);
@@ -154,16 +155,32 @@ public final class ShardTables {
 
   /// The newest feature that a release must know to open the tables.
   public ClusterFeature feature() {
-    return contentFeature().max(histories.feature());
+    return contentFeature().max(histories.feature()).max(upgrade.feature());
   }
 
-  /// As [#feature], without the ids, which each cluster gets by itself and no copy takes over.
+  /// As [#feature], without the ids and the finalization. Each cluster has its own, and no copy
+  /// takes them over.
   public ClusterFeature contentFeature() {
     var newest = ClusterFeature.BASE;
     for (var table : all) {
-      newest = table instanceof HistoryTable ? newest : newest.max(table.feature());
+      newest =
+          table instanceof HistoryTable || table instanceof UpgradeTable
+              ? newest
+              : newest.max(table.feature());
     }
     return newest;
+  }
+
+  /// The newest feature that the release before an unfinalized upgrade knows. After the
+  /// finalization, that of the present release. Only in shard 1.
+  public ClusterFeature baseline() {
+    // Releases before format 8 store no finalization. That of format 7 stores ids by itself.
+    return upgrade
+        .feature()
+        .max(
+            histories.ids().isKnown()
+                ? ClusterFeature.SERIES_PARTITIONS
+                : ClusterFeature.EARLY_BUMPS);
   }
 
   /// Whether a table proves that all members have confirmed `feature`.

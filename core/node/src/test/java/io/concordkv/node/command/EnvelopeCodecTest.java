@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.backup.schedule.TargetState;
+import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
@@ -19,6 +20,7 @@ import io.concordkv.mvcc.store.PartialCopy;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.storage.engine.lsm.compaction.ReclaimPlan;
 import io.concordkv.testkit.DecoderFuzzer;
 import io.concordkv.txn.Priority;
@@ -81,6 +83,7 @@ class EnvelopeCodecTest {
         new ScheduleChange.Report(
             "", TargetState.ofSingle("/backups", true, new TargetState.Listed("id", 1, 2, 3), 4)),
         new EnableShardGrowth(),
+        new FinalizeUpgrade(ClusterFeature.FINALIZATION),
         new SplitCommand.Advance(7, SplitCommand.Phase.FROZEN),
         new SplitCommand.Fill(
             3,
@@ -122,7 +125,17 @@ class EnvelopeCodecTest {
     assertThat(EnvelopeCodec.decode(encoded)).isEqualTo(envelope(command));
     assertThat(EnvelopeCodec.request(encoded)).isEqualTo(new RequestId(3, 4, 5));
     assertThat(EnvelopeCodec.aboutMembers(encoded))
-        .isEqualTo(command instanceof Command.Membership);
+        .isEqualTo(command instanceof Command.Membership || command instanceof FinalizeUpgrade);
+  }
+
+  @Test
+  void the_finalization_of_a_later_release_is_unknown() {
+    var encoded = EnvelopeCodec.encode(envelope(new FinalizeUpgrade(ClusterFeature.NEWEST)));
+    int level = ClusterFeature.NEWEST.level() + 1;
+    var later = new ByteWriter().raw(encoded.slice(0, encoded.length() - 4)).u32(level).finish();
+
+    assertThatThrownBy(() -> EnvelopeCodec.decode(later))
+        .hasMessageContainingAll("feature level " + level, "newer release");
   }
 
   @ParameterizedTest

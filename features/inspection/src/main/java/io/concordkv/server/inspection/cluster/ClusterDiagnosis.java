@@ -47,6 +47,7 @@ final class ClusterDiagnosis {
           MemberChecks::openToWebPages,
           DataChecks::noCompaction,
           MemberChecks::mixedVersions,
+          MemberChecks::openUpgrade,
           MemberChecks::laggingWatches,
           BackupChecks::noRecentBackup,
           QuorumChecks::evenVoters);

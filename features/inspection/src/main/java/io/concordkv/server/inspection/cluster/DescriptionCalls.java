@@ -76,7 +76,10 @@ public final class DescriptionCalls implements InspectionCalls {
       InspectedKeyspace keyspace,
       DiagnoseRequest request,
       UnaryCall<DiagnoseResponse> call) {
-    var own = DescribeResponse.newBuilder().setBackups(BackupMessages.status(node));
+    var own =
+        DescribeResponse.newBuilder()
+            .setBackups(BackupMessages.status(node))
+            .setRollbackFormat(node.upgrade().rollbackFormat());
     new StandbyService(node.standby()).recentStatus().ifPresent(own::setPair);
     survey.askAll(
         keyspace,

@@ -9,6 +9,7 @@ import static io.concordkv.server.inspection.cluster.ClusterFacts.listed;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.name;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.size;
 
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.proto.v1.CertificateExpiry;
 import io.concordkv.proto.v1.Finding;
 import io.concordkv.proto.v1.MemberDescription;
@@ -161,6 +162,21 @@ final class MemberChecks {
         finding("mixed-versions", NOTICE, "The members run different releases")
             .setCause(groups + " New functions wait until all members have them.")
             .setRemedy("Finish the upgrade, one member at a time."));
+  }
+
+  static Stream<Finding.Builder> openUpgrade(ClusterFacts facts) {
+    int format = facts.description().getRollbackFormat();
+    if (format == 0) {
+      return Stream.empty();
+    }
+    return Stream.of(
+        finding("upgrade-not-finalized", NOTICE, "The upgrade is not finalized")
+            .setCause(
+                "The cluster still writes data format %d, so a rollback is possible. Features that need format %d are refused."
+                    .formatted(format, ClusterFeature.FORMAT_VERSION))
+            .setRemedy(
+                "When all members run the new release and you want to keep it, run concord upgrade finalize. This cannot be undone.")
+            .setCommand("concord upgrade status"));
   }
 
   static Stream<Finding.Builder> laggingWatches(ClusterFacts facts) {

@@ -20,8 +20,24 @@ public final class LsmDirectory {
   /// @param caches for this engine alone, or shared with other ones
   public static Supplier<LsmEngine> prepare(
       Env env, String directory, LsmOptions options, TableCaches caches) {
+    return prepare(env, directory, options, caches, true);
+  }
+
+  /// @param valueHeads false: tables keep version 3 until [LsmEngine#allowValueHeads]
+  public static Supplier<LsmEngine> prepare(
+      Env env, String directory, LsmOptions options, TableCaches caches, boolean valueHeads) {
     var found = LsmRecovery.deferred(env, directory, options, caches, true);
+    found.store().writeValueHeads(valueHeads);
     return () -> new LsmEngine(env, options, found);
+  }
+
+  /// As [LsmEngine#openDeterministic].
+  ///
+  /// @param valueHeads false: tables keep version 3 until [LsmEngine#allowValueHeads]
+  public static LsmEngine open(Env env, String directory, LsmOptions options, boolean valueHeads) {
+    var found = LsmRecovery.of(env, directory, options, true);
+    found.store().writeValueHeads(valueHeads);
+    return new LsmEngine(env, options, found);
   }
 
   /// The durable mark of the engine in `directory`, without opening it; 0 if there is none or its

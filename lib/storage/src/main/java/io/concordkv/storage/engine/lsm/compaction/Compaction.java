@@ -106,8 +106,12 @@ public final class Compaction {
         continue;
       }
       var reference = merge.reference();
+      if (reference != null && reference.hasHead() && !store.writesValueHeads()) {
+        // A compaction resumes at the start, before the owner of the engine can allow heads.
+        store.writeValueHeads(true);
+      }
       if (reference != null && !left.contains(reference.file())) {
-        if (!reference.hasHead()) {
+        if (!reference.hasHead() && store.writesValueHeads()) {
           merged += reference.length();
           reference = reference.describing(Objects.requireNonNull(merge.value()));
         }

@@ -32,6 +32,7 @@ public final class TableStore {
   private final FileIds ids;
   private final Runnable beforeFile;
   private final AtomicBoolean closed = new AtomicBoolean();
+  private final AtomicBoolean valueHeads = new AtomicBoolean(true);
 
   public TableStore(
       FileSystem files, String directory, LsmOptions options, TableCaches caches, FileIds ids) {
@@ -59,6 +60,15 @@ public final class TableStore {
   /// Call it before the creation of a file that this store does not create itself.
   public void beforeFile() {
     beforeFile.run();
+  }
+
+  /// Whether new references to values get heads, which need version 4 of the tables.
+  public boolean writesValueHeads() {
+    return valueHeads.get();
+  }
+
+  public void writeValueHeads(boolean write) {
+    valueHeads.set(write);
   }
 
   public FileIds ids() {

@@ -57,7 +57,8 @@ public final class ValueOutput {
       open = store.createValues(ids);
       writer = open;
     }
-    table.refer(key, open.add(value).describing(value));
+    var reference = open.add(value);
+    table.refer(key, store.writesValueHeads() ? reference.describing(value) : reference);
   }
 
   /// Adds an entry whose value stays in its value file.
