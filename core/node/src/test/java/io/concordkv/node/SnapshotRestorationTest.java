@@ -8,6 +8,7 @@ import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.maintenance.NodeSnapshots;
+import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import io.concordkv.testkit.Simulation;
 import java.nio.ByteBuffer;
@@ -68,6 +69,9 @@ final class SnapshotRestorationTest {
         assertThat(engine.durableMark()).isEqualTo(Objects.requireNonNull(done.get(name)).index());
         layouts.add(engine.layout());
       }
+      assertThat(MemberIdentity.read(simulation.env(name).files()).isFounderSinceFinalization())
+          .as("a restored cluster needs no finalization")
+          .isTrue();
     }
     assertThat(layouts).allMatch(layouts.getFirst()::equals);
     assertThat(layouts.getFirst()).isNotEmpty();

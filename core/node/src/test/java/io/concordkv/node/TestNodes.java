@@ -169,7 +169,7 @@ public final class TestNodes {
   }
 
   /// Describes a cluster, and starts no member.
-  static TestNodes of(int size, NodeConfig config) {
+  public static TestNodes of(int size, NodeConfig config) {
     var all = new TestNodes(config);
     for (int i = 0; i < size; i++) {
       all.founders.put("n" + i, List.of(url("n" + i)));
@@ -178,7 +178,7 @@ public final class TestNodes {
   }
 
   /// Starts a founder whose directory a release before format 8 has created.
-  One startUpgraded(String name) {
+  public One startUpgraded(String name) {
     var bootstrap = new Bootstrap(name, "t", founders, clients(name), true, null);
     var files = simulation.env(name).files();
     files.createDirectories("");
