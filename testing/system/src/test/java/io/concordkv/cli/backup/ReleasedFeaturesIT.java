@@ -15,6 +15,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A released node with splits, value files, an index, a validator and series, and its backup.
 final class ReleasedFeaturesIT {
@@ -23,21 +25,19 @@ final class ReleasedFeaturesIT {
 
   @TempDir Path directory;
 
-  @Test
-  void the_node_its_backup_and_a_further_backup_give_the_released_answers() throws IOException {
-    ReleasedData.unpack("features.zip.base64", directory);
+  @ParameterizedTest
+  @ValueSource(strings = {"features.zip.base64", "features-7.zip.base64"})
+  void the_node_its_backup_and_a_further_backup_give_the_released_answers(String sample)
+      throws IOException {
+    ReleasedData.unpack(sample, directory);
     var expected = Files.readAllLines(directory.resolve("expected.txt"));
     var repository = directory.resolve("repository");
     try (var fresh = new SingleMember(directory.resolve("new"), PLUGINS)) {
       fresh.ok("backup restore", repository);
       assertThat(answers(fresh)).isEqualTo(expected);
     }
-    try (var node =
-        new SingleMember(
-            directory.resolve("n1"),
-            PLUGINS,
-            "--name=n1",
-            "--initial-advertise-peer-urls=http://127.0.0.1:27131")) {
+    try (var node = releasedNode(true)) {
+      Eventually.until(() -> node.ok("upgrade status"), status -> status.contains("No rollback"));
       assertThat(answers(node)).isEqualTo(expected);
       node.ok("--keyspace=shops put later x");
       node.ok("series create new --shards=2 --pack-after=1s");
@@ -64,6 +64,34 @@ final class ReleasedFeaturesIT {
           .containsExactly(" 1", " 3", " 4");
       assertThat(fresh.ok("series range packed cold")).contains("Z 5");
     }
+  }
+
+  @Test
+  void the_node_holds_its_upgrade_until_the_finalization() throws IOException {
+    ReleasedData.unpack("features-7.zip.base64", directory);
+    try (var node = releasedNode(false)) {
+      assertThat(answers(node)).isEqualTo(Files.readAllLines(directory.resolve("expected.txt")));
+      assertThat(node.ok("upgrade status"))
+          .contains("A rollback to format 7 is possible", "Next: Run `concord upgrade finalize`");
+      assertThat(node.ok("upgrade status -w json"))
+          .contains("\"state\":\"ready\",\"format\":7", "\"holds\":true");
+      assertThat(node.run("doctor").out()).contains("The upgrade is not finalized");
+
+      assertThat(node.ok("upgrade finalize")).contains("cannot be undone");
+
+      assertThat(node.ok("upgrade finalize -w json")).contains("\"changed\":false");
+      assertThat(node.ok("upgrade status -w json")).contains("\"rollback_possible\":false");
+      assertThat(node.run("doctor").out()).doesNotContain("not finalized");
+    }
+  }
+
+  private SingleMember releasedNode(boolean autoFinalize) {
+    return new SingleMember(
+        directory.resolve("n1"),
+        PLUGINS,
+        "--name=n1",
+        "--initial-advertise-peer-urls=http://127.0.0.1:27131",
+        "--auto-finalize-upgrades=" + autoFinalize);
   }
 
   private static List<String> answers(SingleMember member) {
