@@ -419,6 +419,13 @@ public class TestCluster implements AutoCloseable, BeforeAllCallback, AfterAllCa
     }
   }
 
+  /// As [#restart], for a process, with the launcher of any release.
+  public final void restartWith(int index, Path other) {
+    launcher = other;
+    restart(index);
+    launcher = ServerUnderTest.LAUNCHER;
+  }
+
   /// Sets the cluster settings for further starts of the server.
   public void settings(int index, String... clusterSettings) {
     settings.put(index, List.of(clusterSettings));

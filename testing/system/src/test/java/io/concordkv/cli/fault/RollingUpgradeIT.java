@@ -1,149 +1,239 @@
 package io.concordkv.cli.fault;
 
+import static io.concordkv.cli.fault.UpgradeLoad.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.cli.cluster.Load;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
-import io.concordkv.client.ClientException;
-import io.concordkv.client.ClientOptions;
-import io.concordkv.client.ConcordClient;
-import io.concordkv.client.Watcher;
-import io.concordkv.proto.v1.CreateSeriesRequest;
-import io.concordkv.proto.v1.SeriesSettings;
+import io.concordkv.cli.programs.Ran;
+import io.concordkv.cli.programs.ServerUnderTest;
+import io.concordkv.node.protocol.ClusterFeature;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/// Replaces the members of a cluster one after the other while clients use it.
+/// Upgrades three members under writes, rolls them back, upgrades them again, and finalizes.
 ///
-/// `-Dconcord.old=DIRECTORY` names a built checkout or an installation of an earlier release, in
-/// which the cluster starts. Without it, the members are only restarted.
-@Tag("long")
+/// `-Dconcord.old=DIRECTORY` names a build of the older release, of format 5 or later.
+/// `testing/build-release.sh` makes one.
+@Tag("upgrade")
 final class RollingUpgradeIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
-  private static final int WRITES = 100;
+  private static final String REFUSAL = "Nothing is lost; start this node with the newer release";
 
-  private static TestCluster start() {
+  private final Path directory = TestCluster.fresh("upgrade");
+  private final Path keys = directory.resolve("keys");
+  private final Path repository = directory.resolve("repository");
+  private final Path older = launcher("older", olderRelease().resolve("bin/concord"));
+  private final Path newer = launcher("newer", ServerUnderTest.LAUNCHER);
+
+  /// The members flush often and keep a short log. So each release reads the tables of the other
+  /// one, and a restarted member may need a snapshot.
+  private final TestCluster cluster =
+      TestCluster.in(
+              directory,
+              3,
+              "--bcrypt-cost=4",
+              "--snapshot-count=40",
+              "--snapshot-catchup-entries=20",
+              "--audit-log-dir={data}-audit",
+              "--encryption-key-file=" + keys,
+              "--backup-target=nightly=" + repository)
+          .withTls()
+          .withUsers()
+          .withLauncher(older);
+
+  private static Path olderRelease() {
     var old = System.getProperty("concord.old", "");
-    return old.isEmpty()
-        ? TestCluster.start("upgrade", 3)
-        : TestCluster.of("upgrade", 3).withLauncher(Path.of(old, "bin/concord")).found();
+    assertThat(old)
+        .as("-Dconcord.old, the build of an older release; run make test-upgrade")
+        .isNotEmpty();
+    return Path.of(old).toAbsolutePath();
   }
 
-  private static ConcordClient keyspace(TestCluster cluster) {
-    return ConcordClient.open(
-        ClientOptions.of(cluster.endpoint(0).toString(), cluster.endpoint(1).toString())
-            .withCallTimeout(PATIENCE)
-            .withKeyspace("team"));
-  }
-
-  /// Returns false if the release of the members has no keyspaces.
-  private static boolean hasKeyspace(ConcordClient client) {
+  /// As the manual advises, both releases get the variable that holds the upgrade.
+  private Path launcher(String name, Path program) {
+    var script =
+        """
+        #!/bin/sh
+        export CONCORD_JAVA_HOME='%s' CONCORD_AUTO_FINALIZE_UPGRADES=false
+        exec '%s' "$@"
+        """
+            .formatted(System.getProperty("java.home"), program);
     try {
-      return client.keyspaces().create("team").getName().equals("team");
-    } catch (ClientException _) {
-      return false;
+      return Files.setPosixFilePermissions(
+          Files.writeString(directory.resolve(name), script),
+          PosixFilePermissions.fromString("rwx------"));
+    } catch (IOException e) {
+      throw new AssertionError(e);
     }
   }
 
   @Test
-  void acknowledged_writes_events_and_leases_survive_the_replacement_of_all_members()
-      throws InterruptedException {
-    try (var cluster = start();
-        var client = cluster.client(PATIENCE);
-        var lease = client.lease().open(Duration.ofSeconds(60));
-        var watcher = client.watch().prefix("load/")) {
-      boolean keyspaces = hasKeyspace(client);
-      try (var team = keyspace(cluster);
-          var load = new Load(cluster)) {
-        for (int member = 0; member < cluster.size(); member++) {
-          load.awaitAcknowledged(load.acknowledged() + WRITES);
-          if (keyspaces) {
-            team.kv().put("before-" + member, "v");
-          }
-          assertThat(cluster.server(member).terminate(PATIENCE)).isIn(0, 143);
-          cluster.restart(member);
-          cluster.server(member).awaitReady(TestCluster.READY);
-        }
-        load.awaitAcknowledged(load.acknowledged() + WRITES);
-        load.close();
-
-        assertThat(load.wrong(client)).isEmpty();
-        assertThat(events(watcher, client.kv().put("load/end", "").getHeader().getRevision()))
-            .hasSizeGreaterThan(load.acknowledged());
-        assertThat(lease.alive()).isTrue();
-        assertThat(
-                IntStream.range(0, cluster.size())
-                    .map(i -> client.maintenance().hashKv(cluster.endpoint(i), 0).getHash())
-                    .distinct())
-            .hasSize(1);
-        if (keyspaces) {
-          assertThat(team.kv().scanPrefix("before-")).hasSize(cluster.size());
-        }
+  void a_cluster_is_upgraded_rolled_back_upgraded_and_finalized_without_a_loss()
+      throws IOException {
+    Files.writeString(keys, ServerUnderTest.run("encryption", "new-key", "first").succeeded());
+    try (cluster) {
+      cluster.found();
+      var lease = createFeatures();
+      var load = new UpgradeLoad(cluster);
+      try (load) {
+        replace(0, newer, load);
+        checkMixedCluster();
+        replace(1, newer, load);
+        replace(2, newer, load);
+        useHeldCluster();
+        replaceAll(older, load);
+        awaitBackup();
+        replaceAll(newer, load);
+        finalizeUpgrade();
+        load.awaitProgress();
       }
-    }
-  }
-
-  /// The earlier release must have time series, but no partitions.
-  @Test
-  void series_get_partitions_only_when_all_members_can_read_them() {
-    try (var cluster = start();
-        var root = cluster.client(PATIENCE)) {
-      int points = 0;
+      load.checkEvents();
+      load.checkData(cluster);
+      checkHashes();
+      assertThat(cluster.ok("get leased --user=app:app")).contains("held");
+      assertThat(cluster.refused("get load/end --user=app:app")).contains("permission denied");
+      assertThat(cluster.ok("lease timetolive --keys", lease)).contains("leased");
+      awaitBackup();
+      cluster.ok("defrag");
       for (int member = 0; member < cluster.size(); member++) {
-        assertThat(cluster.server(member).terminate(PATIENCE)).isIn(0, 143);
-        cluster.restart(member);
-        cluster.server(member).awaitReady(TestCluster.READY);
-        var made =
-            root.series()
-                .create(
-                    CreateSeriesRequest.newBuilder()
-                        .setName("m" + member)
-                        .setSettings(SeriesSettings.newBuilder().setPackAfterMillis(1000))
-                        .build());
-        assertThat(made.getSettings().getPartitions() > 0)
-            .isEqualTo(
-                member == cluster.size() - 1 || System.getProperty("concord.old", "").isEmpty());
-        for (int at = 0; at < cluster.size(); at++) {
-          try (var client =
-              ConcordClient.open(
-                  ClientOptions.of(cluster.endpoint(at).toString())
-                      .withCallTimeout(PATIENCE)
-                      .withKeyspace("m0"))) {
-            client.series().append("a", Map.of(), Instant.ofEpochMilli(points++), 1);
-            assertThat(
-                    client
-                        .series()
-                        .range("a", Instant.EPOCH, Instant.now())
-                        .getFirst()
-                        .getTimesCount())
-                .isEqualTo(points);
-          }
-        }
+        cluster.server(member).terminate(PATIENCE);
       }
+      assertThat(startOlder(0)).contains(REFUSAL);
+      checkRestore("restored-by-newer", newer, load);
+      checkRestore("restored-by-older", older, load);
+      System.out.println(load);
     }
   }
 
-  /// The keys of all events up to a revision.
-  private static Set<String> events(Watcher watcher, long revision) throws InterruptedException {
-    var keys = new TreeSet<String>();
-    long seen = 0;
-    while (seen < revision) {
-      var response = watcher.poll(PATIENCE);
-      if (response == null) {
-        throw new AssertionError("no event after revision " + seen + " of " + revision);
-      }
-      for (var event : response.getEventsList()) {
-        keys.add(event.getKv().getKey().toStringUtf8());
-        seen = event.getKv().getModRevision();
-      }
+  /// Returns the id of a lease.
+  private String createFeatures() {
+    List.of(
+            "role add app",
+            "role grant-permission app read leased",
+            "user add app:app",
+            "user grant-role app app",
+            "keyspace create team",
+            "--keyspace=team index create shops --prefix=shop/ --text=about",
+            "series create heat --pack-after=2s",
+            "backup schedule nightly --upload-every=2s --yes")
+        .forEach(cluster::ok);
+    var lease = cluster.ok("lease grant 3600").split(" ", -1)[1];
+    cluster.ok("put leased held --lease=" + lease);
+    return lease;
+  }
+
+  private void replaceAll(Path launcher, UpgradeLoad load) {
+    IntStream.range(0, cluster.size()).forEach(member -> replace(member, launcher, load));
+  }
+
+  private void replace(int member, Path launcher, UpgradeLoad load) {
+    assertThat(cluster.server(member).terminate(PATIENCE)).isIn(0, 143);
+    load.awaitProgress();
+    cluster.restartWith(member, launcher);
+    cluster.server(member).awaitReady(PATIENCE);
+    Eventually.until(() -> cluster.runAt(member, "endpoint health"), ran -> ran.exit() == 0);
+    load.awaitProgress();
+  }
+
+  /// Repeats a command until its output has `text`. On a busy machine, members can miss the time
+  /// limit of a survey, and elections can interrupt a call.
+  private String await(int member, String line, String text) {
+    var ran =
+        Eventually.until(
+            () -> cluster.runAt(member, line), each -> (each.out() + each.err()).contains(text));
+    return ran.out() + ran.err();
+  }
+
+  private void checkMixedCluster() {
+    await(0, "upgrade status", "Next: Start n2, n3 with the new release.");
+    await(0, "upgrade finalize", ", n3 runs format");
+    await(1, "upgrade finalize", "upgrade this member");
+  }
+
+  /// Uses a feature that format 7 has, and earlier ones lack.
+  private void useHeldCluster() {
+    var status = await(1, "upgrade status -w json", "\"state\":\"ready\"");
+    assertThat(status).contains("\"rollback_possible\":true");
+    await(1, "doctor", "The upgrade is not finalized");
+    await(1, "upgrade finalize --user=app:app", "permission denied");
+    if (status.contains("\"format\":5,\"newest")) {
+      await(1, "series create held", "concord upgrade finalize");
+    } else {
+      Eventually.until(
+          () -> cluster.runAt(1, "series create held"),
+          ran -> ran.exit() == 0 || ran.err().contains("exists"));
     }
-    return keys;
+    awaitBackup();
+  }
+
+  private void finalizeUpgrade() {
+    Eventually.until(() -> cluster.runAt(2, "upgrade finalize"), ran -> ran.exit() == 0);
+    // Most likely, only the log has the finalization.
+    cluster.kill(2);
+    assertThat(startOlder(2)).contains(REFUSAL);
+    cluster.restartWith(2, newer);
+    cluster.server(2).awaitReady(PATIENCE);
+    await(0, "upgrade finalize", "already finalized at format " + ClusterFeature.FORMAT_VERSION);
+    await(0, "upgrade status", "No rollback is possible");
+    assertThat(
+            Ran.program(
+                    Map.of(),
+                    "",
+                    List.of("grep", "-r", "FinalizeUpgrade", cluster.dataDirectory(0) + "-audit"))
+                .succeeded())
+        .contains("root");
+    assertThat(cluster.run("doctor").out()).doesNotContain("not finalized");
+  }
+
+  /// Returns the output of the older release, which must fail.
+  private String startOlder(int member) {
+    cluster.restartWith(member, older);
+    assertThat(cluster.server(member).awaitExit(PATIENCE)).isPositive();
+    return cluster.server(member).output();
+  }
+
+  private void awaitBackup() {
+    Eventually.until(() -> cluster.run("backup status --wait=1m"), ran -> ran.exit() == 0);
+  }
+
+  private void checkHashes() {
+    for (var keyspace : List.of("default", "team", "heat")) {
+      var maintenance = UpgradeLoad.client(cluster, keyspace).maintenance();
+      // Packing still changes the series, so the members may be at different revisions.
+      Eventually.until(
+          () ->
+              IntStream.range(0, cluster.size())
+                  .map(i -> maintenance.hashKv(cluster.endpoint(i), 0).getHash())
+                  .distinct()
+                  .count(),
+          count -> count == 1);
+    }
+  }
+
+  /// Restores the repository of the schedule with the server and the command of one release.
+  private void checkRestore(String name, Path launcher, UpgradeLoad load) throws IOException {
+    var place = Files.createDirectory(directory.resolve(name));
+    try (var restored =
+        TestCluster.in(place, 1, "--bcrypt-cost=4").withLauncher(launcher).found()) {
+      var restore =
+          List.of(
+              launcher.toString(),
+              "--endpoints=" + restored.address(0),
+              "--command-timeout=3m",
+              "--dial-timeout=1m",
+              "backup",
+              "restore",
+              repository.toString(),
+              "--key-file=" + keys);
+      Ran.program(Map.of(), "", restore).succeeded();
+      load.checkData(restored.withUsers());
+    }
   }
 }
