@@ -12,6 +12,7 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.command.Command;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.members.ClusterMembership;
 import io.concordkv.node.members.MemberIdentity;
@@ -43,7 +44,7 @@ public final class TestNodes {
   private long heapBytes;
 
   /// Settings of single nodes, in place of `config`, from their next start.
-  final TreeMap<String, NodeConfig> configs = new TreeMap<>();
+  public final TreeMap<String, NodeConfig> configs = new TreeMap<>();
 
   /// The heaps of single nodes in bytes, from their next start. Others have no limit.
   public final TreeMap<String, Long> heaps = new TreeMap<>();
@@ -75,7 +76,7 @@ public final class TestNodes {
     public BiFunction<Long, Frame, Duration> delays = (_, _) -> Duration.ZERO;
 
     /// Changes each frame of this node, for example into that of an older release.
-    UnaryOperator<Frame> rewrites = frame -> frame;
+    public UnaryOperator<Frame> rewrites = frame -> frame;
 
     private One(MemoryNetwork network, SimEnv env) {
       this.network = network;
@@ -144,7 +145,12 @@ public final class TestNodes {
       return Objects.requireNonNull(node);
     }
 
-    boolean leads() {
+    /// Sends a command as a release without the hold of upgrades does.
+    public void submitWithoutGate(Command command) {
+      node().defaultShard().parts.context.writes().submit(command, () -> {}, _ -> {});
+    }
+
+    public boolean leads() {
       return node().defaultShard().replica().status().leader() == node().id();
     }
   }

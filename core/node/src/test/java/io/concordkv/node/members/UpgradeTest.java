@@ -1,4 +1,4 @@
-package io.concordkv.node;
+package io.concordkv.node.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,6 +12,7 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
+import io.concordkv.node.TestNodes;
 import io.concordkv.node.TestNodes.One;
 import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.api.NodeConfig;
@@ -21,7 +22,6 @@ import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.command.HistoryChange;
 import io.concordkv.node.command.MemberType;
-import io.concordkv.node.members.ClusterUpgrade;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.table.ShardKeys;
@@ -58,7 +58,7 @@ final class UpgradeTest {
   private void upgradeFromFormat7() {
     upgradeFromFormat5();
     var ids = new HistoryChange.Assign(new HistoryIds(1, 2, 1, false));
-    nodes.leader().node().defaultShard().parts.context.writes().submit(ids, () -> {}, _ -> {});
+    nodes.leader().submitWithoutGate(ids);
     nodes.settle();
   }
 
