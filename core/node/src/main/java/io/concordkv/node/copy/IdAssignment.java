@@ -44,7 +44,8 @@ public final class IdAssignment {
 
   private HistoryChange assignment() {
     var random = new ByteReader(Bytes.wrap(context.env().entropy(2 * Long.BYTES)));
-    long founding = random.u64() | 1;
+    // Even and not 0: see HistoryIds.isFromBeforeFinalization.
+    long founding = (random.u64() | 2) & ~1L;
     return new HistoryChange.Assign(
         new HistoryIds(founding, random.u64(), founding, !founds && context.copies().isUsed()));
   }

@@ -83,7 +83,10 @@ public final class FeatureLevels {
 
   /// Whether this member belongs to a new cluster, which has yet to store its first level.
   boolean isFounding() {
-    return founder && !isFinalized(ClusterFeature.FINALIZATION);
+    // An older release can run on directories that this one has restored or created.
+    return founder
+        && !isFinalized(ClusterFeature.FINALIZATION)
+        && !shard.get().tables().histories().ids().isFromBeforeFinalization();
   }
 
   /// Whether this member keeps the cluster from finalizing the present upgrade by itself.

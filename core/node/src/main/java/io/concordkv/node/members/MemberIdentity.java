@@ -93,7 +93,7 @@ public record MemberIdentity(
   }
 
   /// Whether this member founded its cluster with a release that finalizes upgrades. If such a
-  /// cluster has no finalization yet, it is new and has no release to roll back to.
+  /// cluster has no finalization yet, it is new, unless an older release has run it since.
   public boolean isFounderSinceFinalization() {
     return founder && (directoryId & 1) == 0;
   }

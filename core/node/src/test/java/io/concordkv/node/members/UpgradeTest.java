@@ -278,6 +278,21 @@ final class UpgradeTest {
     assertThat(nodes.leader().node().copies().context().ids().isKnown()).isTrue();
   }
 
+  /// As after a `snapshot restore` of this release for servers of the previous one.
+  @Test
+  void a_cluster_that_an_older_release_has_run_is_not_new_whoever_created_its_directories() {
+    nodes.start("n0");
+    nodes.start("n1");
+    nodes.settle();
+    nodes.leader().submitWithoutGate(new HistoryChange.Assign(new HistoryIds(1, 2, 1, false)));
+    nodes.settle();
+
+    nodes.start("n2");
+
+    assertThat(storedLevels()).containsOnly(OF_FORMAT_7);
+    assertThat(upgrade(nodes.one("n0")).rollbackFormat()).isEqualTo(7);
+  }
+
   @Test
   void a_single_member_holds_its_upgrade() {
     nodes = TestNodes.of(1, HOLDING);

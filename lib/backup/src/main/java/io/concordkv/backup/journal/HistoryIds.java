@@ -21,6 +21,12 @@ public record HistoryIds(long founding, long lineage, long defaultHistory, boole
     return founding != 0;
   }
 
+  /// Whether a release before format 8 has assigned these ids. Its founding ids are odd, and later
+  /// ones are even.
+  public boolean isFromBeforeFinalization() {
+    return (founding & 1) == 1;
+  }
+
   /// The history of the keyspace with this number, which no other one of the lineage has; 0:
   /// unknown.
   public long historyOf(int cursorId) {
