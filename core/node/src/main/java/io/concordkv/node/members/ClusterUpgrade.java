@@ -121,13 +121,13 @@ public final class ClusterUpgrade {
   }
 
   private static ConcordException refusal(List<MemberRelease> behind) {
-    var code = ErrorCode.MEMBERS_TOO_OLD;
+    var reason = "concordkv: the finalization needs all members up and upgraded: ";
     return new ConcordException(
-        code,
+        ErrorCode.MEMBERS_TOO_OLD,
         behind.stream()
             .map(each ->
                 each.name + (each.level == 0 ? " does not answer" : " runs format " + each.format))
-            .collect(Collectors.joining(", ", code.message() + ": ", "")));
+            .collect(Collectors.joining(", ", reason, "")));
   }
 
   private void survey(long startNanos, Consumer<Status> then, Consumer<ConcordException> failed) {

@@ -169,7 +169,8 @@ final class UpgradeTest {
     nodes.stop("n2");
 
     assertThatThrownBy(() -> finalizeAt(nodes.one("n0")))
-        .hasMessageEndingWith(": n1 runs format 7, n2 does not answer");
+        .hasMessage(
+            "concordkv: the finalization needs all members up and upgraded: n1 runs format 7, n2 does not answer");
     assertThat(storedLevels()).containsOnly(OF_FORMAT_7);
   }
 
