@@ -12,8 +12,10 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.KeyspaceSettings;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.command.Command;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.node.members.ClusterMembership;
+import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.table.Member;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
@@ -30,6 +32,7 @@ import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// Nodes in one simulation, connected by memory.
@@ -41,7 +44,7 @@ public final class TestNodes {
   private long heapBytes;
 
   /// Settings of single nodes, in place of `config`, from their next start.
-  final TreeMap<String, NodeConfig> configs = new TreeMap<>();
+  public final TreeMap<String, NodeConfig> configs = new TreeMap<>();
 
   /// The heaps of single nodes in bytes, from their next start. Others have no limit.
   public final TreeMap<String, Long> heaps = new TreeMap<>();
@@ -72,6 +75,9 @@ public final class TestNodes {
     /// Sees each frame of this node with its receiver, and returns its delay.
     public BiFunction<Long, Frame, Duration> delays = (_, _) -> Duration.ZERO;
 
+    /// Changes each frame of this node, for example into that of an older release.
+    public UnaryOperator<Frame> rewrites = frame -> frame;
+
     private One(MemoryNetwork network, SimEnv env) {
       this.network = network;
       this.env = env;
@@ -85,7 +91,8 @@ public final class TestNodes {
       var delayed = new ArrayDeque<Runnable>();
       return new Transport() {
         @Override
-        public void send(long toNode, Frame frame) {
+        public void send(long toNode, Frame original) {
+          var frame = rewrites.apply(original);
           if (mute) {
             return;
           }
@@ -138,7 +145,12 @@ public final class TestNodes {
       return Objects.requireNonNull(node);
     }
 
-    boolean leads() {
+    /// Sends a command as a release without the hold of upgrades does.
+    public void submitWithoutGate(Command command) {
+      node().defaultShard().parts.context.writes().submit(command, () -> {}, _ -> {});
+    }
+
+    public boolean leads() {
       return node().defaultShard().replica().status().leader() == node().id();
     }
   }
@@ -155,14 +167,30 @@ public final class TestNodes {
 
   /// As [#found(int, NodeConfig)], with the memory of a heap of `heapBytes`; 0: unlimited.
   public static TestNodes found(int size, NodeConfig config, long heapBytes) {
-    var all = new TestNodes(config);
+    var all = of(size, config);
     all.heapBytes = heapBytes;
-    for (int i = 0; i < size; i++) {
-      all.founders.put("n" + i, List.of(url("n" + i)));
-    }
     all.founders.keySet().forEach(all::start);
     all.settle();
     return all;
+  }
+
+  /// Describes a cluster, and starts no member.
+  public static TestNodes of(int size, NodeConfig config) {
+    var all = new TestNodes(config);
+    for (int i = 0; i < size; i++) {
+      all.founders.put("n" + i, List.of(url("n" + i)));
+    }
+    return all;
+  }
+
+  /// Starts a founder whose directory a release before format 8 has created.
+  public One startUpgraded(String name) {
+    var bootstrap = new Bootstrap(name, "t", founders, clients(name), true, null);
+    var files = simulation.env(name).files();
+    files.createDirectories("");
+    MemberIdentity.of(bootstrap, 1).write(files);
+    simulation.kill(name);
+    return start(name);
   }
 
   static String url(String name) {
