@@ -460,6 +460,7 @@ public final class WatchHub {
     watch.state = RegisteredWatch.State.COMPACTED;
     env.reached("watch/compacted");
     watch.stream.compacted(watch, store.compactRevision());
+    watch.stream.answerProgress();
     return true;
   }
 

@@ -11,12 +11,14 @@ import io.concordkv.mvcc.Revision;
 import io.concordkv.mvcc.store.MvccStore;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.testkit.Gen;
+import io.concordkv.testkit.Repetitions;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /// Runs random watches on random changes, with slow clients, compactions, purges and snapshots that
@@ -42,6 +44,12 @@ final class WatchHubProperty {
     assertThat(seen[0]).as("events").isPositive();
     assertThat(seen[1]).as("bookmarks").isPositive();
     assertThat(seen[2]).as("watches cancelled by a compaction").isPositive();
+  }
+
+  @Test
+  @Tag("scaled")
+  void no_response_waits_for_a_watch_that_has_ended() {
+    Gen.check(Repetitions.of(20, 300), gen -> new Run(gen).runWithPauses());
   }
 
   private static final class Run {
@@ -111,6 +119,57 @@ final class WatchHubProperty {
       clients.forEach(client -> client.stream().close());
       simulation.runFor(Duration.ofSeconds(5));
       assertThat(engine.openViews()).isZero();
+    }
+
+    /// Requests for progress meet cancellations, compactions and snapshots. They must be answered
+    /// without a later change.
+    void runWithPauses() {
+      for (int step = 0; step < 300; step++) {
+        var client = gen.oneOf(clients);
+        switch (gen.weighted(10, 6, 4, 4, 4, 2, 3)) {
+          case 0 -> change();
+          case 1 -> create(client);
+          case 2 -> {
+            client.stream().progress();
+            cancel(client);
+          }
+          case 3 -> client.stream().progress();
+          case 4 -> client.sink.drain(gen.between(1, 5));
+          case 5 -> {
+            if (behind) {
+              engine.replaceWith(ahead);
+              var reload = store.reload();
+              client.stream().progress();
+              settle();
+              reload.get().run();
+              hub.restored();
+            }
+            behind = !behind;
+          }
+          default -> checkNothingIsDue();
+        }
+      }
+      clients.forEach(client -> client.stream().close());
+      assertThat(hub.watchers()).isZero();
+      assertThat(hub.streams()).isZero();
+    }
+
+    private void settle() {
+      do {
+        clients.forEach(client -> client.sink.drain(Integer.MAX_VALUE));
+        simulation.runFor(Duration.ofMillis(100));
+      } while (clients.stream().anyMatch(client -> client.sink.held() > 0));
+    }
+
+    private void checkNothingIsDue() {
+      settle();
+      assertThat(hub.laggingWatchers()).isZero();
+      assertThat(hub.watchers())
+          .isEqualTo(clients.stream().mapToInt(client -> client.following.size()).sum());
+      for (var client : clients) {
+        client.stream().drained();
+        assertThat(client.sink.held()).as("responses that were due earlier").isZero();
+      }
     }
 
     private void change() {
