@@ -71,6 +71,17 @@ final class LessorProperty {
           now += millis;
         }
       }
+      if (gen.oneIn(8)) {
+        int seconds = gen.between(1, 20);
+        long wanted = now + seconds * 1000L;
+        if (gen.flag()) {
+          lessor.reschedule(id, seconds);
+          deadlines.replace(id, wanted);
+        } else {
+          lessor.shorten(id, seconds, Duration.ofMillis(500));
+          deadlines.computeIfPresent(id, (_, before) -> Math.min(before, wanted + 500));
+        }
+      }
       long at = now;
       var due =
           deadlines.entrySet().stream()
