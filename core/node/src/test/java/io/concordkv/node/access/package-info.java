@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.node.access;
+
+import org.jspecify.annotations.NullMarked;
