@@ -9,6 +9,7 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrantRequest;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
+import io.concordkv.proto.etcdserverpb.LeaseRevokeRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
@@ -18,11 +19,14 @@ import io.concordkv.proto.mvccpb.Event.EventType;
 import io.concordkv.proto.v3lockpb.LockGrpc;
 import io.concordkv.proto.v3lockpb.LockRequest;
 import io.concordkv.proto.v3lockpb.LockResponse;
+import io.concordkv.proto.v3lockpb.UnlockRequest;
 import io.concordkv.server.LiveServer;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -100,6 +104,30 @@ final class WaitingCallsIT {
     expectChange(EventType.PUT, "job/2");
     assertThat(waiting.cancel(true)).isTrue();
     expectChange(EventType.DELETE, "job/2");
+  }
+
+  @Test
+  void the_end_of_other_waits_gives_nobody_the_lock_before_its_release() throws Exception {
+    var held = lock(1).get().getKey();
+    expectChange(EventType.PUT, "job/1");
+    var waiting = new ArrayList<ListenableFuture<LockResponse>>();
+    for (int lease = 2; lease <= 5; lease++) {
+      waiting.add(lock(lease));
+      expectChange(EventType.PUT, "job/" + lease);
+    }
+    assertThat(waiting.get(2).cancel(true)).isTrue();
+    expectChange(EventType.DELETE, "job/4");
+    var revoke = LeaseRevokeRequest.newBuilder().setID(2).build();
+    var _ = LeaseGrpc.newBlockingStub(channel).leaseRevoke(revoke);
+    expectChange(EventType.DELETE, "job/2");
+
+    for (var next : List.of(waiting.get(1), waiting.get(3))) {
+      var unlock = UnlockRequest.newBuilder().setKey(held).build();
+      long released = LockGrpc.newBlockingStub(channel).unlock(unlock).getHeader().getRevision();
+      assertThat(next.get().getHeader().getRevision()).isGreaterThanOrEqualTo(released);
+      held = next.get().getKey();
+    }
+    assertThatThrownBy(waiting.getFirst()::get).hasMessageContaining("session is expired");
   }
 
   @Test

@@ -86,6 +86,7 @@ final class WiredClient implements AutoCloseable {
     final List<String> events = new ArrayList<>();
     final List<byte[]> messages = new ArrayList<>();
     Runnable whenMessage = () -> {};
+    Runnable whenReady = () -> {};
 
     Served(ServerCall<byte[], byte[]> call, Metadata headers) {
       this.call = call;
@@ -107,6 +108,7 @@ final class WiredClient implements AutoCloseable {
     @Override
     public void onReady() {
       events.add("ready");
+      whenReady.run();
     }
 
     @Override
