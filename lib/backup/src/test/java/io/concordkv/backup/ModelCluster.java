@@ -388,7 +388,10 @@ final class ModelCluster implements JournalSource {
           boolean first = cursor.isEmpty();
           long position = first ? shard(id).position() : Long.parseLong(cursor.toUtf8());
           var decided =
-              shard(id).records(position).stream().map(each -> Bytes.of("" + each)).toList();
+              shard(id).records(position).stream()
+                  .filter(each -> (each % 2 == 0) == first)
+                  .map(each -> Bytes.of("" + each))
+                  .toList();
           return new JournalSource.BasePart(
               new JournalItem.BasePiece(position, first ? 0 : 1, decided, Bytes.of(SECRET)),
               Bytes.of("" + position),
