@@ -106,6 +106,15 @@ final class FeatureContractIT {
   }
 
   @Test
+  void each_method_refuses_users_with_too_few_rights() throws IOException {
+    try (var methods = new MethodPermissions(NODES, place, calls)) {
+      methods.checkKeys();
+      methods.checkLeasesAndLocks();
+      methods.checkAdministration();
+    }
+  }
+
+  @Test
   void a_batch_follows_its_condition() {
     var first =
         new KvBatch()

@@ -35,6 +35,11 @@ final class PlaceCalls {
         .orElseThrow();
   }
 
+  /// The index of the member that gets all calls.
+  int member() {
+    return member;
+  }
+
   /// Lets `ann` read and write all keys of the keyspace. She has no other rights.
   void admitAnn() {
     if (place.hasOwnUsers || keyspace.equals("default")) {
