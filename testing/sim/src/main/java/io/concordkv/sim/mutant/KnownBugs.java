@@ -23,17 +23,17 @@ final class KnownBugs {
   static List<String> all() {
     var rows = new ArrayList<String>();
     span(rows, "R", 1, 60);
-    span(rows, "S", 1, 32);
-    span(rows, "M", 1, 13);
+    span(rows, "S", 1, 34);
+    span(rows, "M", 1, 15);
     span(rows, "E", 1, 16);
     span(rows, "N", 1, 10);
     span(rows, "P", 1, 10);
     span(rows, "A", 1, 8);
     span(rows, "D", 1, 3);
     span(rows, "K", 1, 21);
-    span(rows, "J", 1, 15);
+    span(rows, "J", 1, 16);
     span(rows, "T", 1, 25);
-    span(rows, "H", 1, 10);
+    span(rows, "H", 1, 11);
     span(rows, "B", 1, 11);
     return rows;
   }
