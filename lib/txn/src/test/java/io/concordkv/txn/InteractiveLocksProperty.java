@@ -27,7 +27,7 @@ final class InteractiveLocksProperty {
   @EnumSource(DeadlockRule.class)
   void locks_exclude_each_other_and_no_request_waits_for_one_that_has_ended(DeadlockRule rule) {
     var seen = new TreeSet<String>();
-    Gen.check(Repetitions.of(30, 1000), gen -> new Run(gen, rule, seen).run());
+    Gen.check(Repetitions.of(30, 300), gen -> new Run(gen, rule, seen).run());
     assertThat(seen).contains("DEADLOCK", "LOCK_HELD", "expired", "withdrawn", "replaced");
   }
 

@@ -146,7 +146,7 @@ final class PagedRangeProperty {
     /// A plain page, or one that differs from it in a single option.
     private RangeQuery query(Listing listing) {
       int option = gen.below(16);
-      long bound = 1 + gen.below((int) (listing.revision > 0 ? listing.revision : model.revision));
+      long bound = 1L + gen.below((int) (listing.revision > 0 ? listing.revision : model.revision));
       return new RangeQuery(
           listing.rest,
           gen.between(1, 4),

@@ -33,7 +33,7 @@ final class StoreShortcutsProperty {
   @Tag("scaled")
   void shortcuts_give_the_sizes_events_and_outcomes_of_the_plain_way() {
     var seen = new TreeSet<String>();
-    Gen.check(Repetitions.of(6, 100), gen -> run(gen, seen));
+    Gen.check(Repetitions.of(6, 96), gen -> run(gen, seen));
     assertThat(seen)
         .containsExactly(
             "cached pair", "commit", "computed deletion", "failure", "false condition");

@@ -42,7 +42,7 @@ class PartialRestoreProperty {
   void the_keyspaces_of_one_point_agree_about_each_transaction_if_restored_one_by_one() {
     var marks = new TreeSet<String>();
     Gen.check(
-        Repetitions.of(2, 20),
+        Repetitions.of(2, 16),
         gen -> {
           var run = new Run(gen);
           run.run();

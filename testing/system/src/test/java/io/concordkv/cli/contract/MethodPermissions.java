@@ -225,7 +225,7 @@ final class MethodPermissions implements AutoCloseable {
     var empty = KVGrpc.getPutMethod().toBuilder();
     int refused = 0;
     for (var line : Files.readAllLines(METHODS)) {
-      var columns = List.of(line.split(" +"));
+      var columns = List.of(line.split(" +", -1));
       if (columns.contains("ROOT") || columns.contains("LATEST_ROOT")) {
         var method = empty.setFullMethodName(columns.getFirst()).build();
         var outcome = send(ann, method, PutRequest.getDefaultInstance());
