@@ -4,18 +4,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.node.access.UserAccounts;
 import io.concordkv.node.api.Bootstrap;
+import io.concordkv.node.api.Header;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.node.auth.AuthChange;
+import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.maintenance.NodeSnapshots;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import io.concordkv.testkit.Simulation;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /// Founders of a new cluster, restored from a snapshot of an old one.
@@ -71,6 +78,51 @@ final class SnapshotRestorationTest {
     }
     assertThat(layouts).allMatch(layouts.getFirst()::equals);
     assertThat(layouts.getFirst()).isNotEmpty();
+  }
+
+  @Test
+  void only_a_restored_cluster_refuses_tokens_from_before_its_start() {
+    var reset = new AuthChange.ResetRoot(PasswordHash.NONE);
+    this.<Header>call(
+        reply -> nodes.leader().node().defaultShard().accounts().change(reset, reply));
+    nodes.stop("n0");
+    var old = nodes.start("n0");
+    assertThat(tokensSince(old)).isEqualTo(Instant.MIN);
+    this.<NodeSnapshots.Saved>call(
+        reply -> old.node().defaultShard().snapshots().save("before", "", reply));
+
+    var env = nodes.simulation.env("x");
+    copy(old.env.files(), "snapshots/before", env.files(), "before");
+    nodes.stop("n0");
+    SnapshotRestoration.place(env.files(), "before", "state");
+    var members = new TreeMap<>(Map.of("x", List.of(TestNodes.url("x"))));
+    var bootstrap = new Bootstrap("x", "new", members, List.of());
+    this.<SnapshotRestoration.Done>call(reply ->
+        env.loop()
+            .post(() -> SnapshotRestoration.run(env, NodeConfig.DEFAULT, bootstrap, reply::done)));
+    var restored = env.clock().wall();
+    nodes.simulation.kill("x");
+
+    assertThat(tokensSince(nodes.start("x"))).isAfterOrEqualTo(restored);
+  }
+
+  private Instant tokensSince(TestNodes.One at) {
+    return this.<UserAccounts.Login>call(
+            reply -> at.node().defaultShard().accounts().account("root", reply))
+        .scope()
+        .since();
+  }
+
+  private <T> T call(Consumer<Reply<T>> request) {
+    var answers = new ArrayList<T>();
+    request.accept(
+        Reply.ofCluster(
+            answers::add,
+            failure -> {
+              throw failure;
+            }));
+    nodes.until("an answer", () -> !answers.isEmpty());
+    return answers.getFirst();
   }
 
   /// A snapshot without a state could not be restored.

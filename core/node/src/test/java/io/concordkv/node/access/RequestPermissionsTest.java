@@ -110,6 +110,8 @@ final class RequestPermissionsTest {
       keys.addAll(List.of(Bytes.of("a"), Bytes.of("b")));
       shards.addAll(List.of(node.defaultShard(), node.defaultShard()));
     }
+    // This lease has no keys, and comes first in a list.
+    nodes.<Result>ask(reply -> shards.getFirst().grantLease(1, 600, reply));
     change(new AuthChange.ResetRoot(PasswordHash.NONE));
     change(new AuthChange.AddUser("ann", PasswordHash.NONE, true));
     change(new AuthChange.AddRole("r"));

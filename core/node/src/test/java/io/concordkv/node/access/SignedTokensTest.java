@@ -20,6 +20,8 @@ import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.AuthRole;
 import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.auth.Principal;
+import io.concordkv.storage.engine.WriteBatch;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -140,10 +142,23 @@ final class SignedTokensTest {
   }
 
   @Test
+  void a_new_history_ends_the_scope_of_all_earlier_tokens() {
+    var first = access.scope();
+    assertThat(first.since()).isEqualTo(Instant.MIN);
+
+    shard.stateMachine().tables().histories().renew(null, 1, new WriteBatch());
+
+    assertThat(access.scope().history()).isNotEqualTo(first.history());
+    assertThat(access.scope().since()).isEqualTo(nodes.leader().env().clock().wall());
+  }
+
+  @Test
   void the_token_of_a_deleted_external_user_proves_no_user() {
     change(new AuthChange.Enroll("ldap/eve", List.of(AuthRole.ROOT), 1));
     var eve = token("ldap/eve");
     assertThat(asUser(eve)).isNull();
+    change(new AuthChange.AddRole("other"));
+    assertThat(shard.guard().watchRefusal(Span.of(Bytes.of("k")), eve)).isNull();
     change(new AuthChange.DeleteUser("ldap/eve"));
     assertThat(asUser(eve)).isEqualTo(ErrorCode.INVALID_AUTH_TOKEN);
   }

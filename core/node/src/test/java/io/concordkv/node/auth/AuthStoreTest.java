@@ -4,12 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Span;
 import io.concordkv.storage.engine.WriteBatch;
+import io.concordkv.storage.engine.lsm.LsmEngine;
+import io.concordkv.storage.engine.lsm.options.LsmOptions;
 import io.concordkv.testkit.Simulation;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The rules that protect `root`, the switch of authentication, and the kinds of users.
 final class AuthStoreTest {
@@ -63,6 +68,37 @@ final class AuthStoreTest {
     assertThat(auth.sessions().size()).isZero();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_session_outlasts_a_snapshot_only_if_authentication_cannot_have_been_off(boolean off) {
+    var env = new Simulation(1).withoutFaultSites().env("leader");
+    var leader = new AuthStore(new UserSessions(env.clock()));
+    var reset = new AuthChange.ResetRoot(PasswordHash.NONE);
+    assertThat(apply(reset)).isNull();
+    assertThat(login("root")).isNull();
+    var changes =
+        off
+            ? List.of(reset, new AuthChange.Disable(), new AuthChange.Enable())
+            : List.of(reset, new AuthChange.AddUser("ann", PasswordHash.NONE, false));
+    try (var engine = LsmEngine.open(env, "auth", LsmOptions.DEFAULT)) {
+      var batch = new WriteBatch();
+      changes.forEach(change -> leader.apply(change, Principal.CLUSTER, 1, batch));
+      engine.write(batch);
+      auth.load(engine);
+    }
+    assertThat(auth.sessions().use(SECRET, 1)).isEqualTo(off ? null : "root");
+  }
+
+  @Test
+  void a_permission_needs_a_span_with_keys() {
+    assertThat(apply(new AuthChange.AddRole("r"))).isNull();
+    for (var span : List.of(Span.of(Bytes.EMPTY), new Span(Bytes.of("b"), Bytes.of("a")))) {
+      var permission = new RolePermission(RolePermission.READ, span);
+      assertThat(apply(new AuthChange.GrantPermission("r", permission)))
+          .isEqualTo(ErrorCode.INVALID_AUTH_MANAGEMENT);
+    }
+  }
+
   @Test
   void a_user_logs_in_only_in_its_own_way() {
     var first = new PasswordHash(Bytes.of("first"));
@@ -86,7 +122,9 @@ final class AuthStoreTest {
   void an_external_user_has_no_roles_of_a_login_that_this_member_has_not_applied() {
     assertThat(apply(new AuthChange.ResetRoot(PasswordHash.NONE))).isNull();
     assertThat(apply(new AuthChange.AddRole("reader"))).isNull();
+    var earlier = new Principal("ldap/eve", auth.revision());
     assertThat(apply(new AuthChange.Enroll("ldap/eve", List.of("root"), 1))).isNull();
+    assertThat(auth.rootRefusal(earlier)).isEqualTo(ErrorCode.INVALID_AUTH_TOKEN);
     assertThat(auth.hasExternalRows()).isTrue();
 
     assertThat(auth.rootRefusal(new Principal("ldap/eve", auth.revision()))).isNull();
