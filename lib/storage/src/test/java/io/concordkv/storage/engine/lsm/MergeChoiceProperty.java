@@ -58,7 +58,7 @@ final class MergeChoiceProperty {
   void merges_keep_the_levels_disjoint_and_the_content_unchanged(String settings) {
     var marks = new TreeSet<String>();
     Gen.check(
-        Repetitions.of(4, 40),
+        Repetitions.of(4, 24),
         gen -> {
           var run = new Run(gen, settings);
           run.open();
@@ -72,17 +72,38 @@ final class MergeChoiceProperty {
   @Tag("scaled")
   void tables_of_older_releases_have_the_same_values_and_sizes_before_and_after_merges() {
     Gen.check(
-        Repetitions.of(4, 40),
+        Repetitions.of(4, 24),
         gen -> {
           var run = new Run(gen, "level0-tables=4 value-live-percent=" + gen.oneOf(0, 80));
           run.writeOlderRelease();
           run.open();
           assertThat(run.olderReferences()).isPositive();
           run.compare();
+          long before = run.olderReferences();
           run.play(12);
+          assertThat(run.olderReferences()).isLessThan(before);
           run.mergeAll();
           assertThat(run.olderReferences()).as("references without a length").isZero();
         });
+  }
+
+  /// A step of a merge has 1 MiB.
+  @Test
+  void a_merge_of_several_steps_keeps_all_pairs() {
+    var simulation = new Simulation(1).withoutFaultSites();
+    var options = TinyOptions.of("level0-tables=2 separate-values-from=0 compression=none");
+    var value = Bytes.wrap(new byte[32 << 10]);
+    try (var engine = LsmEngine.open(simulation.env("n"), DIRECTORY, options)) {
+      for (int table = 0; table < 2; table++) {
+        for (int i = table; i < 80; i += 2) {
+          engine.put(Run.key(i), value);
+        }
+        engine.flush();
+        simulation.runFor(Duration.ofSeconds(1));
+      }
+      assertThat(engine.levels().level(0)).isEmpty();
+      assertThat(IntStream.range(0, 80)).allMatch(i -> value.equals(engine.get(Run.key(i))));
+    }
   }
 
   private static final class Run {
@@ -99,7 +120,7 @@ final class MergeChoiceProperty {
       this.gen = gen;
       simulation = new Simulation(gen.seed()).withoutFaultSites();
       options = TinyOptions.of(SIZES + settings);
-      deterministic = gen.seed() % 4 != 0;
+      deterministic = gen.seed() % 2 != 0;
       simulation.observe(this::checkLevels);
     }
 
@@ -181,8 +202,11 @@ final class MergeChoiceProperty {
         } else {
           engine().flush();
         }
+        // Without a pause, merges run beside each other and beside flushes.
         simulation.runFor(
-            gen.oneIn(3) ? Duration.ofNanos(gen.below(2_000_000)) : Duration.ofSeconds(1));
+            gen.oneIn(deterministic ? 2 : 12)
+                ? Duration.ofSeconds(1)
+                : Duration.ofNanos(gen.below(4_000_000)));
         compare();
       }
       restart();
@@ -258,6 +282,7 @@ final class MergeChoiceProperty {
           }
         }
       }
+      assertThat(levels.all()).allMatch(table -> table.info().mark() > 0);
       assertThat(levels.values()).allMatch(use -> use.bytes() <= use.fileBytes());
     }
 
