@@ -12,14 +12,20 @@ import io.concordkv.mvcc.MvccOptions;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.RandomMutations;
+import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
+import io.concordkv.mvcc.SortedKeys;
 import io.concordkv.mvcc.Span;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.testkit.Gen;
 import io.concordkv.testkit.Repetitions;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,6 +43,70 @@ final class StoreShortcutsProperty {
     assertThat(seen)
         .containsExactly(
             "cached pair", "commit", "computed deletion", "failure", "false condition");
+  }
+
+  @Test
+  void a_computed_deletion_finds_exactly_its_own_rows() {
+    var format = new KeyspaceFormat(1, 1);
+    var keys = Stream.of("a", "bb", "c").map(Bytes::of).toList();
+    var rows = new DeletionRows(format, SortedKeys.of(keys), 7, 2, 4);
+    var own = LongStream.range(0, rows.size()).mapToObj(rows::key).toList();
+    var stored = new ArrayList<>(List.of(format.metaKey()));
+    for (int main = 6; main <= 8; main++) {
+      for (int sub = 0; sub <= 6; sub++) {
+        stored.add(format.historyKey(main, sub));
+        for (var key : keys) {
+          stored.add(format.dataKey(key, main, sub));
+        }
+      }
+    }
+    assertThat(stored).containsAll(own).allMatch(key -> rows.find(key) == own.indexOf(key));
+    assertThat(rows.bytes())
+        .isEqualTo(
+            LongStream.range(0, rows.size())
+                .map(at -> rows.key(at).length() + (long) rows.value(at).length())
+                .sum());
+  }
+
+  /// Few keys have many versions, also two in one revision. A purge skips over them.
+  @Test
+  @Tag("scaled")
+  void no_step_of_a_purge_changes_the_readable_history() {
+    Gen.check(Repetitions.of(12, 100), StoreShortcutsProperty::purge);
+  }
+
+  private static void purge(Gen gen) {
+    var options = new MvccOptions(1, 1, gen.between(1, 9), 16);
+    var purged = Opened.with(options);
+    var kept = Opened.with(options);
+    for (int step = 0; step < 150; step++) {
+      var key = Bytes.of("k" + gen.below(3));
+      var put = new Operation.Put(key, Bytes.of("v" + step), 0, false, false, false);
+      var delete = new Operation.DeleteRange(Span.of(key), false);
+      Mutation change =
+          switch (gen.weighted(4, 2, 3, 1)) {
+            case 0 -> put;
+            case 1 -> delete;
+            case 2 -> new Operation.GuardedCommit(List.of(), List.of(delete, put), List.of());
+            default -> new Mutation.Compact(Math.max(1, kept.store.revision() - gen.below(4)));
+          };
+      assertThat(purged.apply(change).outcomes()).isEqualTo(kept.apply(change).outcomes());
+      var next = purged.store.purgeStep();
+      if (next != null) {
+        var batch = new WriteBatch();
+        purged.store.purged(Objects.requireNonNull(purged.store.purge(next)).get(), batch);
+        purged.engine.write(batch);
+        assertThat(readable(purged.store)).isEqualTo(readable(kept.store));
+      }
+    }
+  }
+
+  private static List<Object> readable(MvccStore store) {
+    long oldest = store.compactRevision();
+    return List.of(
+        store.range(RangeQuery.of(Span.prefix(Bytes.EMPTY)).at(oldest)).run(),
+        store.history(oldest, 1000, _ -> true, false).get(),
+        store.hash(0).get());
   }
 
   private record Opened(MvccStore store, MapEngine engine) {
