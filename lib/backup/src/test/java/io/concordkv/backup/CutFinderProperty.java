@@ -22,7 +22,7 @@ final class CutFinderProperty {
   @Test
   @Tag("scaled")
   void the_result_is_a_cut_and_without_a_limit_the_largest_one() {
-    Gen.check(Repetitions.of(40, 400), gen -> run(gen, gen.flag()));
+    Gen.check(Repetitions.seeds(40, 400), gen -> run(gen, gen.flag()));
   }
 
   private static void run(Gen gen, boolean limited) {

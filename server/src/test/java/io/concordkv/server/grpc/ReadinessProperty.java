@@ -49,7 +49,7 @@ class ReadinessProperty {
   @Test
   @Tag("scaled")
   void a_service_that_waits_for_readiness_is_told_and_all_its_answers_arrive() {
-    Gen.check(Repetitions.of(20, 200), ReadinessProperty::run);
+    Gen.check(Repetitions.seeds(20, 200), ReadinessProperty::run);
   }
 
   private static void run(Gen gen) {

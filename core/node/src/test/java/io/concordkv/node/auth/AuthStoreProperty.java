@@ -46,7 +46,7 @@ final class AuthStoreProperty {
   @Test
   @Tag("scaled")
   void each_identity_has_exactly_the_rights_of_its_current_roles() {
-    Gen.check(Repetitions.of(12, 120), gen -> new Run(gen).run());
+    Gen.check(Repetitions.seeds(12, 120), gen -> new Run(gen).run());
   }
 
   /// @param bits two for each letter: its key, and all keys up to the next letter

@@ -23,7 +23,7 @@ final class SpanTreeProperty {
   @Test
   @Tag("scaled")
   void it_finds_exactly_the_ranges_with_a_key_after_each_change() {
-    Gen.check(Repetitions.of(6, 100), SpanTreeProperty::run);
+    Gen.check(Repetitions.seeds(6, 100), SpanTreeProperty::run);
   }
 
   private static Bytes key(int number) {

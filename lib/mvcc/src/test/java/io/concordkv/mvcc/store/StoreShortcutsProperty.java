@@ -72,7 +72,7 @@ final class StoreShortcutsProperty {
   @Test
   @Tag("scaled")
   void no_step_of_a_purge_changes_the_readable_history() {
-    Gen.check(Repetitions.of(12, 100), StoreShortcutsProperty::purge);
+    Gen.check(Repetitions.seeds(12, 100), StoreShortcutsProperty::purge);
   }
 
   private static void purge(Gen gen) {

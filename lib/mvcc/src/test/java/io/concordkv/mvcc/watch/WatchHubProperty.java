@@ -49,7 +49,7 @@ final class WatchHubProperty {
   @Test
   @Tag("scaled")
   void no_response_waits_for_a_watch_that_has_ended() {
-    Gen.check(Repetitions.of(20, 300), gen -> new Run(gen).runWithPauses());
+    Gen.check(Repetitions.seeds(20, 300), gen -> new Run(gen).runWithPauses());
   }
 
   private static final class Run {

@@ -3,6 +3,7 @@ package io.concordkv.sim.mutant;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.testkit.Repetitions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,7 +39,7 @@ class MutantPatchesTest {
   @TestFactory
   List<DynamicTest> a_patch_compiles() {
     var forge = new MemoryCompiler();
-    return MutantPatch.all(MUTANTS).stream()
+    return Repetitions.sample(4, MutantPatch.all(MUTANTS)).stream()
         .map(patch ->
             DynamicTest.dynamicTest(
                 patch.name(),

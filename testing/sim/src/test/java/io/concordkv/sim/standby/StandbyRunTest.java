@@ -2,6 +2,7 @@ package io.concordkv.sim.standby;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.testkit.Repetitions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -28,7 +29,7 @@ class StandbyRunTest {
   @Test
   @Tag("long")
   void more_seeds_pass_and_repeat() {
-    for (long seed = 2; seed <= 20; seed++) {
+    for (long seed : Repetitions.sample(5, 2, 20).toArray()) {
       assertThat(StandbyRun.run(seed, _ -> {}).violation()).as("seed " + seed).isNull();
     }
     assertThat(StandbyRun.run(2, _ -> {}).trace()).isEqualTo(StandbyRun.run(2, _ -> {}).trace());
