@@ -57,30 +57,28 @@ final class TestWorker {
     System.setIn(InputStream.nullInputStream());
     System.setOut(new PrintStream(output, true, UTF_8));
     System.setErr(System.out);
-    int status = 1;
-    try {
-      try (var session = LauncherFactory.openSession()) {
-        for (var name = requests.readLine(); name != null; name = requests.readLine()) {
-          output.open(new TestClass(Path.of(""), name).output());
-          long before = processorMillis();
-          var listener = new ResultListener();
-          var request =
-              LauncherDiscoveryRequestBuilder.request()
-                  .selectors(DiscoverySelectors.selectClass(name))
-                  .filters(TagFilter.includeTags(arguments[0]))
-                  .build();
-          session.getLauncher().execute(request, listener);
-          replies.println("\n" + listener.result(processorMillis() - before).encode());
-          replies.flush();
-        }
+    // Tests may leave threads that would keep the JVM alive, so both ways end with an exit.
+    Thread.currentThread()
+        .setUncaughtExceptionHandler((_, failure) -> {
+          failure.printStackTrace(replies);
+          System.exit(1);
+        });
+    try (var session = LauncherFactory.openSession()) {
+      for (var name = requests.readLine(); name != null; name = requests.readLine()) {
+        output.open(new TestClass(Path.of(""), name).output());
+        long before = processorMillis();
+        var listener = new ResultListener();
+        var request =
+            LauncherDiscoveryRequestBuilder.request()
+                .selectors(DiscoverySelectors.selectClass(name))
+                .filters(TagFilter.includeTags(arguments[0]))
+                .build();
+        session.getLauncher().execute(request, listener);
+        replies.println("\n" + listener.result(processorMillis() - before).encode());
+        replies.flush();
       }
-      status = 0;
-    } catch (RuntimeException | Error failure) {
-      failure.printStackTrace();
-    } finally {
-      // Tests may have left threads that would keep the JVM alive.
-      System.exit(status);
     }
+    System.exit(0);
   }
 
   private static long processorMillis() throws IOException {

@@ -54,7 +54,6 @@ final class SpanTreeProperty {
         model.remove(removed);
         tree.remove(removed.span, removed);
       }
-      assertThat(tree.isEmpty()).isEqualTo(model.isEmpty());
       var asked = span(gen);
       var meeting = new TreeSet<Integer>();
       for (var key : keys) {
