@@ -439,7 +439,9 @@ final class KeyspacesTest {
               time.env("n0").clock(),
               node.id(),
               node.defaultShard()::stateMachine,
-              new SilentTransport());
+              new SilentTransport(),
+              true,
+              false);
       var answers = new ArrayList<Boolean>();
 
       levels.checkAnswering(ClusterFeature.EARLY_BUMPS, answers::add);
