@@ -121,7 +121,8 @@ public final class ClusterUpgrade {
   }
 
   private static ConcordException refusal(List<MemberRelease> behind) {
-    var reason = "concordkv: the finalization needs all members up and upgraded: ";
+    // A client gets the details only if they follow the text of the code.
+    var reason = ErrorCode.MEMBERS_TOO_OLD.message() + ": nothing was finalized, because ";
     return new ConcordException(
         ErrorCode.MEMBERS_TOO_OLD,
         behind.stream()

@@ -170,7 +170,8 @@ final class UpgradeTest {
 
     assertThatThrownBy(() -> finalizeAt(nodes.one("n0")))
         .hasMessage(
-            "concordkv: the finalization needs all members up and upgraded: n1 runs format 7, n2 does not answer");
+            ErrorCode.MEMBERS_TOO_OLD.message()
+                + ": nothing was finalized, because n1 runs format 7, n2 does not answer");
     assertThat(storedLevels()).containsOnly(OF_FORMAT_7);
   }
 
