@@ -19,6 +19,7 @@ import io.concordkv.testkit.Simulation;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -140,6 +141,33 @@ final class DamagedTableTest {
     }
     assertThat(refused).isPositive();
     assertThat(disk.paths()).contains(damaged);
+  }
+
+  @Test
+  void dense_tombstones_in_level_0_do_not_start_its_merge_again_and_again() {
+    engine.close();
+    var own = new Simulation(1).withoutFaultSites();
+    var sizes = "level0-tables=4 block-cache-bytes=0 compression=none tombstone-density=";
+    String path;
+    try (var first = LsmEngine.open(own.env("n"), DIRECTORY, TinyOptions.of(sizes + 0))) {
+      first.write(
+          new WriteBatch().put(Bytes.of("a"), Bytes.wrap(new byte[64])).delete(Bytes.of("b")));
+      first.flush();
+      own.runFor(Duration.ofSeconds(1));
+      path = TableFormat.path(DIRECTORY, first.levels().level(0).getFirst().info().id());
+    }
+    own.disk("n").flipBit(path, 30, 3);
+    try (var second = LsmEngine.open(own.env("n"), DIRECTORY, TinyOptions.of(sizes + 1))) {
+      second.write(new WriteBatch().delete(Bytes.of("a")));
+      second.flush();
+      own.runFor(Duration.ofSeconds(1));
+      assertThat(second.metrics().damagedTables()).isEqualTo(1);
+
+      var events = new AtomicInteger();
+      own.observe(events::incrementAndGet);
+      own.runFor(Duration.ofSeconds(1));
+      assertThat(events).as("events of an idle engine").hasValue(0);
+    }
   }
 
   @Test

@@ -115,7 +115,7 @@ final class LeveledPicker implements CompactionPicker {
         if (options.areTombstonesDense(List.of(table)) && !running.has(table)) {
           var upper = level == 0 ? levels.level(0) : List.of(table);
           var task = task(levels, level, upper);
-          if (level == 0 ? running.tasks().isEmpty() : fits(task, running)) {
+          if ((level > 0 || running.tasks().isEmpty()) && fits(task, running)) {
             return task;
           }
         }

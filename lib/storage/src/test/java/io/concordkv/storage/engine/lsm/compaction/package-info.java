@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.storage.engine.lsm.compaction;
+
+import org.jspecify.annotations.NullMarked;
