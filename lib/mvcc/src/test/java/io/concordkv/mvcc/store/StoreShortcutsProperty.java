@@ -16,6 +16,8 @@ import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.SortedKeys;
 import io.concordkv.mvcc.Span;
+import io.concordkv.storage.engine.KeyRange;
+import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.testkit.Gen;
 import io.concordkv.testkit.Repetitions;
@@ -23,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -68,7 +71,8 @@ final class StoreShortcutsProperty {
                 .sum());
   }
 
-  /// Few keys have many versions, also two in one revision. A purge skips over them.
+  /// Few keys have many versions, also two in one revision. A purge skips over them. A complete
+  /// purge leaves only the rows that a read or a watch needs.
   @Test
   @Tag("scaled")
   void no_step_of_a_purge_changes_the_readable_history() {
@@ -84,10 +88,12 @@ final class StoreShortcutsProperty {
       var put = new Operation.Put(key, Bytes.of("v" + step), 0, false, false, false);
       var delete = new Operation.DeleteRange(Span.of(key), false);
       Mutation change =
-          switch (gen.weighted(4, 2, 3, 1)) {
+          switch (gen.weighted(4, 2, 3, 2)) {
             case 0 -> put;
             case 1 -> delete;
-            case 2 -> new Operation.GuardedCommit(List.of(), List.of(delete, put), List.of());
+            case 2 ->
+                new Operation.GuardedCommit(
+                    List.of(), gen.<Operation>list(4, _ -> gen.flag() ? put : delete), List.of());
             default -> new Mutation.Compact(Math.max(1, kept.store.revision() - gen.below(4)));
           };
       assertThat(purged.apply(change).outcomes()).isEqualTo(kept.apply(change).outcomes());
@@ -97,8 +103,78 @@ final class StoreShortcutsProperty {
         purged.store.purged(Objects.requireNonNull(purged.store.purge(next)).get(), batch);
         purged.engine.write(batch);
         assertThat(readable(purged.store)).isEqualTo(readable(kept.store));
+        if (purged.store.purgeStep() == null) {
+          assertThat(rows(purged.engine)).isEqualTo(needed(kept, next.target()));
+        }
       }
     }
+  }
+
+  /// The keys of all versions and history rows.
+  private static List<Bytes> rows(MapEngine engine) {
+    var rows = new ArrayList<Bytes>();
+    try (var view = engine.view();
+        var cursor = view.scan(KeyRange.ALL, Order.ASCENDING)) {
+      while (cursor.next()) {
+        int table = KeyspaceFormat.table(cursor.key());
+        if (table == KeyspaceFormat.DATA || table == KeyspaceFormat.HISTORY) {
+          rows.add(cursor.key());
+        }
+      }
+    }
+    return rows;
+  }
+
+  /// The rows from `target` on, and the versions that a read at `target` returns.
+  private static List<Bytes> needed(Opened unpurged, long target) {
+    var query = RangeQuery.of(Span.prefix(Bytes.EMPTY)).at(target);
+    var visible = new TreeMap<Bytes, Long>();
+    unpurged
+        .store
+        .range(query)
+        .run()
+        .pairs()
+        .forEach(pair -> visible.put(pair.key(), pair.modRevision()));
+    var format = unpurged.store.format;
+    var needed = new ArrayList<Bytes>();
+    for (var row : rows(unpurged.engine)) {
+      if (KeyspaceFormat.table(row) == KeyspaceFormat.HISTORY) {
+        if (format.readHistoryKey(row).main() >= target) {
+          needed.add(row);
+        }
+        continue;
+      }
+      // The versions of a key are stored newest first.
+      var at = format.readDataKey(row);
+      if (visible.remove(at.key(), at.main()) || at.main() >= target) {
+        needed.add(row);
+      }
+    }
+    return needed;
+  }
+
+  /// The leader shortens a step, and the followers repeat the shortened one from the log.
+  @Test
+  void a_step_that_long_keys_shorten_deletes_the_same_rows_on_each_replica() {
+    var opened = Opened.with(new MvccOptions(1, 1, 100, 16));
+    for (int i = 0; i < 10; i++) {
+      var key = Bytes.of("k" + i % 3).plus(Bytes.wrap(new byte[300 << 10]));
+      var _ = opened.apply(new Operation.Put(key, Bytes.EMPTY, 0, false, false, false));
+    }
+    var _ = opened.apply(new Mutation.Compact(opened.store.revision()));
+    var lengths = new ArrayList<Integer>();
+    for (var next = opened.store.purgeStep(); next != null; next = opened.store.purgeStep()) {
+      var found = Objects.requireNonNull(opened.store.purge(next, true)).get();
+      var repeated = Objects.requireNonNull(opened.store.purge(found.step())).get();
+      assertThat(repeated.deletions).isEqualTo(found.deletions);
+      assertThat(repeated.isComplete()).isEqualTo(found.isComplete());
+      lengths.add(found.step().rows());
+      var batch = new WriteBatch();
+      opened.store.purged(found, batch);
+      opened.engine.write(batch);
+      assertThat(found.isComplete()).isEqualTo(opened.store.purgeStep() == null);
+    }
+    assertThat(lengths).containsExactly(4, 4, 100);
   }
 
   private static List<Object> readable(MvccStore store) {
