@@ -11,8 +11,10 @@ import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.ChainVerifier;
 import io.concordkv.backup.repository.RestorePoint;
+import io.concordkv.backup.store.BackupException;
 import io.concordkv.base.Bytes;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,6 +46,22 @@ final class RestorePointTest {
       records.forEach(commit -> found.add(commit % 2));
     }
     assertThat(found).as("records in the first and in the second piece").containsExactly(0, 1);
+  }
+
+  /// Without these outcomes, the restore would abort transactions that were committed.
+  @Test
+  void a_keyspace_gets_the_outcomes_from_objects_that_have_none_of_its_shards() {
+    var cluster = world.cluster;
+    var others = List.of(2L, 3L);
+    while (cluster.records(cluster.at(RestorePoint.LATEST), others).isEmpty()) {
+      cluster.step();
+    }
+    var whole = RestorePoint.at(world.repository, save(), RestorePoint.LATEST);
+    assertThat(whole.parts()).allMatch(part -> part.data().last().byShard().size() == 1);
+    assertThat(Objects.requireNonNull(world.restore(whole.only("k1", "k1")).promoted))
+        .map(id -> Integer.valueOf(id.toUtf8()))
+        .isNotEmpty()
+        .containsExactlyInAnyOrderElementsOf(cluster.records(whole.cut(), others));
   }
 
   @Test
@@ -102,6 +120,45 @@ final class RestorePointTest {
       assertThatThrownBy(() -> world.at(millis)).hasMessageContaining("Choose an earlier backup");
     }
     assertThat(world.at(before).cut()).isEqualTo(world.cluster.at(before));
+  }
+
+  @Test
+  void no_damaged_object_makes_the_newest_state_an_older_one() {
+    world.run(4500);
+    var ids = world.repository.backups();
+    assertThat(ids).hasSize(2);
+    var newest = world.at(RestorePoint.LATEST).cut();
+    var refused = new ArrayList<String>();
+    for (var name : world.store.list(ids.getLast())) {
+      var intact = Objects.requireNonNull(world.store.get(name, 0, 1 << 20));
+      world.store.put(name, Bytes.of("damaged"));
+      try {
+        assertThat(world.at(RestorePoint.LATEST).cut()).as(name).isEqualTo(newest);
+      } catch (BackupException failed) {
+        assertThat(failed.kind()).isEqualTo(BackupException.Kind.DAMAGED);
+        refused.add(name);
+      }
+      world.store.put(name, intact);
+    }
+    assertThat(refused).anyMatch(name -> name.contains("index"));
+  }
+
+  @Test
+  void a_state_has_the_writes_of_its_last_millisecond_and_no_later_ones() {
+    idle(500);
+    var times = new ArrayList<Long>();
+    world.run(
+        800,
+        () -> {
+          world.cluster.put(1);
+          times.add(world.cluster.now());
+        });
+    idle(700);
+    for (long written : times) {
+      for (long millis : List.of(written - 1, written)) {
+        assertThat(world.at(millis).cut()).isEqualTo(world.cluster.at(millis));
+      }
+    }
   }
 
   @Test
