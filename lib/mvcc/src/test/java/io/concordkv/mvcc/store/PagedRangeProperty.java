@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.mvcc.EtcdModel;
+import io.concordkv.mvcc.Event;
 import io.concordkv.mvcc.MapEngine;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
@@ -12,6 +13,7 @@ import io.concordkv.mvcc.RandomMutations;
 import io.concordkv.mvcc.RangeQuery;
 import io.concordkv.mvcc.RangeRead;
 import io.concordkv.mvcc.Result;
+import io.concordkv.mvcc.Revision;
 import io.concordkv.mvcc.Span;
 import io.concordkv.storage.engine.WriteBatch;
 import io.concordkv.testkit.Gen;
@@ -108,9 +110,22 @@ final class PagedRangeProperty {
             case MvccStore.Prepared.ToLoad(var load) -> load.get();
           };
       var batch = new WriteBatch();
-      assertThat(store.apply(mutations, loaded, batch).outcomes())
-          .isEqualTo(mutations.stream().map(model::apply).toList());
+      var applied = store.apply(mutations, loaded, batch);
+      int logged = model.log.size();
+      assertThat(applied.outcomes()).isEqualTo(mutations.stream().map(model::apply).toList());
+      assertThat(changes(applied.revisions()))
+          .isEqualTo(changes(model.log.subList(logged, model.log.size())));
       engine.write(batch);
+    }
+
+    /// The events without their previous pairs, which the store may leave out.
+    private static List<List<Event>> changes(List<Revision> revisions) {
+      return revisions.stream()
+          .map(each ->
+              each.events().stream()
+                  .map(event -> new Event(event.kind(), event.pair(), null))
+                  .toList())
+          .toList();
     }
 
     private void purge() {
