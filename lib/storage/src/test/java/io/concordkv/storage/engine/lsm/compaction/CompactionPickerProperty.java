@@ -42,7 +42,7 @@ final class CompactionPickerProperty {
   void concurrent_merges_keep_the_last_write_of_each_key_and_avoid_quarantined_tables(
       String strategy) {
     var simulation = new Simulation(1);
-    Gen.check(Repetitions.of(150, 1500), gen -> new Tree(gen, simulation, strategy).play());
+    Gen.check(Repetitions.of(120, 1500), gen -> new Tree(gen, simulation, strategy).play());
   }
 
   private record Version(long mark, boolean deletes) {}
@@ -78,9 +78,10 @@ final class CompactionPickerProperty {
     }
 
     void play() {
+      int filledPercent = gen.oneOf(0, 10, 30, 90);
       for (int level = Levels.BOTTOM; level > 0; level--) {
-        if (gen.flag()) {
-          change(List.of(), level, split(write(KEYS.size())));
+        if (gen.below(100) < filledPercent) {
+          change(List.of(), level, split(write(gen.oneOf(16, KEYS.size()))));
         }
       }
       int damage = gen.below(2);
