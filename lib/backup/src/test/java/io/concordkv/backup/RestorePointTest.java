@@ -64,6 +64,16 @@ final class RestorePointTest {
         .containsExactlyInAnyOrderElementsOf(cluster.records(whole.cut(), others));
   }
 
+  /// The command refuses to replace a whole cluster by such a state, unless the backup is named.
+  @Test
+  void the_state_of_a_partial_backup_names_the_missing_keyspaces() {
+    var whole = RestorePoint.at(world.repository, save(), RestorePoint.LATEST);
+    assertThat(whole.skipped()).isEmpty();
+    var partial = RestorePoint.at(world.repository, save("k4"), RestorePoint.LATEST);
+    assertThat(partial.skipped()).containsExactly("k4");
+    assertThat(partial.catalog().keyspace("k4")).isNull();
+  }
+
   @Test
   void a_restore_that_lacks_an_object_is_not_promoted() {
     world.run(2000);
@@ -193,15 +203,15 @@ final class RestorePointTest {
   }
 
   /// Saves a backup with an object for each item, and returns its id.
-  private String save() {
+  private String save(String... skipped) {
     var env = world.simulation.env("saver" + world.cluster.now());
     var worker = new RepositoryWorker(env, env.workers(), world.repository);
     var upload =
         new BackupUpload(
             env,
             world.cluster,
-            RepositorySink.create(worker, 1, ModelCluster.ID, List.of()),
-            new CopyJob.Options(Duration.ofMillis(20), Duration.ZERO, 1, List.of()),
+            RepositorySink.create(worker, 1, ModelCluster.ID, List.of(skipped)),
+            new CopyJob.Options(Duration.ofMillis(20), Duration.ZERO, 1, List.of(skipped)),
             false);
     world.simulation.runFor(Duration.ofSeconds(2));
     return Objects.requireNonNull(upload.saved()).id();
