@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -51,6 +52,8 @@ final class ProtectionRulesTest {
     "wide, wide, wide-2, false, --users=target",
     "wide, ann, , false, --users=saved",
     "wide-2, , ann, false, --users=saved",
+    "wide, ann, , true, --users=saved",
+    "wide-2, , ann, true, saved",
   })
   void nobody_gains_access(
       String target,
@@ -65,6 +68,8 @@ final class ProtectionRulesTest {
             replaced == null ? null : keyspace(replaced),
             original == null ? null : keyspace(original),
             guessed);
+    // A restore reads only the users of these keyspaces.
+    tenants.keySet().retainAll(rules.models().toList());
     if (result.startsWith("--")) {
       assertThatThrownBy(() -> rules.choose(users("admin"), tenants)).hasMessageContaining(result);
     } else {
@@ -75,6 +80,17 @@ final class ProtectionRulesTest {
                   : guard.users().users().stream().map(AuthUser::name).toList().toString())
           .isEqualTo(result);
     }
+  }
+
+  /// Without users in `default`, a closed keyspace would admit everybody.
+  @Test
+  void without_authentication_of_the_cluster_a_copy_of_a_tenant_keeps_its_users_or_is_refused() {
+    var named = new ProtectionRules("open", keyspace("open"), null, keyspace("ann"), false);
+    assertThat(named.choose(AuthCopy.NONE, tenants))
+        .isEqualTo(new ProtectionRules.Guard("ann", users("ann").withoutSharded()));
+    var guessed = new ProtectionRules("open", keyspace("open"), null, keyspace("ann"), true);
+    assertThatThrownBy(() -> guessed.choose(AuthCopy.NONE, tenants))
+        .hasMessageContaining("may be a copy of the protected keyspace ann");
   }
 
   private KeyspaceDescriptor keyspace(String name) {

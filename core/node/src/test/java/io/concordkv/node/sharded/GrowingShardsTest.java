@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
@@ -138,6 +139,22 @@ final class GrowingShardsTest {
     assertThat(router().all()).hasSize(3);
     assertThat(keys()).isEqualTo(20);
     nodes.simulation.runFor(Duration.ofSeconds(2));
+    assertThat(keys()).isZero();
+  }
+
+  @Test
+  void a_lease_in_its_last_second_accepts_keys_in_other_shards_and_keeps_them_if_renewed() {
+    create(2);
+    long lease = ShardedLeaseIds.of(0);
+    var home = replica(router().home(lease).id());
+    nodes.<Result>ask(reply -> home.grantLease(lease, 5, reply));
+    nodes.simulation.runFor(Duration.ofMillis(4200));
+    IntStream.range(0, 8).forEach(i -> put("key" + i, lease));
+    assertThat(home.stateMachine().store().count(Span.prefix(Bytes.EMPTY))).isLessThan(8);
+    nodes.<Long>ask(reply -> home.keepAlive(lease, reply));
+    nodes.simulation.runFor(Duration.ofSeconds(4));
+    assertThat(keys()).isEqualTo(8);
+    nodes.<Result>ask(reply -> home.write(new Mutation.RevokeLease(lease), reply));
     assertThat(keys()).isZero();
   }
 
