@@ -39,7 +39,11 @@ class MutantPatchesTest {
   @TestFactory
   List<DynamicTest> a_patch_compiles() {
     var forge = new MemoryCompiler();
-    return Repetitions.sample(4, MutantPatch.all(MUTANTS)).stream()
+    var patches =
+        MutantPatch.all(MUTANTS).stream()
+            .filter(patch -> patch.test().isEmpty() || isInSimulator(patch))
+            .toList();
+    return Repetitions.sample(4, patches).stream()
         .map(patch ->
             DynamicTest.dynamicTest(
                 patch.name(),
@@ -118,6 +122,13 @@ class MutantPatchesTest {
         .extracting(PatchedFile::className)
         .containsExactly("io.concordkv.raft.One", "io.concordkv.raft.Two");
     assertThat(patch.files()).allMatch(each -> each.apply("a\n").equals("b\n"));
+  }
+
+  /// Whether the class path has the patched classes. `make mutants-by-tests` compiles the others.
+  private static boolean isInSimulator(MutantPatch patch) {
+    return patch.files().stream()
+        .map(file -> "/" + file.className().replace('.', '/') + ".class")
+        .allMatch(name -> MutantPatchesTest.class.getResource(name) != null);
   }
 
   private static String[] classNames(Map<String, String> sources) {
