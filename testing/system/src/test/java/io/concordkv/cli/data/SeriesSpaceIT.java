@@ -111,10 +111,15 @@ final class SeriesSpaceIT {
       server.run("", command).succeeded();
       Eventually.holds(
           "expired series vanish", DataServer.PATIENCE, () -> series.list("m").isEmpty());
+      // One shard stores its part of an append that another refuses. Retries during an alarm would
+      // fill it with points that do not expire.
+      var maintenance = server.client("q").maintenance();
       Eventually.holds(
           "writes resume",
           DataServer.PATIENCE,
-          () -> fits(series, scrape(20, now.toEpochMilli(), 100, random)));
+          () ->
+              maintenance.alarms().getAlarmsCount() == 0
+                  && fits(series, scrape(20, now.toEpochMilli(), 100, random)));
       assertThat(series.range("kept", now, now.plusSeconds(1)).getFirst().getValuesList())
           .containsExactly(7.0);
     }
