@@ -78,6 +78,43 @@ groups:
           summary: "Syncs of the log take {{ $value | humanizeDuration }} on {{ $labels.instance }}."
           description: "Every write waits for them. Use a faster disk, or move the log with --wal-dir."
 
+      - alert: ConcordFilesLost
+        expr: concordkv_node_condition{condition="files_lost"} > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "Files of {{ $labels.instance }} were deleted or replaced, so it accepts no writes."
+          description: "Do not restart it before you have run `concord doctor`: it may have the only copy of the data."
+
+      - alert: ConcordMemberStalled
+        expr: concordkv_node_condition{condition=~".*_stalled"} > 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} completes no writes: {{ $labels.condition }}."
+          description: "`concord doctor` names the disk or the shard."
+
+      - alert: ConcordDiskFull
+        expr: concordkv_node_condition{condition="disk_full"} > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is full, so it refuses new data."
+          description: "Enlarge the disk, or delete keys and compact. Writes resume by themselves."
+
+      - alert: ConcordDiskNearlyFull
+        expr: >-
+          concordkv_node_condition{condition="disk_low"} > 0
+          or predict_linear(concordkv_disk_free_bytes[1h], 4 * 3600) < concordkv_disk_reserve_bytes
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is nearly full, or will be within four hours."
+          description: "Enlarge the disk, or delete keys and compact."
+
       - alert: ConcordSlowNetwork
         expr: >-
           histogram_quantile(0.99, sum by (job, instance, To, le)

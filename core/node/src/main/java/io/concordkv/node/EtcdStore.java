@@ -98,6 +98,11 @@ public interface EtcdStore {
   /// Reports to `observer`, now and at each change, whether a leader is known. On the loop.
   void observeLeader(Consumer<Boolean> observer);
 
+  /// As [#observeLeader], but a follower whose disk or state has stalled reports no leader.
+  default void observeFollowing(Consumer<Boolean> observer) {
+    observeLeader(observer);
+  }
+
   /// Reports the type of this member to `observer`, now and at each change. On the loop.
   void observeMemberType(Consumer<MemberType> observer);
 }

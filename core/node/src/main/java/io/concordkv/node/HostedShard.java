@@ -16,6 +16,7 @@ import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.Header;
 import io.concordkv.node.api.LeaseState;
+import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.NodeBacklog;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.NodeStatus;
@@ -234,8 +235,14 @@ public final class HostedShard implements EtcdStore {
   /// The present status. On the loop.
   public NodeStatus status() {
     var diagnostics = parts.maintenance.diagnostics();
-    return diagnostics.status(
-        parts.events.leadership(), parts.readiness.memberType(), parts.repair.problems());
+    return diagnostics
+        .status(parts.events.leadership(), parts.readiness.memberType(), parts.repair.problems())
+        .with(conditions());
+  }
+
+  /// The problems of this replica and its node. On the loop.
+  public List<MemberCondition> conditions() {
+    return parts.conditions.list();
   }
 
   @Override
@@ -316,6 +323,11 @@ public final class HostedShard implements EtcdStore {
   @Override
   public void observeLeader(Consumer<Boolean> observer) {
     loop.post(() -> parts.leadershipTransfer.observe(observer));
+  }
+
+  @Override
+  public void observeFollowing(Consumer<Boolean> observer) {
+    loop.post(() -> parts.conditions.observeFollowing(observer));
   }
 
   @Override

@@ -4,10 +4,12 @@ import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Bootstrap;
+import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.cluster.Declaration;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.copy.JournalKeeper;
+import io.concordkv.node.health.DiskWatch;
 import io.concordkv.node.intent.ReadBarriers;
 import io.concordkv.node.limits.NodeLimits;
 import io.concordkv.node.maintenance.SweepRounds;
@@ -28,12 +30,14 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The shards with a replica on this node: finds them, passes frames to them, and gives each its
@@ -69,6 +73,7 @@ final class HostedShards {
       Bootstrap bootstrap,
       MemberIdentity identity,
       ReplicaHost host,
+      DiskWatch disk,
       Transport transport,
       BiConsumer<List<Member>, List<Long>> members) {
     this.env = env;
@@ -90,7 +95,7 @@ final class HostedShards {
             this::replica);
     var node =
         new NodeContext(
-            env, bootstrap, identity, host, transport, levels, this::defaultShard, leases);
+            env, bootstrap, identity, host, disk, transport, levels, this::defaultShard, leases);
     var site = ShardSite.ofDefault(identity);
     valueHeads = config.members().autoFinalize() || identity.isFounderSinceFinalization();
     var engine = ShardEngines.ofDefault(env, site, config.lsm(), valueHeads);
@@ -249,6 +254,19 @@ final class HostedShards {
       }
     }
     return new LoadReport(map.version(), replicas);
+  }
+
+  /// As [Node#conditions].
+  List<MemberCondition> conditions() {
+    var stalls =
+        shards.values().stream()
+            .filter(shard -> shard == defaultShard || !shard.replica().quiesced())
+            .map(shard -> shard.parts.conditions.stall());
+    var byKind = new TreeMap<MemberCondition.Kind, MemberCondition>();
+    Stream.concat(stalls, Stream.ofNullable(limits().diskCondition()))
+        .filter(Objects::nonNull)
+        .forEach(each -> byKind.putIfAbsent(each.kind(), each));
+    return List.copyOf(byKind.values());
   }
 
   void followAsWitness(ShardMap map) {

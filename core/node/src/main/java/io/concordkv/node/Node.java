@@ -9,6 +9,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.HistoryRetention;
+import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
@@ -21,6 +22,9 @@ import io.concordkv.node.copy.ClusterLink;
 import io.concordkv.node.copy.ClusterSource;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.copy.IdAssignment;
+import io.concordkv.node.health.ConditionLog;
+import io.concordkv.node.health.DiskWatch;
+import io.concordkv.node.health.WatchedEnv;
 import io.concordkv.node.limits.NodeSizes;
 import io.concordkv.node.maintenance.LogLossHorizon;
 import io.concordkv.node.members.ClusterUpgrade;
@@ -70,6 +74,8 @@ public final class Node {
   private final HistoryRetention retention;
   private final Transport transport;
   private final ReplicaHost host;
+  private final DiskWatch disk;
+  private final ConditionLog conditionLog;
   private final HostedShards shards;
   private final HostedShard hosted;
   private final ClusterControl control;
@@ -91,10 +97,10 @@ public final class Node {
   /// Fails with a [ConcordException] if the data belongs to another cluster or member, and with a
   /// [CorruptionError] if it is damaged.
   public static Node open(Env env, NodeConfig config, Bootstrap bootstrap, MemberDialer dialer) {
-    return new Node(env, config, bootstrap, dialer);
+    return new Node(WatchedEnv.of(env), config, bootstrap, dialer);
   }
 
-  private Node(Env env, NodeConfig given, Bootstrap bootstrap, MemberDialer dialer) {
+  private Node(WatchedEnv env, NodeConfig given, Bootstrap bootstrap, MemberDialer dialer) {
     this.env = env;
     env.files().createDirectories("");
     lock = DataDirectoryLock.of(env.files());
@@ -106,6 +112,8 @@ public final class Node {
     host =
         ReplicaHost.open(
             env, transport, ShardSite.host(env.files(), config, identity.member()), this::receive);
+    disk = new DiskWatch(env, config, host);
+    conditionLog = new ConditionLog(env.clock(), this::conditions);
     shards =
         new HostedShards(
             env,
@@ -113,6 +121,7 @@ public final class Node {
             bootstrap,
             identity,
             host,
+            disk,
             transport,
             (members, removed) -> {
               dialer.members(members, removed);
@@ -338,6 +347,17 @@ public final class Node {
                 }));
   }
 
+  /// The problems of this node and its replicas: one of each kind, the most urgent one first. On
+  /// the loop.
+  public List<MemberCondition> conditions() {
+    return shards.conditions();
+  }
+
+  /// Reports the start and the end of [#conditions] to `observer`, one line each. On the loop.
+  public void observeConditions(Consumer<String> observer) {
+    env.loop().post(() -> conditionLog.observe(observer));
+  }
+
   /// Whether the directory holds a node. If not, its [Bootstrap] decides the identity.
   public static boolean isSettled(FileSystem files) {
     return MemberIdentity.isSettled(files);
@@ -405,6 +425,8 @@ public final class Node {
 
   private void sweep() {
     if (!closed) {
+      disk.sweep();
+      conditionLog.sweep();
       lossHorizon.sweep();
       introductions.sweep();
       var due = shards.sweep();

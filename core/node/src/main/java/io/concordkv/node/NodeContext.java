@@ -2,6 +2,7 @@ package io.concordkv.node;
 
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.Bootstrap;
+import io.concordkv.node.health.DiskWatch;
 import io.concordkv.node.members.FeatureLevels;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.sharded.ShardedLeases;
@@ -15,6 +16,7 @@ record NodeContext(
     Bootstrap bootstrap,
     MemberIdentity identity,
     ReplicaHost host,
+    DiskWatch disk,
     Transport transport,
     FeatureLevels levels,
     Supplier<HostedShard> defaultShard,

@@ -9,6 +9,7 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.command.RequestId;
 import io.concordkv.node.copy.JournalKeeper;
+import io.concordkv.node.health.ShardConditions;
 import io.concordkv.node.leases.ShardLeases;
 import io.concordkv.node.maintenance.CorruptionRepair;
 import io.concordkv.node.maintenance.ShardMaintenance;
@@ -53,6 +54,7 @@ final class ShardAssembly {
   final LeadershipTransfer leadershipTransfer;
   final CorruptionRepair repair;
   final JournalKeeper journal;
+  final ShardConditions conditions;
 
   /// Whether the shard belongs to a sharded keyspace.
   final boolean sharded;
@@ -157,7 +159,9 @@ final class ShardAssembly {
     components.add(members.components());
     components.add(List.of(leadershipTransfer, repair, readiness));
     journal = new JournalKeeper(context, quota, repair::stateDamaged);
-    components.add(List.of(journal));
+    conditions = new ShardConditions(context, node.disk());
+    writes.obey(node.disk()::refusal);
+    components.add(List.of(journal, conditions));
     events.connect(context, components, repair::stateDamaged);
   }
 

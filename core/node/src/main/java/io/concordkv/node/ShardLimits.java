@@ -15,7 +15,9 @@ record ShardLimits(NodeLimits node, long quotaBytes) {
     var parts =
         new NodeLimits.Parts(
             shard.stateMachine(), shard.replica(), maintenance.files(), maintenance.quota());
-    node.add(shard.id(), descriptor == null ? 0 : descriptor.keyspace(), parts);
+    int keyspace = descriptor == null ? 0 : descriptor.keyspace();
+    node.add(shard.id(), keyspace, parts);
+    shard.parts.conditions.followSpace(() -> node.diskCondition(keyspace));
   }
 
   /// The quota of a keyspace can change while its replicas run. Each shard gets a fixed part, which

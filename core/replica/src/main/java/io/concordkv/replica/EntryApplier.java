@@ -49,6 +49,11 @@ final class EntryApplier {
     return busy;
   }
 
+  /// Whether it would apply a committed entry at once.
+  boolean isIdle() {
+    return !busy && !paused && !held;
+  }
+
   /// Stops applying until [#renewed] or [#resume]. New entries wait.
   void hold() {
     held = true;

@@ -41,6 +41,9 @@ final class GroupWriter {
     this.group = group;
     hardState = recovery.hardState();
     suspect = recovery.suspect();
+    if (suspect) {
+      env.reached("replica/suspect");
+    }
     released = wal.start();
     trimmedTo = recovery.start().last().index();
     written.addAll(recovery.written());
@@ -94,9 +97,20 @@ final class GroupWriter {
     trimmedTo = mark.last().index();
   }
 
+  boolean isSuspect() {
+    return suspect;
+  }
+
+  /// Stores whether the member may have lost entries, if that has changed.
   void suspect(boolean now) {
-    suspect = now;
-    append(new LogRecord.Suspect(now));
+    if (suspect != now) {
+      suspect = now;
+      env.reached(now ? "replica/reverted" : "replica/trusted-again");
+      append(new LogRecord.Suspect(now));
+      if (now) {
+        wal.sync(wal.end(), () -> {});
+      }
+    }
   }
 
   /// The log position from which entries behind `index` are needed.

@@ -58,11 +58,11 @@ public final class Replica {
   private final Quiescence quiescence;
   private final LeaderContact contact;
   private final UnsyncedOutputs unsynced;
+  private final ReplicaProgress progress;
 
   private boolean scheduled;
   private boolean started;
   private boolean closed;
-  private boolean suspect;
   private Role role = Role.FOLLOWER;
   private long leader;
   private long term;
@@ -103,18 +103,12 @@ public final class Replica {
     writer = new GroupWriter(env, wal, config.group(), recovery);
     unsynced = new UnsyncedOutputs(wal, this::complete, this::wake);
     applying = new EntryApplier(machine, Math.max(applied.last().index(), start), this::applied);
-    reads =
-        new ReadIndexRequests(
-            raft,
-            env.random("replica/reads/" + name).nextLong(),
-            config.raft().electionTicks(),
-            host.tick());
+    int election = config.raft().electionTicks();
+    progress = new ReplicaProgress(raft, wal, machine, applying, unsynced, host.tick(), election);
+    long token = env.random("replica/reads/" + name).nextLong();
+    reads = new ReadIndexRequests(raft, token, election, host.tick());
     quiescence = new Quiescence(env, config, raft, lives, transport);
     contact = new LeaderContact(env, config.raft(), raft, quiescence, transport);
-    suspect = recovery.suspect();
-    if (suspect) {
-      env.reached("replica/suspect");
-    }
     term = recovery.hardState().term();
     committed = recovery.hardState().committed();
     trimming =
@@ -228,6 +222,10 @@ public final class Replica {
     return times.steps(machine.applied().last().index(), env.clock().nanos());
   }
 
+  public ReplicaProgress progress() {
+    return progress;
+  }
+
   public RaftStatus status() {
     return raft.status();
   }
@@ -289,11 +287,12 @@ public final class Replica {
     contact.heard(from == leader);
     if (frame.kind() <= MessageCodec.LAST_KIND) {
       var message = MessageCodec.decode(from, config.raft().id(), frame);
-      if (trimming.memory().admits(message)) {
+      if (trimming.memory().admits(message) && progress.admits(message, leads(), term)) {
         raft.step(message);
+        writer.suspect(writer.isSuspect() || raft.isSuspect());
       }
       wake.accept(this);
-    } else {
+    } else if (progress.takesInput()) {
       installing.receive(from, frame);
     }
   }
@@ -306,6 +305,7 @@ public final class Replica {
       return;
     }
     tellTime();
+    progress.tick(count);
     contact.watch(role, leader, applying.now().configuration().voters());
     for (int i = 0; i < count; i++) {
       raft.tick();
@@ -372,7 +372,7 @@ public final class Replica {
 
   boolean quiet() {
     return !scheduled
-        && !suspect
+        && !writer.isSuspect()
         && installing.idle()
         && !applying.busy()
         && unsynced.isEmpty()
@@ -396,11 +396,7 @@ public final class Replica {
     codec.forget();
     trimming.memory().countUnapplied();
     installing.renew();
-    if (suspect && !raft.status().suspect()) {
-      suspect = false;
-      env.reached("replica/trusted-again");
-      writer.suspect(false);
-    }
+    writer.suspect(raft.isSuspect());
   }
 
   /// Releases everything before `position` of the log.

@@ -25,6 +25,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
@@ -103,6 +104,22 @@ public final class ReplicaHost implements AutoCloseable {
   /// Checks the complete segments of the log.
   public WalScrub scrub() {
     return wal.scrub();
+  }
+
+  /// As [Wal#writeNanos].
+  public long logWriteNanos() {
+    return wal.writeNanos();
+  }
+
+  /// As [Wal#verify].
+  public void verifyLog(Consumer<String> overwritten) {
+    wal.verify(overwritten);
+  }
+
+  /// As [Wal#halt]. The replicas acknowledge nothing more, and leaders transfer their leadership.
+  public void halt() {
+    wal.halt();
+    wakeAll(Replica::leads);
   }
 
   /// Whether `damage` is in a part of the log that still exists.

@@ -12,6 +12,7 @@ final class UnsyncedOutputs {
   private final Wal wal;
   private final Consumer<Ready> complete;
   private final Runnable synced;
+  private long syncs;
   private boolean closed;
 
   /// @param synced runs after a sync has completed its outputs
@@ -26,7 +27,7 @@ final class UnsyncedOutputs {
     if (ready.mustSync()) {
       unsynced.add(ready);
       wal.sync(wal.end(), () -> durable(ready.number()));
-    } else if (unsynced.isEmpty()) {
+    } else if (unsynced.isEmpty() || !ready.needsDisk()) {
       complete.accept(ready);
     } else {
       unsynced.add(ready);
@@ -37,6 +38,11 @@ final class UnsyncedOutputs {
     return unsynced.isEmpty();
   }
 
+  /// The number of completed syncs.
+  long syncs() {
+    return syncs;
+  }
+
   void close() {
     closed = true;
   }
@@ -45,6 +51,7 @@ final class UnsyncedOutputs {
     if (closed) {
       return;
     }
+    syncs++;
     for (var next = unsynced.peek();
         next != null && (next.number() <= number || !next.mustSync());
         next = unsynced.peek()) {

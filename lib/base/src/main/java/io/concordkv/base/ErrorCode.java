@@ -107,6 +107,12 @@ public enum ErrorCode {
   /// The member still loads its state, or a change of members would endanger the quorum. Start the
   /// missing members, and repeat the call later.
   UNHEALTHY(Kind.UNAVAILABLE, "etcdserver: unhealthy cluster"),
+  /// Files of the member were deleted or replaced while it ran, so it did not execute the write.
+  /// Ask another member, and run `concord doctor`.
+  FILES_LOST(Kind.UNAVAILABLE, "concordkv: this member accepts no writes"),
+  /// The disk of the member hangs, or its shard makes no progress. The cause follows the text. Ask
+  /// another member, and run `concord doctor`.
+  MEMBER_STALLED(Kind.UNAVAILABLE, "concordkv: this member cannot complete writes"),
   /// The alarm `CORRUPT` is active: a member has other data than the rest. Replace that member, and
   /// run `concord alarm disarm`.
   CORRUPT(Kind.DATA_LOSS, "etcdserver: corrupt cluster"),

@@ -33,4 +33,13 @@ public record Ready(
     committed = List.copyOf(committed);
     readStates = List.copyOf(readStates);
   }
+
+  /// False if it has nothing to store, and no message that waits for the disk. The driver may then
+  /// report it before earlier Readys, so that a disk that hangs makes none pile up.
+  public boolean needsDisk() {
+    return hardState != null
+        || snapshot != null
+        || !entries.isEmpty()
+        || !messagesAfterPersist.isEmpty();
+  }
 }

@@ -12,6 +12,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import tools.jackson.core.io.JsonStringEncoder;
 
 /// The paths `/health`, `/livez` and `/readyz` of one keyspace. The last two run a list of named
@@ -24,6 +26,10 @@ public record HealthChecks(KeyspaceHealth health, HealthCounts counts, Supplier<
   private static final List<String> LIVE_CHECKS = List.of(SERIALIZABLE_READ);
   private static final List<String> READY_CHECKS =
       List.of(DATA_CORRUPTION, LINEARIZABLE_READ, NON_LEARNER, SERIALIZABLE_READ);
+
+  /// Checks that run only at their own paths below `/readyz`.
+  private static final List<String> OPTIONAL_CHECKS =
+      List.of(KeyspaceHealth.PRIMARY, KeyspaceHealth.DISK_SPACE);
 
   /// For a keyspace beside the default one. Its problems are not those of the member, so no metric
   /// counts them.
@@ -42,18 +48,42 @@ public record HealthChecks(KeyspaceHealth health, HealthCounts counts, Supplier<
     } else if (names.isEmpty()) {
       boolean serializable = parameters.getOrDefault("serializable", List.of()).contains("true");
       health.check(
-          KeyspaceHealth.health(serializable, excluded), problem -> then.accept(summary(problem)));
+          KeyspaceHealth.health(serializable, excluded),
+          problem -> withSpace(problem.isEmpty(), space -> then.accept(summary(problem, space))));
     } else {
       var left = names.stream().filter(name -> !excluded.contains(name)).toList();
       boolean verbose = parameters.containsKey("verbose");
       var probe = path.startsWith(LIVE) ? "livez" : "readyz";
-      run(probe, left, new TreeMap<>(), failures -> then.accept(lines(left, failures, verbose)));
+      run(
+          probe,
+          left,
+          new TreeMap<>(),
+          failures ->
+              withSpace(
+                  path.equals(READY) && (verbose || !failures.isEmpty()),
+                  space -> then.accept(lines(left, failures, space, verbose))));
     }
   }
 
-  private HttpAnswer summary(String problem) {
+  /// Passes on the warning about the disk space; empty: none, or not `wanted`.
+  private void withSpace(boolean wanted, Consumer<String> then) {
+    if (wanted) {
+      // Other texts are errors of the check itself, which an older member does not know.
+      health.check(
+          KeyspaceHealth.DISK_SPACE, text -> then.accept(text.startsWith("disk_") ? text : ""));
+    } else {
+      then.accept("");
+    }
+  }
+
+  private HttpAnswer summary(String problem, String space) {
     counts.health(problem.isEmpty());
-    var reason = problem.isEmpty() ? remark.get() : problem;
+    var reason =
+        problem.isEmpty()
+            ? Stream.of(space, remark.get())
+                .filter(text -> !text.isEmpty())
+                .collect(Collectors.joining("; "))
+            : problem;
     var json =
         "{\"health\":\"%s\",\"reason\":\"%s\"}"
             .formatted(problem.isEmpty(), reason.isEmpty() ? "" : escaped(reason));
@@ -81,7 +111,8 @@ public record HealthChecks(KeyspaceHealth health, HealthCounts counts, Supplier<
           case READY + "/" -> READY_CHECKS;
           default -> List.<String>of();
         };
-    return checks.contains(name) || path.equals(READY + "/" + KeyspaceHealth.PRIMARY)
+    return checks.contains(name)
+            || (OPTIONAL_CHECKS.contains(name) && path.equals(READY + "/" + name))
         ? List.of(name)
         : List.of();
   }
@@ -108,13 +139,15 @@ public record HealthChecks(KeyspaceHealth health, HealthCounts counts, Supplier<
   }
 
   private static HttpAnswer lines(
-      List<String> names, Map<String, String> failures, boolean verbose) {
+      List<String> names, Map<String, String> failures, String space, boolean verbose) {
     var lines = new StringBuilder();
     for (var name : names) {
       var failure = failures.get(name);
       lines.append(
           failure == null ? "[+]" + name + " ok\n" : "[-]" + name + " failed: " + failure + "\n");
     }
+    lines.append(
+        space.isEmpty() ? "" : "[!]" + KeyspaceHealth.DISK_SPACE + " warning: " + space + "\n");
     if (!failures.isEmpty()) {
       return HttpAnswer.error(503, lines.toString());
     }

@@ -216,7 +216,7 @@ public final class EtcdServices implements KeyspaceStreams {
           // The first call of another keyspace creates its services. It does not wait for the node,
           // and the replica usually knows a leader.
           observer.accept(!keyspace.isEmpty());
-          store.observeLeader(observer);
+          store.observeFollowing(observer);
         });
     permissionRule = PermissionRule.of(store.access());
     // A replica of another keyspace is a learner only while it moves, and then serves all calls.

@@ -1,9 +1,11 @@
 package io.concordkv.server.rpc;
 
+import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.store.MvccStore.KeyspaceHash;
 import io.concordkv.node.EtcdStore;
 import io.concordkv.node.api.Answer;
+import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.NodeStatus;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.MemberType;
@@ -36,6 +38,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// The `Maintenance` service: status, leader transfer and other requests of operators.
 final class MaintenanceService {
@@ -102,6 +105,11 @@ final class MaintenanceService {
         .setIsLearner(status.memberType() == MemberType.LEARNER)
         .setIsWitness(status.memberType() == MemberType.WITNESS)
         .addAllErrors(status.errors())
+        .addAllErrors(
+            status.conditions().stream()
+                .filter(each -> each.kind() != MemberCondition.Kind.DISK_LOW)
+                .map(String::valueOf)
+                .toList())
         .addAllErrors(status.alarms().stream().map(Alarm::toString).toList())
         .setDowngradeInfo(
             DowngradeInfo.newBuilder()
@@ -163,8 +171,26 @@ final class MaintenanceService {
     }
   }
 
+  /// `etcdctl endpoint health` judges a member by this list. In etcd it passes through the log, so
+  /// it fails at a member that cannot write.
+  ///
   /// @param type 0: all
   private void list(int type, UnaryCall<AlarmResponse> call) {
+    store.status(
+        call.handle(answer -> {
+          var status = answer.value();
+          if (status.stall() != null) {
+            var code = ErrorCode.MEMBER_STALLED;
+            call.fault(new ConcordException(code, code.message() + ": " + status.stall()));
+          } else {
+            var full = new Alarm(answer.header().memberId(), Alarm.NO_SPACE);
+            list(type, status.isDiskFull() ? List.of(full) : List.of(), call);
+          }
+        }));
+  }
+
+  /// @param own the alarms that only this member has, as long as their cause lasts
+  private void list(int type, List<Alarm> own, UnaryCall<AlarmResponse> call) {
     store
         .alarms()
         .list(
@@ -172,7 +198,8 @@ final class MaintenanceService {
                 alarms(
                     new Answer<>(
                         answer.header(),
-                        answer.value().stream()
+                        Stream.concat(answer.value().stream(), own.stream())
+                            .distinct()
                             .filter(alarm -> type == 0 || alarm.type() == type)
                             .toList()))));
   }

@@ -9,6 +9,9 @@ import io.concordkv.sim.cluster.SwarmConfig;
 import io.concordkv.sim.cluster.SwarmToggle;
 import io.concordkv.sim.keyspace.KeyspaceClients;
 import io.concordkv.sim.keyspace.ShardChecks;
+import io.concordkv.sim.liveness.DirectoryFailures;
+import io.concordkv.sim.liveness.DiskFailures;
+import io.concordkv.sim.liveness.LivenessDrill;
 import io.concordkv.sim.mark.RaftMarks;
 import io.concordkv.sim.model.ModelReplay;
 import io.concordkv.sim.nemesis.Nemesis;
@@ -76,6 +79,8 @@ public final class SimRun {
   private final Nemesis nemesis;
   private final SimSites sites;
   private final HealingPhases phases;
+  private final DirectoryFailures directories;
+  private final LivenessDrill liveness;
   private boolean decided = true;
 
   private SimRun(RunSetup setup) {
@@ -122,6 +127,18 @@ public final class SimRun {
     phases =
         new HealingPhases(simulation, cluster, clients, network, nemesis, swarm, replay, states);
     sites = new SimSites(simulation, cluster, network, swarm, phases::await);
+    var failures = new ArrayList<>(new DiskFailures(cluster, swarm).all());
+    directories =
+        new DirectoryFailures(
+            simulation,
+            cluster,
+            swarm,
+            member -> {
+              oracle.forgetReverted(member);
+              shards.forgetReverted(member);
+            });
+    failures.addAll(directories.all());
+    liveness = new LivenessDrill(simulation, cluster, clients, swarm, phases::await, failures);
     simulation.observe(this::look);
   }
 
@@ -218,6 +235,7 @@ public final class SimRun {
         backups.start();
       }
       nemesis.start();
+      directories.start();
       simulation.runFor(setup.chaos().plusMillis(swarm.dropMillis()));
       nemesis.rest();
       if (backups != null) {
@@ -247,6 +265,7 @@ public final class SimRun {
         backups.judge(phases::await);
       }
       sites.drill();
+      liveness.run();
       var before = phases.calm();
       phases.readable();
       Violation.unless(

@@ -249,6 +249,12 @@ public final class SimEnv implements Env {
     workers.stallLog(simulation.nanos() + duration.toNanos());
   }
 
+  /// Pauses all lanes of the workers for `duration`, as a disk that hangs would. The node
+  /// continues.
+  public void stallDisk(Duration duration) {
+    workers.pauseUntil(simulation.nanos() + duration.toNanos());
+  }
+
   /// Runs a task of the node. A throwable ends the node.
   void guard(Runnable task) {
     try {

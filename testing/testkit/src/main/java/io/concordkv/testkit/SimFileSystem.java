@@ -8,6 +8,7 @@ import io.concordkv.base.env.StoredFile;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The files on a [SimDisk] during one life of a node. After its end every operation fails.
 public final class SimFileSystem implements FileSystem {
@@ -45,6 +46,12 @@ public final class SimFileSystem implements FileSystem {
   public boolean exists(String path) {
     operation();
     return disk.exists(clean(path));
+  }
+
+  /// This is no operation at which a node can die, since it changes nothing.
+  @Override
+  public @Nullable String identity(String path) {
+    return disk.identity(clean(path));
   }
 
   @Override

@@ -14,6 +14,10 @@ public interface KeyspaceHealth {
   /// Fails in a standby cluster, which passes all other checks.
   String PRIMARY = "primary";
 
+  /// Fails while the disk is full or nearly full. Readiness does not depend on it, since clients
+  /// must still be able to delete keys.
+  String DISK_SPACE = "disk_space";
+
   /// The check of `/health`: no alarm, and a linearizable read.
   String HEALTH = "health";
 

@@ -12,6 +12,7 @@ import io.concordkv.node.api.Reply;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.MemberType;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /// The health of a replica on this member.
@@ -41,6 +42,7 @@ public final class StoreHealth implements KeyspaceHealth {
       case PRIMARY -> read(false, then);
       case NON_LEARNER ->
           then.accept(status.memberType() == MemberType.LEARNER ? "not supported for learner" : "");
+      case DISK_SPACE -> then.accept(Objects.toString(status.space(), ""));
       case DATA_CORRUPTION -> then.accept(corruption(status));
       default -> then.accept("unknown check");
     }
@@ -52,6 +54,10 @@ public final class StoreHealth implements KeyspaceHealth {
         status.alarms().stream().filter(each -> !excluded.contains(each.typeName())).findFirst();
     if (alarm.isPresent()) {
       then.accept("ALARM " + name(alarm.get()));
+    } else if (status.isDiskFull() && !excluded.contains("NOSPACE")) {
+      then.accept("ALARM NOSPACE");
+    } else if (!serializable && status.stall() != null) {
+      then.accept(String.valueOf(status.stall()));
     } else if (!serializable && status.leader() == 0) {
       then.accept("RAFT NO LEADER");
     } else {
@@ -79,7 +85,11 @@ public final class StoreHealth implements KeyspaceHealth {
   /// Reads at most one key and reports the error, if any. A witness stores no data: it passes the
   /// serializable read always, and the linearizable read while it has no errors to report.
   private void read(boolean serializable, NodeStatus status, Consumer<String> then) {
-    if (status.memberType() == MemberType.WITNESS) {
+    if (!serializable && status.stall() != null) {
+      // A restart does not help, and may destroy the last copy. So the probes for liveness pass.
+      then.accept(String.valueOf(status.stall()));
+      return;
+    } else if (status.memberType() == MemberType.WITNESS) {
       then.accept(serializable ? "" : String.join("; ", status.errors()));
       return;
     } else if (status.loading()) {

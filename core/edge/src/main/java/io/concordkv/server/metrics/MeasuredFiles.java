@@ -8,6 +8,7 @@ import io.concordkv.base.env.StoredFile;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /// The files of a member. Counts the open ones, and measures each sync and the writes of the log.
 final class MeasuredFiles implements FileSystem {
@@ -35,6 +36,11 @@ final class MeasuredFiles implements FileSystem {
   @Override
   public boolean exists(String path) {
     return files.exists(path);
+  }
+
+  @Override
+  public @Nullable String identity(String path) {
+    return files.identity(path);
   }
 
   @Override

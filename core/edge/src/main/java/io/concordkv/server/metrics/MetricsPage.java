@@ -4,6 +4,7 @@ import io.concordkv.base.env.FileException;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Answer;
+import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.NodeStatus;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.command.MemberType;
@@ -81,6 +82,7 @@ public final class MetricsPage {
         "concord_server_damages",
         "Damaged data that is not yet repaired.",
         status.damages().size());
+    conditions(out);
     out.gauge(
         "concordkv_node_quiesced_replicas",
         "Replicas whose shard is idle and sends no heartbeats.",
@@ -90,17 +92,36 @@ public final class MetricsPage {
     var members = node.defaultShard().stateMachine().members().stream().map(Member::id).toList();
     long quotaBytes = node.defaultShard().quotaBytes();
     return () -> {
+      long freeBytes = usableBytes();
+      out.gauge(
+          "concordkv_disk_free_bytes", "Free space on the disk of the data directory.", freeBytes);
       // Alert rules for etcd compare the size with this value, so it must be a real limit.
       out.gauge(
           "etcd_server_quota_backend_bytes",
           "Storage quota. Without one, the size at which the disk is full.",
-          quotaBytes > 0 ? quotaBytes : status.databaseBytes() + usableBytes());
+          quotaBytes > 0 ? quotaBytes : status.databaseBytes() + freeBytes);
       replicas.collect(out, name -> isLeaderless(name, status));
       member.collect(out, node.id(), members);
       ProcessMetrics.collect(out);
       sources.forEach(source -> source.collect(out));
       return EtcdNotation.write(out);
     };
+  }
+
+  private void conditions(MetricSamples out) {
+    var active = node.conditions().stream().map(MemberCondition::kind).toList();
+    for (var kind : MemberCondition.Kind.values()) {
+      out.gauge(
+          "concordkv_node_condition",
+          "1 while the member has this problem with its disk, its files or its progress.",
+          active.contains(kind) ? 1 : 0,
+          "condition",
+          kind.label());
+    }
+    out.gauge(
+        "concordkv_disk_reserve_bytes",
+        "The free space below which large keyspaces cannot grow.",
+        node.diskReserveBytes());
   }
 
   private boolean isLeaderless(String keyspace, NodeStatus ofDefault) {

@@ -3,6 +3,7 @@ package io.concordkv.node.api;
 import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.MemberType;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The status of a node.
 ///
@@ -16,6 +17,7 @@ import java.util.List;
 /// @param errors messages for the operator
 /// @param damages damaged data that is not yet repaired
 /// @param loading whether the replica loads a restored state, a base or a snapshot
+/// @param conditions the problems of this member and replica, the most urgent one first
 public record NodeStatus(
     long databaseBytes,
     long liveBytes,
@@ -28,7 +30,69 @@ public record NodeStatus(
     MemberType memberType,
     List<String> errors,
     List<String> damages,
-    boolean loading) {
+    boolean loading,
+    List<MemberCondition> conditions) {
+  /// A status without conditions.
+  public NodeStatus(
+      long databaseBytes,
+      long liveBytes,
+      List<Alarm> alarms,
+      String downgradeTarget,
+      long leader,
+      long committedIndex,
+      long appliedIndex,
+      long term,
+      MemberType memberType,
+      List<String> errors,
+      List<String> damages,
+      boolean loading) {
+    this(
+        databaseBytes,
+        liveBytes,
+        alarms,
+        downgradeTarget,
+        leader,
+        committedIndex,
+        appliedIndex,
+        term,
+        memberType,
+        errors,
+        damages,
+        loading,
+        List.of());
+  }
+
+  /// The condition that stops all writes at this member; null: none.
+  public @Nullable MemberCondition stall() {
+    return conditions.stream().filter(each -> each.kind().stopsWrites()).findFirst().orElse(null);
+  }
+
+  /// The condition of the disk space; null: it has room.
+  public @Nullable MemberCondition space() {
+    return conditions.stream().filter(each -> !each.kind().stopsWrites()).findFirst().orElse(null);
+  }
+
+  public boolean isDiskFull() {
+    return conditions.stream().anyMatch(each -> each.kind() == MemberCondition.Kind.DISK_FULL);
+  }
+
+  public NodeStatus with(List<MemberCondition> next) {
+    return new NodeStatus(
+        databaseBytes,
+        liveBytes,
+        alarms,
+        downgradeTarget,
+        leader,
+        committedIndex,
+        appliedIndex,
+        term,
+        memberType,
+        errors,
+        damages,
+        loading,
+        next);
+  }
+
   /// @deprecated use the canonical constructor
   @Deprecated
   @SuppressWarnings("InlineMeSuggester")

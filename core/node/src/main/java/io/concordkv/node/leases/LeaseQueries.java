@@ -201,9 +201,16 @@ public final class LeaseQueries implements ShardComponent {
       then.accept(null);
       return;
     }
+    boolean renews = ask.question() == Question.KEEP_ALIVE;
+    if (renews) {
+      shard.lessor().beginRenewal();
+    }
     replica.readIndex(index -> {
       boolean leads = index != 0 && leadership.here() && shard.lessor().primary();
       var state = leads && waits.getAsBoolean() ? state(ask.question(), ask.lease()) : null;
+      if (renews) {
+        shard.lessor().endRenewal();
+      }
       then.accept(state == null ? null : new Told(shard.store().revision(), state));
     });
   }

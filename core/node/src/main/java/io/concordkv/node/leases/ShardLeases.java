@@ -9,6 +9,7 @@ import java.util.List;
 /// Builds the parts of a shard that serve leases.
 public final class ShardLeases {
   private final LeaseQueries queries;
+  private final LeaseTimeKeeper time;
   private final LeaseExpiry expiry;
   private final LeaseRequests requests;
 
@@ -28,6 +29,7 @@ public final class ShardLeases {
             shard.replica(),
             shard.transport(),
             writes);
+    time = new LeaseTimeKeeper(shard);
     expiry = new LeaseExpiry(env, shard.state(), writes);
     var grants = new LeaseGrants(env, shard.config(), shard.state().store(), writes, quota);
     requests =
@@ -36,7 +38,7 @@ public final class ShardLeases {
   }
 
   public List<ShardComponent> components() {
-    return List.of(queries, expiry);
+    return List.of(time, queries, expiry);
   }
 
   public LeaseRequests requests() {

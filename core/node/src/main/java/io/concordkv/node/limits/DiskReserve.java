@@ -4,8 +4,10 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Workers.Lane;
+import io.concordkv.node.api.MemberCondition;
 import java.time.Duration;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// Keeps a part of the disk free, because a failed write ends the node. The reserve has room for
 /// the writes under way, the next segments of the log, and compactions. So deletions still work.
@@ -19,6 +21,11 @@ final class DiskReserve extends GrowthLimit {
   private static final long MAX_COMPACTION_BYTES = 1 << 30;
 
   private static final Duration SAMPLE_PERIOD = Duration.ofSeconds(1);
+  private static final Duration IDLE_SAMPLE_PERIOD = Duration.ofSeconds(3);
+
+  /// A keyspace with less room counts as full.
+  private static final long LEAST_ROOM_BYTES = 4096;
+
   private static final long SAMPLE_BYTES = 4 << 20;
 
   /// A write takes space in the log and in a table.
@@ -67,11 +74,10 @@ final class DiskReserve extends GrowthLimit {
     }
   }
 
-  /// Looks at the disk now and then, unless the node is idle and has room. Returns whether it did.
+  /// Looks at the disk now and then, since other programs fill it, too. Returns whether it did.
   boolean sweep() {
-    boolean due =
-        env.clock().nanos() - sampledNanos >= SAMPLE_PERIOD.toNanos()
-            && (writtenBytes > 0 || isTight());
+    var period = writtenBytes > 0 || isTight() ? SAMPLE_PERIOD : IDLE_SAMPLE_PERIOD;
+    boolean due = env.clock().nanos() - sampledNanos >= period.toNanos();
     if (due) {
       sample();
     }
@@ -100,6 +106,22 @@ final class DiskReserve extends GrowthLimit {
   /// Whether large keyspaces have little or no room.
   boolean isTight() {
     return roomBytes(Long.MAX_VALUE) < SAMPLE_BYTES + marginBytes();
+  }
+
+  /// The condition of a keyspace that has `heldBytes`. The disk is nearly full once its room is
+  /// less than the reserve.
+  @Nullable MemberCondition condition(long heldBytes) {
+    if (roomBytes(heldBytes) < LEAST_ROOM_BYTES) {
+      return new MemberCondition(MemberCondition.Kind.DISK_FULL, describe(heldBytes));
+    }
+    return roomBytes(Long.MAX_VALUE) < standingBytes()
+        ? new MemberCondition(MemberCondition.Kind.DISK_LOW, describe(Long.MAX_VALUE))
+        : null;
+  }
+
+  private String describe(long heldBytes) {
+    return "the disk of the member has %d bytes free, and it keeps %d for its log and for compactions"
+        .formatted(freeBytes(), reserveBytes(heldBytes));
   }
 
   private long freeBytes() {
@@ -131,8 +153,7 @@ final class DiskReserve extends GrowthLimit {
   ConcordException refusal(long heldBytes) {
     return new ConcordException(
         ErrorCode.NO_SPACE,
-        ("%s: the disk of the member has %d bytes free, and it keeps %d for its log and for"
-                + " compactions. Delete keys and compact, drop a keyspace, or enlarge the disk")
-            .formatted(ErrorCode.NO_SPACE.message(), freeBytes(), reserveBytes(heldBytes)));
+        "%s: %s. Delete keys and compact, drop a keyspace, or enlarge the disk"
+            .formatted(ErrorCode.NO_SPACE.message(), describe(heldBytes)));
   }
 }

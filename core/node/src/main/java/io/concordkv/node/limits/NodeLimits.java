@@ -5,6 +5,7 @@ import io.concordkv.base.budget.MemoryCharge;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.env.Env;
 import io.concordkv.mvcc.store.RecentPairs;
+import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.limits.ShardAccount.KeyspaceSums;
 import io.concordkv.node.maintenance.ReplicatedMaintenance;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /// The limits that all shards of a node share. On the loop.
 ///
@@ -97,6 +99,18 @@ public final class NodeLimits {
   /// Whether large keyspaces have little or no room on the disk.
   public boolean isDiskTight() {
     return disk.isTight();
+  }
+
+  /// The condition of the disk space for a keyspace; null: it has room.
+  public @Nullable MemberCondition diskCondition(int keyspace) {
+    var sums = keyspaces.get(keyspace);
+    return disk.condition(sums == null ? 0 : sums.diskBytes);
+  }
+
+  /// As [#diskCondition(int)], for the largest keyspace, which is refused first.
+  public @Nullable MemberCondition diskCondition() {
+    return disk.condition(
+        keyspaces.values().stream().mapToLong(each -> each.diskBytes).max().orElse(0));
   }
 
   /// The free space below which large keyspaces are refused.

@@ -31,6 +31,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Commands without a result, each with its waiting request.
@@ -75,6 +76,7 @@ public final class PendingWrites implements ShardComponent {
   private BooleanSupplier serving = () -> true;
   private Function<Command, @Nullable ConcordException> roleRefusal = _ -> null;
 
+  private Supplier<@Nullable ConcordException> memberRefusal = () -> null;
   private KnownLeader leadership = KnownLeader.UNKNOWN;
   private long leaderLostNanos;
   private long sequence;
@@ -151,6 +153,11 @@ public final class PendingWrites implements ShardComponent {
     transactions.observeReleases(this::retryLocked);
   }
 
+  /// Sets the source of the reason why this member accepts no command at all.
+  public void obey(Supplier<@Nullable ConcordException> refusal) {
+    memberRefusal = refusal;
+  }
+
   /// False while a split lets the shard refuse all changes of keys.
   boolean isServing() {
     return serving.getAsBoolean();
@@ -214,7 +221,8 @@ public final class PendingWrites implements ShardComponent {
   }
 
   private void submit(Command command, Reply<Result> reply, Runnable settled, boolean here) {
-    var refusal = closed ? new ConcordException(ErrorCode.STOPPED) : roleRefusal.apply(command);
+    var refusal = closed ? new ConcordException(ErrorCode.STOPPED) : memberRefusal.get();
+    refusal = refusal == null ? roleRefusal.apply(command) : refusal;
     if (refusal != null) {
       reply.failed(refusal);
       return;

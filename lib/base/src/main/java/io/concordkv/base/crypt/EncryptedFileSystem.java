@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// A file system that encrypts the content of every file that it writes; see
 /// `docs/formats/encryption.md`.
@@ -236,6 +237,12 @@ public final class EncryptedFileSystem implements FileSystem {
   @Override
   public boolean exists(String path) {
     return isSealed(path) || files.exists(path);
+  }
+
+  @Override
+  public @Nullable String identity(String path) {
+    var identity = files.identity(sealed(path));
+    return identity == null ? files.identity(path) : identity;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.concordkv.base.env;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// The file operations that a store needs. They block, so call them while a node opens or on a
 /// worker. Paths are relative to the node's directory and separated by `/`.
@@ -22,6 +23,12 @@ public interface FileSystem {
   StoredFile open(String path, Mode mode);
 
   boolean exists(String path);
+
+  /// A text that identifies the file with the name `path` while that file is open, such as its
+  /// inode; null if the name does not exist. The default is equal for all files.
+  default @Nullable String identity(String path) {
+    return exists(path) ? "" : null;
+  }
 
   /// The size of the file `path` in bytes, without opening it.
   long size(String path);

@@ -13,6 +13,7 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayDeque;
@@ -90,6 +91,18 @@ final class RealFileSystem implements FileSystem {
     }
     refuseEncrypted(path);
     return false;
+  }
+
+  @Override
+  public @Nullable String identity(String path) {
+    try {
+      return String.valueOf(
+          Files.readAttributes(resolve(path), BasicFileAttributes.class).fileKey());
+    } catch (NoSuchFileException _) {
+      return null;
+    } catch (IOException e) {
+      throw failure("look at", path, e);
+    }
   }
 
   @Override

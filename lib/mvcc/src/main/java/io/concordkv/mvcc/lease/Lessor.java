@@ -3,6 +3,7 @@ package io.concordkv.mvcc.lease;
 import io.concordkv.base.Check;
 import io.concordkv.base.env.Clock;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -14,6 +15,9 @@ import java.util.TreeSet;
 /// leases to revoke; a lease ends when the revocation is applied. The lessor measures elapsed time
 /// and ignores the time of day, which may jump. A lease may live longer than its TTL, never
 /// shorter.
+///
+/// Its time stops while renewals are impossible ([#runFor]), and a lease does not expire while an
+/// earlier renewal waits for its turn ([#beginRenewal]).
 ///
 /// Before [#promote] and after [#demote] the lessor has no leases.
 public final class Lessor {
@@ -31,6 +35,15 @@ public final class Lessor {
   // [#expired] moves entries that it meets too early.
   private final TreeSet<Due> queue = new TreeSet<>(Due::compare);
   private boolean primary;
+
+  /// The arrival times of the waiting renewals.
+  private final ArrayDeque<Long> arrivals = new ArrayDeque<>(1);
+
+  /// The time of leases was `markNanos` at `markClockNanos`, and runs for `runNanos` from there.
+  private long markNanos;
+
+  private long markClockNanos;
+  private long runNanos = Long.MAX_VALUE;
 
   private static final class Held {
     final StoredLease lease;
@@ -54,6 +67,39 @@ public final class Lessor {
 
   public Lessor(Clock clock) {
     this.clock = clock;
+    markClockNanos = clock.nanos();
+  }
+
+  /// Lets the time of all leases run for at most `limit`, until the next call. So they stay as they
+  /// are while the caller is paused. Before the first call, there is no limit.
+  public void runFor(Duration limit) {
+    long real = clock.nanos();
+    markNanos = nanosAt(real);
+    markClockNanos = real;
+    runNanos = limit.toNanos();
+  }
+
+  private long nanos() {
+    return nanosAt(clock.nanos());
+  }
+
+  private long nanosAt(long clockNanos) {
+    return markNanos + Math.min(clockNanos - markClockNanos, runNanos);
+  }
+
+  /// A renewal has arrived. Until its [#endRenewal], no further lease expires.
+  public void beginRenewal() {
+    arrivals.add(nanos());
+  }
+
+  /// The oldest waiting renewal is done or given up.
+  public void endRenewal() {
+    arrivals.remove();
+  }
+
+  /// The time by which leases expire.
+  private long expiryNanos() {
+    return arrivals.isEmpty() ? nanos() : arrivals.element();
   }
 
   /// Starts tracking as the new leader. Every lease gets its full TTL plus `grace`, because the
@@ -99,8 +145,8 @@ public final class Lessor {
     if (known == null) {
       return 0;
     }
-    long now = clock.nanos();
-    if (known.deadlineNanos - now <= 0) {
+    long now = nanos();
+    if (known.deadlineNanos - expiryNanos() <= 0) {
       return ENDING;
     }
     known.deadlineNanos = now + known.lease.ttlSeconds() * NANOS;
@@ -115,7 +161,7 @@ public final class Lessor {
   /// already shorter.
   public void shorten(long id, long seconds, Duration grace) {
     var known = held.get(id);
-    long deadline = clock.nanos() + seconds * NANOS + grace.toNanos();
+    long deadline = nanos() + seconds * NANOS + grace.toNanos();
     if (known != null && deadline - known.deadlineNanos < 0) {
       known.deadlineNanos = deadline;
       requeue(known);
@@ -126,7 +172,7 @@ public final class Lessor {
   public void reschedule(long id, long seconds) {
     var known = held.get(id);
     if (known != null) {
-      known.deadlineNanos = clock.nanos() + seconds * NANOS;
+      known.deadlineNanos = nanos() + seconds * NANOS;
       requeue(known);
     }
   }
@@ -134,13 +180,13 @@ public final class Lessor {
   /// The remaining time in seconds, rounded down; -1 if the lease does not exist.
   public long remainingSeconds(long id) {
     var lease = held.get(id);
-    return lease == null ? -1 : Math.max(0, (lease.deadlineNanos - clock.nanos()) / NANOS);
+    return lease == null ? -1 : Math.max(0, (lease.deadlineNanos - nanos()) / NANOS);
   }
 
   /// The expired leases, earliest deadline first, at most `limit`. A lease is returned until it is
   /// revoked; a second revocation is harmless.
   public List<Long> expired(int limit) {
-    long now = clock.nanos();
+    long now = expiryNanos();
     var expired = new ArrayList<Long>();
     var due = queue.isEmpty() ? null : queue.first();
     while (due != null && due.nanos - now <= 0 && expired.size() < limit) {
@@ -163,7 +209,7 @@ public final class Lessor {
 
   private void hold(StoredLease lease, long graceNanos) {
     revoked(lease.id());
-    long deadline = clock.nanos() + lease.ttlSeconds() * NANOS + graceNanos;
+    long deadline = nanos() + lease.ttlSeconds() * NANOS + graceNanos;
     var made = new Held(lease, deadline);
     held.put(lease.id(), made);
     queue.add(made.due);

@@ -117,6 +117,12 @@ final class Election {
     return mayCampaign() && (elapsedTicks >= timeoutTicks || self.quorum.isOnly(self.id()));
   }
 
+  /// A tick in which the election waits for this member's disk. It does not count for the timeout:
+  /// otherwise each round would end before a slow disk has stored its vote.
+  void tickWithoutTimeout() {
+    quietTicks++;
+  }
+
   boolean mayCampaign() {
     return self.configuration.mayLead(self.id())
         && suspicion.mayVote()

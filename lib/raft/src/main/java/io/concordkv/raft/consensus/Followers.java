@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// The replication progress of every other member of the current configuration, as the leader sees
@@ -74,7 +75,8 @@ final class Followers {
       boolean whole =
           follower.state() == Progress.State.REPLICATE
               && follower.counted() == last
-              && follower.sentCommit() == last;
+              && follower.sentCommit() == last
+              && !follower.delay().isSlow();
       if (!whole && lives.test(follower.member())) {
         return false;
       }
@@ -82,6 +84,21 @@ final class Followers {
     return self.quorum.result(
             member -> member == self.id() || lives.test(member) ? Ballot.GRANTED : Ballot.REFUSED)
         == VoteResult.WON;
+  }
+
+  /// Whether the followers that `accepts` names are a quorum without the leader.
+  boolean formQuorum(Predicate<Progress> accepts) {
+    return self.quorum.result(member -> {
+      var follower = find(member);
+      return follower != null && accepts.test(follower) ? Ballot.GRANTED : Ballot.REFUSED;
+    })
+        == VoteResult.WON;
+  }
+
+  void tick() {
+    for (var follower : all) {
+      follower.delay().tick(follower, self.log.lastIndex(), self.config.electionTicks());
+    }
   }
 
   /// Starts a new interval for [#hearsQuorum].

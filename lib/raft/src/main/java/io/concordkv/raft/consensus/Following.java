@@ -12,6 +12,15 @@ final class Following {
   private final MemberState self;
   private final Suspicion suspicion;
 
+  /// The term of the next two fields.
+  private long term;
+
+  /// The log is known to match that of the leader up to this index.
+  private long matched;
+
+  /// The leader has an acknowledgement of this member up to this index.
+  private long counted;
+
   Following(MemberState self, Suspicion suspicion) {
     this.self = self;
     this.suspicion = suspicion;
@@ -20,6 +29,7 @@ final class Following {
   void append(Message.Append message) {
     var log = self.log;
     var previous = message.previous();
+    followTerm();
     if (previous.index() < log.startIndex()) {
       // Entries before the start of the log were committed, so they match.
       acknowledge(message.from(), log.committed());
@@ -28,15 +38,20 @@ final class Following {
         // Drop the append like a lost message. The leader then probes this member and slows down.
         return;
       }
+      matched = Math.max(matched, previous.index());
       if (onlyCommits(message)) {
         log.commit(previous.index());
         return;
       }
       log.accept(previous, message.entries());
       long last = previous.index() + message.entries().size();
+      matched = Math.max(matched, last);
       log.commit(Math.max(log.committed(), Math.min(message.commit(), last)));
       acknowledge(message.from(), last);
     } else {
+      if (previous.index() <= counted && !suspicion.suspect()) {
+        suspicion.entriesLost();
+      }
       var hint = log.position(log.candidate(previous.index(), previous.term()));
       self.out.send(
           suspicion.suspect()
@@ -62,7 +77,7 @@ final class Following {
       // ignored.
       suspicion.hear(message.context(), message.commit());
     } else if (!suspicion.suspect()) {
-      self.log.commit(Math.max(self.log.committed(), message.commit()));
+      commit(message.commit());
     }
     if (suspicion.suspect() && message.context() != suspicion.nonce()) {
       // There may be no append to answer, and the leader has to learn of the loss anyway.
@@ -78,6 +93,27 @@ final class Following {
             context,
             self.leaving ? 0 : self.config.priority(),
             self.config.leaseNanos()));
+  }
+
+  /// The commit index of a heartbeat is at most the last acknowledged one. A reverted member may
+  /// lack these entries, or have those of an earlier leader in their place.
+  private void commit(long index) {
+    var log = self.log;
+    followTerm();
+    counted = Math.max(counted, index);
+    if (index > log.lastIndex()) {
+      suspicion.entriesLost();
+    } else if (index <= matched || log.term(log.lastIndex()) == term) {
+      log.commit(Math.max(log.committed(), index));
+    }
+  }
+
+  private void followTerm() {
+    if (term != self.term) {
+      term = self.term;
+      matched = 0;
+      counted = 0;
+    }
   }
 
   void install(Message.InstallSnapshot message) {

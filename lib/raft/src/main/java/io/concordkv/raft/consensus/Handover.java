@@ -4,21 +4,37 @@ import io.concordkv.raft.Configuration;
 import io.concordkv.raft.Message;
 import io.concordkv.raft.RaftConfig;
 import io.concordkv.raft.progress.Progress;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /// Leadership transfer (Ongaro 2014, section 3.10). The leader stops accepting proposals. Once the
 /// target has the whole log, it is told to campaign. If no election follows within an election
 /// timeout, the leader resumes.
 ///
 /// With priorities, a leader also starts a transfer by itself to a member with a higher priority.
-/// The rank of its datacenter counts before the priority of a member.
+/// The rank of its datacenter counts before the priority of a member. Slow members are left out.
+///
+/// A leader whose log or state machine stalls starts a transfer, too, if a quorum of the others is
+/// much faster. So disks that are all slow cause no election.
 final class Handover {
+  /// The shortest stall that ends a leadership, in election timeouts.
+  private static final int STALL_TIMEOUTS = 2;
+
+  /// A follower is faster if the stall lasts this many times as long as its acknowledgements.
+  private static final int FASTER = 4;
+
   private final MemberState self;
   private final Followers followers;
   private final Confirmation confirmation;
   private final TreeMap<Long, Integer> priorities = new TreeMap<>();
   private long to;
   private int ticks;
+
+  /// The target of the last transfer after a stall. It may have refused.
+  private long tried;
+
+  private int retryTicks;
 
   /// The applied index half an election timeout before the next automatic transfer. A distant
   /// member of a busy group always lacks the latest entries.
@@ -97,12 +113,39 @@ final class Handover {
       to = 0;
       ticks = 0;
     }
+    retryTicks = Math.max(0, retryTicks - 1);
+    if (to == 0 && retryTicks == 0 && isStalled() && followers.formQuorum(this::isFaster)) {
+      leaveStalled();
+    }
     if (to == 0 && ticks >= 2 * self.config.electionTicks()) {
       ticks = 0;
       long best = preferred();
       if (best != 0) {
         begin(best);
       }
+    }
+  }
+
+  private boolean isStalled() {
+    return self.stalledTicks >= STALL_TIMEOUTS * self.config.electionTicks();
+  }
+
+  private boolean isFaster(Progress peer) {
+    return peer.active() && !peer.lost() && self.stalledTicks / FASTER >= peer.delay().ticks();
+  }
+
+  /// Tries the faster members in turn. Proposals pass for an election timeout between two attempts.
+  private void leaveStalled() {
+    var heirs = new TreeSet<Long>();
+    for (var peer : followers.all()) {
+      if (isFaster(peer) && mayTakeOver(peer)) {
+        heirs.add(peer.member());
+      }
+    }
+    if (!heirs.isEmpty()) {
+      tried = Objects.requireNonNullElse(heirs.higher(tried), heirs.first());
+      retryTicks = 2 * self.config.electionTicks();
+      begin(tried);
     }
   }
 
@@ -119,7 +162,8 @@ final class Handover {
       int priority = preference(peer.member(), priorities.getOrDefault(peer.member(), 0));
       boolean outranks = self.sites.rank(peer.member()) > self.sites.rank(self.id());
       long needed = Math.min(self.log.applied(), outranks ? appliedEarlier : Long.MAX_VALUE);
-      if (priority > highest && peer.counted() >= needed && mayTakeOver(peer)) {
+      boolean keepsUp = peer.counted() >= needed && !peer.delay().isSlow();
+      if (priority > highest && keepsUp && mayTakeOver(peer)) {
         highest = priority;
         best = peer.member();
       }

@@ -61,6 +61,7 @@ final class LeaderTerm {
 
   /// Returns false if no quorum was heard from for an election timeout.
   boolean tick() {
+    followers.tick();
     handover.tick();
     unsettled |= replication.tick();
     if (++quorumTicks >= self.config.electionTicks()) {
@@ -120,6 +121,11 @@ final class LeaderTerm {
     return handover.begin(to);
   }
 
+  boolean isSlow(long member) {
+    var peer = followers.find(member);
+    return peer != null && peer.delay().isSlow();
+  }
+
   void appendReply(Message.AppendReply message) {
     var peer = followers.find(message.from());
     if (peer == null) {
@@ -160,6 +166,7 @@ final class LeaderTerm {
       return;
     }
     peer.heard();
+    peer.delay().answered(self.config.heartbeatTicks());
     handover.heard(message.from(), message.priority());
     if (peer.state() == Progress.State.PROBE || peer.match() < self.log.lastIndex()) {
       peer.nudge();

@@ -34,6 +34,9 @@ final class MemberState {
   /// See [RaftNode#leaving].
   boolean leaving;
 
+  /// See [RaftNode#stalled].
+  int stalledTicks;
+
   SiteLayout sites = SiteLayout.NONE;
 
   MemberState(RaftConfig config, RaftLog log, Configuration configuration, HardState hardState) {

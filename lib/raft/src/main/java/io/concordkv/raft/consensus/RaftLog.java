@@ -212,6 +212,11 @@ final class RaftLog {
     return fresh;
   }
 
+  /// The write of the last [#hand] has no content, and will not be reported.
+  void dropLastWrite() {
+    writes.removeLast();
+  }
+
   /// The position of a snapshot that replaced the log. Returns it once, then null.
   @Nullable SnapshotMark handSnapshot() {
     var mark = arrived;

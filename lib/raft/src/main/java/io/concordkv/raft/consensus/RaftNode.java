@@ -98,6 +98,8 @@ public final class RaftNode {
       if (!roles.leadership.tick()) {
         roles.follow(self.term, 0);
       }
+    } else if (self.leader == 0 && !readies.termAndVoteAreDurable()) {
+      election.tickWithoutTimeout();
     } else if (election.tick()) {
       roles.campaign(self.config.preVote() && !self.quorum.isOnly(self.id()), false);
     }
@@ -220,6 +222,26 @@ public final class RaftNode {
   /// that no leader hands over to it by itself.
   public void leaving(boolean leaving) {
     self.leaving = leaving;
+  }
+
+  /// Sets the number of ticks for which the log or the state machine has made no progress. After
+  /// two election timeouts, a leader transfers leadership if a quorum of the others is much faster.
+  public void stalled(int ticks) {
+    self.stalledTicks = ticks;
+  }
+
+  /// On the leader: whether `member` has recently taken an election timeout to store entries.
+  public boolean isSlow(long member) {
+    return roles.leadership != null && roles.leadership.isSlow(member);
+  }
+
+  /// Whether this member may have lost entries. The driver must store that before further entries.
+  public boolean isSuspect() {
+    return suspicion.suspect();
+  }
+
+  public long lastIndex() {
+    return log.lastIndex();
   }
 
   public void locate(SiteLayout sites) {

@@ -64,6 +64,9 @@ final class Readies {
             out.messagesAfterPersist(),
             log.issue(self.config.maxCommittedBytes()),
             out.readStates());
+    if (!ready.needsDisk()) {
+      log.dropLastWrite();
+    }
     out.clear();
     reportedRole = self.role;
     reportedLeader = self.leader;
@@ -71,12 +74,18 @@ final class Readies {
   }
 
   void persisted(Ready ready) {
-    self.log.persisted(ready.number());
+    if (ready.needsDisk()) {
+      self.log.persisted(ready.number());
+    }
     var hardState = ready.hardState();
     if (hardState != null) {
       durableTerm = hardState.term();
       durableVote = hardState.vote();
     }
+  }
+
+  boolean termAndVoteAreDurable() {
+    return durableTerm == self.term && durableVote == self.vote;
   }
 
   /// Whether a candidate's vote for itself counts.

@@ -4,9 +4,9 @@ import java.util.random.RandomGenerator;
 
 /// Recovery of a member that may have lost acknowledged state.
 ///
-/// A member with a damaged disk may have lost entries that it acknowledged, its term and its vote.
-/// Other members may have relied on them to commit entries or to elect a leader. So this member
-/// makes no promises until nothing depends on the lost state:
+/// A member with a damaged or reverted disk may have lost entries that it acknowledged, its term
+/// and its vote. Other members may have relied on them to commit entries or to elect a leader. So
+/// this member makes no promises until nothing depends on the lost state:
 ///
 /// 1. It answers every append with `lost`. The reply names this loss by a random nonce (in `index`)
 ///    and the end of the remaining log. The member grants no vote, does not campaign and confirms
@@ -32,7 +32,8 @@ public final class Suspicion {
   private static final int ABSTENTION_TIMEOUTS = 4;
 
   private final MemberState self;
-  private final long nonce;
+  private final RandomGenerator random;
+  private long nonce;
   private boolean suspect;
   private int abstentionTicks;
   private long targetTerm;
@@ -40,7 +41,23 @@ public final class Suspicion {
 
   Suspicion(MemberState self, RandomGenerator random) {
     this.self = self;
-    this.suspect = self.config.suspect();
+    this.random = random;
+    begin(self.config.suspect());
+  }
+
+  /// The leader has counted on entries that this member lacks: its disk was reverted to an older
+  /// copy, or has lost synced writes.
+  void entriesLost() {
+    begin(true);
+    if (self.vote == 0) {
+      // This member may have voted for the leader and lost the vote.
+      self.vote = self.leader;
+    }
+  }
+
+  private void begin(boolean lost) {
+    this.suspect = lost;
+    this.target = 0;
     this.abstentionTicks = suspect ? ABSTENTION_TIMEOUTS * self.config.electionTicks() : 0;
     // Negative, to differ from the context of every read round.
     this.nonce = random.nextLong() | Long.MIN_VALUE;

@@ -21,6 +21,7 @@ public final class Progress {
 
   private final long member;
   private final Inflights inflights;
+  private final AckDelay delay = new AckDelay();
   private long match;
   private long next;
   private long sentCommit;
@@ -89,6 +90,10 @@ public final class Progress {
 
   public boolean idle() {
     return inflights.count() == 0;
+  }
+
+  public AckDelay delay() {
+    return delay;
   }
 
   /// The unanswered appends.

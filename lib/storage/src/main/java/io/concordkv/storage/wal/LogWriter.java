@@ -9,6 +9,7 @@ import io.concordkv.storage.wal.WalFormat.SegmentHeader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +49,14 @@ final class LogWriter {
   private final List<OpenSegment> opened = new ArrayList<>(0);
 
   private boolean spareUsed;
+
+  /// The last group of the current segment, and the last one at the previous check.
+  private @Nullable GroupStart latest;
+
+  private @Nullable GroupStart checked;
+
+  /// The first bytes of a group, which include its checksum.
+  private record GroupStart(long offset, long bytes) {}
 
   /// @param end the log is durable below this position
   /// @param opened the new segments, oldest first
@@ -106,7 +115,10 @@ final class LogWriter {
         rotate(spare, group.size());
       }
       var at = header.offset(group.first());
-      current().write(at, group.seal(header.epoch(), synced, chain));
+      var sealed = group.seal(header.epoch(), synced, chain);
+      var start = new GroupStart(at, sealed.getLong(sealed.position()));
+      current().write(at, sealed);
+      latest = start;
       chain = group.crc();
       end = group.end();
       records += group.records();
@@ -125,6 +137,27 @@ final class LogWriter {
     opened.clear();
     spareUsed = false;
     return written;
+  }
+
+  /// The current segment, if another program has overwritten its latest groups.
+  Optional<String> overwrittenSegment() {
+    boolean intact = isStored(checked) && isStored(latest);
+    checked = latest;
+    return intact ? Optional.empty() : Optional.of(current().path());
+  }
+
+  private boolean isStored(@Nullable GroupStart group) {
+    if (group == null) {
+      return true;
+    }
+    var found = ByteBuffer.allocate(Long.BYTES);
+    try {
+      current().read(group.offset(), found);
+    } catch (FileException _) {
+      // The first read needs a file descriptor, which may be lacking.
+      return true;
+    }
+    return found.getLong(0) == group.bytes();
   }
 
   private long offsetOfEnd() {
@@ -189,6 +222,8 @@ final class LogWriter {
     header = next;
     nextSequence = next.sequence() + 1;
     records = 0;
+    latest = null;
+    checked = null;
     return new OpenSegment(path, end, capacity);
   }
 

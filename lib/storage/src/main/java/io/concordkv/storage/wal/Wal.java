@@ -78,6 +78,9 @@ public final class Wal implements AutoCloseable {
   private long room;
 
   private boolean writing;
+  private long writeStartNanos;
+  private boolean verifying;
+  private boolean halted;
   private boolean closed;
 
   private record Waiter(long position, Runnable then) {}
@@ -212,9 +215,10 @@ public final class Wal implements AutoCloseable {
   }
 
   private void write() {
-    if (writing) {
+    if (writing || halted) {
       return;
     }
+    writeStartNanos = env.clock().nanos();
     if (filling.records() > 0) {
       endGroup();
     }
@@ -234,8 +238,8 @@ public final class Wal implements AutoCloseable {
 
   private void written(List<GroupBuffer> groups, List<Runnable> rotated, Written written) {
     writing = false;
-    if (closed) {
-      writer.close();
+    if (closed || halted) {
+      closeWriterIfIdle();
       return;
     }
     durable = written.end();
@@ -315,7 +319,43 @@ public final class Wal implements AutoCloseable {
   /// Whether the buffer limit is reached and the host should stop appending for now. At twice the
   /// limit [#append(WalRecord)] fails.
   public boolean overloaded() {
-    return end - durable >= options.maxBufferedBytes();
+    return halted || end - durable >= options.maxBufferedBytes();
+  }
+
+  /// The duration of the write and sync in progress; 0 without one.
+  public long writeNanos() {
+    return writing ? env.clock().nanos() - writeStartNanos : 0;
+  }
+
+  /// Reads the latest groups back, and passes the path of their segment to `overwritten` if they
+  /// are gone. Does nothing while an earlier check is in progress.
+  public void verify(Consumer<String> overwritten) {
+    if (verifying || closed) {
+      return;
+    }
+    verifying = true;
+    env.workers()
+        .run(
+            Lane.LOG,
+            writer::overwrittenSegment,
+            env.loop(),
+            path -> {
+              verifying = false;
+              closeWriterIfIdle();
+              if (!closed) {
+                path.ifPresent(overwritten);
+              }
+            });
+  }
+
+  /// Stops writing for good, because the files would not be found again. No further record becomes
+  /// durable, and the log stays [#overloaded()].
+  public void halt() {
+    halted = true;
+  }
+
+  public boolean isHalted() {
+    return halted;
   }
 
   /// Whether the last attempt to prepare a segment found the disk full. The current segment still
@@ -404,9 +444,13 @@ public final class Wal implements AutoCloseable {
     if (!closed) {
       closed = true;
       spares.close();
-      if (!writing) {
-        writer.close();
-      }
+      closeWriterIfIdle();
+    }
+  }
+
+  private void closeWriterIfIdle() {
+    if (closed && !writing && !verifying) {
+      writer.close();
     }
   }
 }

@@ -7,6 +7,7 @@ import io.concordkv.base.env.FileException;
 import io.concordkv.node.MemberDialer;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Bootstrap;
+import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.table.Member;
 import io.concordkv.raft.Role;
 import io.concordkv.sim.model.ModelReplay;
@@ -208,6 +209,7 @@ public final class SimCluster {
     node.lives++;
     node.node = null;
     node.lost = false;
+    node.erased = false;
     var env = simulation.env(node.name, escaped -> died(node, escaped));
     node.env = env;
     var url = "http://" + node.name + ":2379";
@@ -252,7 +254,23 @@ public final class SimCluster {
         simulation.kill(node.name);
       }
     }
+    nodes.forEach(this::checkFiles);
     simulation.world().after(SEEK, this::expel);
+  }
+
+  /// A node reports the loss of its files only if they were erased, or its log lost a write. In the
+  /// second case an operator stops it.
+  private void checkFiles(SimNode node) {
+    var up = node.up();
+    var stall = up == null ? null : up.conditions().stream().findFirst().orElse(null);
+    if (stall != null && stall.kind() == MemberCondition.Kind.FILES_LOST && !node.erased) {
+      Violation.unless(
+          simulation.disk(node.name).wasDamaged(),
+          "files-are-kept",
+          () -> node.name + " has " + stall);
+      node.lost = true;
+      kill(node);
+    }
   }
 
   private boolean refuses(SimNode other, SimNode node) {
@@ -268,7 +286,7 @@ public final class SimCluster {
       node.retired = true;
       return;
     }
-    if (node.excused && escaped instanceof FileException) {
+    if ((node.excused || node.erased) && escaped instanceof FileException) {
       return;
     }
     if (escaped instanceof CorruptionError && simulation.disk(node.name).wasDamaged()) {
@@ -317,6 +335,12 @@ public final class SimCluster {
   public void failWrite(SimNode node, String path) {
     node.excused = true;
     simulation.disk(node.name).failWrites(path, 1);
+  }
+
+  /// Deletes the files of a running node with `path` in their names.
+  public void erase(SimNode node, String path) {
+    node.erased = true;
+    simulation.disk(node.name).erase(path);
   }
 
   /// Limits the free space on the node's disk to `bytes` bytes.

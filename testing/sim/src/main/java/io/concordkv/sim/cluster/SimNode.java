@@ -20,6 +20,9 @@ public final class SimNode {
   /// Whether the node stopped because its files are damaged, as it must.
   boolean lost;
 
+  /// Whether files were deleted under the current process.
+  boolean erased;
+
   /// Whether the node was removed from the cluster and has stopped.
   boolean retired;
 

@@ -144,6 +144,11 @@ public final class ShardChecks implements FrameObserver {
     checks.files.look(name, shard, env);
   }
 
+  /// As [ClusterOracle#forgetReverted], in all shards.
+  public void forgetReverted(long member) {
+    byShard.values().forEach(checks -> checks.oracle.forgetReverted(member));
+  }
+
   /// A removed replica takes its promises with it, except for its votes.
   private void noteRemoval(Node node, long shard, Checks checks) {
     long term = node.removedIn(shard);

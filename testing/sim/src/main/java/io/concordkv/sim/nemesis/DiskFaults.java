@@ -1,6 +1,7 @@
 package io.concordkv.sim.nemesis;
 
 import io.concordkv.sim.cluster.SimNode;
+import java.time.Duration;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 
@@ -46,6 +47,15 @@ final class DiskFaults {
             field.later(powerAt, () -> field.powerCut(victim, fault.harmMillis()));
           }
         });
+  }
+
+  void hang(PlannedFault fault) {
+    var chance = fault.chance();
+    var one = field.victim(fault);
+    var env = (chance.nextInt(3) > 0 ? field.leaderOr(one) : one).env();
+    if (env != null && env.alive()) {
+      env.stallDisk(Duration.ofMillis(2 * fault.harmMillis()));
+    }
   }
 
   void badRead(PlannedFault fault) {

@@ -82,6 +82,8 @@ enum FaultKind {
   SITE_LOSS(SwarmToggle.SITES, 8),
   /// A member saves a snapshot. Snapshots are planned separately, so they replace no other fault.
   SNAPSHOT(SwarmToggle.SNAPSHOTS, 0),
+  /// The disk of a node, mostly the leader's, hangs for seconds. Planned separately, as snapshots.
+  HUNG_DISK(SwarmToggle.STALLS, 0),
   /// A coordinator of transactions ends shortly after a step. Planned separately, as snapshots.
   COORDINATOR_CRASH(SwarmToggle.TRANSACTIONS, 0),
   /// A keyspace is dropped without a quorum. Planned separately, as snapshots.

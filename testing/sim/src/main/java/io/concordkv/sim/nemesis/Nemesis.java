@@ -45,6 +45,7 @@ public final class Nemesis {
     faults = new ArrayList<>(PlannedFault.plan(swarm, simulation.random("nemesis")));
     faults.addAll(PlannedFault.snapshots(swarm, simulation.random("snapshots")));
     faults.addAll(PlannedFault.coordinatorCrashes(swarm, simulation.random("coordinatorCrashes")));
+    faults.addAll(PlannedFault.hungDisks(swarm, simulation.random("hungDisks")));
     // Other faults mostly prevent a drop, so they often begin later.
     long more = swarm.dropMillis();
     long delay = Math.min(more, simulation.random("delay").nextLong(2 * more + 1));
@@ -162,6 +163,7 @@ public final class Nemesis {
       case RACE_FOR_MEMBERS -> succession.race(fault);
       case RESIZE -> succession.resize(fault);
       case STALL -> plots.stall(fault);
+      case HUNG_DISK -> disk.hang(fault);
       case BAD_SYNC -> disk.badSync(fault);
       case BAD_READ -> disk.badRead(fault);
       case BAD_WRITE -> disk.badWrite(fault);

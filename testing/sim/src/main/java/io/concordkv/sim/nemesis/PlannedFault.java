@@ -28,6 +28,9 @@ record PlannedFault(
   private static final int FIRST_COORDINATOR_CRASH = 2001;
   private static final long COORDINATOR_CRASH_MILLIS = 2000;
 
+  private static final int FIRST_HUNG_DISK = 4001;
+  private static final long HUNG_DISK_MILLIS = 8000;
+
   private static final int FIRST_KEYSPACE_LOSS = 3001;
   private static final long KEYSPACE_LOSS_MILLIS = 2500;
 
@@ -77,6 +80,11 @@ record PlannedFault(
         COORDINATOR_CRASH_MILLIS,
         swarm,
         chance);
+  }
+
+  /// Plans the disks that hang.
+  static List<PlannedFault> hungDisks(SwarmConfig swarm, SplittableRandom chance) {
+    return plan(FaultKind.HUNG_DISK, FIRST_HUNG_DISK, HUNG_DISK_MILLIS, swarm, chance);
   }
 
   /// Plans the drops of keyspaces without a quorum.

@@ -31,6 +31,7 @@ public final class ClusterOracle implements FrameObserver {
   private final TreeMap<Long, TreeMap<Long, Long>> votes = new TreeMap<>();
   private final Function<String, FileSystem> media;
   private final Predicate<String> damaged;
+  private final TreeSet<Long> reverted = new TreeSet<>();
   private final Predicate<String> bare;
   private int elections;
 
@@ -100,6 +101,12 @@ public final class ClusterOracle implements FrameObserver {
     witnesses.remove(member);
   }
 
+  /// The disk of `member` was reverted to an older copy, which lacks its later entries and votes.
+  public void forgetReverted(long member) {
+    forget(member);
+    reverted.add(member);
+  }
+
   /// The replica of `member` was deleted with its shard. An acknowledgement of it may still arrive
   /// at a leader that has not heard of the deletion.
   public void forgetDropped(long member) {
@@ -112,7 +119,7 @@ public final class ClusterOracle implements FrameObserver {
     var state = now.hardState();
     long cast = votedFor(now.id(), state.term());
     Violation.unless(
-        now.suspect() || cast == 0 || cast == state.vote(),
+        now.suspect() || reverted.contains(now.id()) || cast == 0 || cast == state.vote(),
         "I2 durable-vote",
         () -> name + " came back with " + state + " after voting for " + cast);
   }

@@ -8,7 +8,6 @@ import io.concordkv.node.cluster.NodeDescriptor;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.SitePolicy;
-import io.concordkv.node.command.Command;
 import io.concordkv.node.command.MemberType;
 import io.concordkv.raft.RaftStatus;
 import io.concordkv.sim.cluster.SimCluster;
@@ -18,12 +17,12 @@ import io.concordkv.sim.cluster.SwarmToggle;
 import io.concordkv.sim.net.NetworkFault;
 import io.concordkv.sim.net.SimNetwork;
 import io.concordkv.sim.violation.Violation;
+import io.concordkv.sim.workload.EmptyWrites;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -223,7 +222,7 @@ public final class SimSites {
     network.add(
         new NetworkFault.Cut((from, to) ->
             border.covers(from, to) && keepers.contains(from) && keepers.contains(to)));
-    cluster.inSite(site).forEach(node -> write(node, new TreeSet<>(waiting)));
+    cluster.inSite(site).forEach(node -> EmptyWrites.send(node, new TreeSet<>(waiting)));
     simulation.runFor(swarm.config().electionTimeout().dividedBy(4));
     network.add(new NetworkFault.Cut(border));
     if (chance.nextBoolean()) {
@@ -231,7 +230,7 @@ public final class SimSites {
     }
     var others = cluster.keepers().stream().filter(node -> cluster.site(node) != site).toList();
     Violation.unless(
-        attempts(waiting::isEmpty, () -> others.forEach(node -> write(node, waiting))),
+        attempts(waiting::isEmpty, () -> others.forEach(node -> EmptyWrites.send(node, waiting))),
         SURVIVES,
         () ->
             "without %s, shard %d commits nothing: %s"
@@ -239,21 +238,5 @@ public final class SimSites {
     network.heal();
     cluster.nodes().forEach(cluster::start);
     simulation.runFor(swarm.config().requestTimeout());
-  }
-
-  /// Proposes an entry without effect in each of `shards`, and removes those that commit it.
-  private static void write(SimNode at, Set<Long> shards) {
-    var node = at.up();
-    var env = at.env();
-    if (node != null && env != null && !at.witness()) {
-      env.loop()
-          .post(() ->
-              node.hosted().stream()
-                  .filter(shard -> shards.contains(shard.id()))
-                  .toList()
-                  .forEach(shard ->
-                      shard.submit(
-                          new Command.SetDowngrade(""), () -> shards.remove(shard.id()), _ -> {})));
-    }
   }
 }

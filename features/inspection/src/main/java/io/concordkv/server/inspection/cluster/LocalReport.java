@@ -109,6 +109,9 @@ public final class LocalReport {
         .map(Member::id)
         .filter(node::isConnected)
         .forEach(report::addConnected);
+    for (var condition : node.conditions()) {
+      report.addConditionsBuilder().setKind(condition.kind().label()).setText(condition.text());
+    }
     if (withSettings) {
       settings.forEach(setting -> report.addSettings(message(setting)));
     }

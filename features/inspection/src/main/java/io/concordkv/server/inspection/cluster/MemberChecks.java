@@ -9,6 +9,7 @@ import static io.concordkv.server.inspection.cluster.ClusterFacts.listed;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.name;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.size;
 
+import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.proto.v1.CertificateExpiry;
 import io.concordkv.proto.v1.Finding;
@@ -89,11 +90,12 @@ final class MemberChecks {
         .reporting()
         .filter(member -> {
           long free = member.getReport().getDiskFreeBytes();
+          long needed =
+              LOW_DISK_BYTES + Math.min(member.getReport().getDiskUsedBytes(), COMPACTION_BYTES);
           return free >= 0
-              && free
-                  < LOW_DISK_BYTES
-                      + Math.min(member.getReport().getDiskUsedBytes(), COMPACTION_BYTES);
+              && (free < needed || ConditionChecks.has(member, MemberCondition.Kind.DISK_LOW));
         })
+        .filter(member -> !ConditionChecks.has(member, MemberCondition.Kind.DISK_FULL))
         .map(member ->
             finding(
                     "low-disk",

@@ -1,0 +1,90 @@
+package io.concordkv.node.health;
+
+import io.concordkv.node.api.KnownLeader;
+import io.concordkv.node.api.MemberCondition;
+import io.concordkv.node.api.MemberCondition.Kind;
+import io.concordkv.node.requests.ShardComponent;
+import io.concordkv.node.requests.ShardContext;
+import io.concordkv.replica.ReplicaProgress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// The conditions of one replica, with those of its node. On the loop.
+public final class ShardConditions implements ShardComponent {
+  private final long shard;
+  private final ReplicaProgress progress;
+  private final DiskWatch disk;
+  private final List<Consumer<Boolean>> observers = new ArrayList<>(0);
+  private Supplier<@Nullable MemberCondition> space = () -> null;
+  private KnownLeader leadership = KnownLeader.UNKNOWN;
+  private boolean follows;
+
+  public ShardConditions(ShardContext context, DiskWatch disk) {
+    shard = context.group();
+    progress = context.replica().progress();
+    this.disk = disk;
+  }
+
+  /// Sets the source of the condition of the disk space; its null means enough room.
+  public void followSpace(Supplier<@Nullable MemberCondition> next) {
+    space = next;
+  }
+
+  /// At most one stall or loss, and then at most one condition of the disk space.
+  public List<MemberCondition> list() {
+    return Stream.of(stall(), space.get()).filter(Objects::nonNull).toList();
+  }
+
+  /// The condition that stops all writes here; null: none.
+  public @Nullable MemberCondition stall() {
+    var own = ownStall();
+    if (own != null || leadership.leader() == 0 || !isLong(progress.commitWait())) {
+      return own;
+    }
+    var text = "no quorum has stored the entries of shard %d for %d s";
+    return new MemberCondition(
+        Kind.COMMIT_STALLED, text.formatted(shard, progress.commitWait().toSeconds()));
+  }
+
+  private @Nullable MemberCondition ownStall() {
+    var ofDisk = disk.condition();
+    if (ofDisk != null || !isLong(progress.applyWait())) {
+      return ofDisk;
+    }
+    var text = "the member has applied no entry of shard %d for %d s";
+    return new MemberCondition(
+        Kind.APPLY_STALLED, text.formatted(shard, progress.applyWait().toSeconds()));
+  }
+
+  private boolean isLong(Duration wait) {
+    return wait.compareTo(disk.stallLimit()) >= 0;
+  }
+
+  /// Reports whether this replica leads or follows a leader, now and at each change. A stalled
+  /// follower does not: its watches would stay silent while the others go on.
+  public void observeFollowing(Consumer<Boolean> observer) {
+    observers.add(observer);
+    observer.accept(follows);
+  }
+
+  @Override
+  public void lead(KnownLeader now) {
+    leadership = now;
+    sweep();
+  }
+
+  @Override
+  public void sweep() {
+    boolean now = leadership.here() || (leadership.leader() != 0 && ownStall() == null);
+    if (now != follows) {
+      follows = now;
+      observers.forEach(observer -> observer.accept(now));
+    }
+  }
+}

@@ -1,0 +1,36 @@
+package io.concordkv.node.health;
+
+import io.concordkv.base.budget.FileBudget;
+import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.env.Env;
+import io.concordkv.base.env.ExpectedFiles;
+import io.concordkv.base.env.ForwardingEnv;
+import io.concordkv.base.env.Measure;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/// The environment of a node, whose files notice their own loss.
+public record WatchedEnv(Env env, ExpectedFiles files) implements ForwardingEnv {
+  /// The files that a restart needs. Operators may delete snapshots, indexes and the rest.
+  private static final Predicate<String> NEEDED =
+      Pattern.compile("lock|identity|wal/.*|(shards/[^/]+/)?state/.*").asMatchPredicate();
+
+  public static WatchedEnv of(Env env) {
+    return new WatchedEnv(env, new ExpectedFiles(env.files(), NEEDED));
+  }
+
+  @Override
+  public MemoryBudget memory() {
+    return env.memory();
+  }
+
+  @Override
+  public FileBudget fileBudget() {
+    return env.fileBudget();
+  }
+
+  @Override
+  public void measure(Measure measure, String label, long value) {
+    env.measure(measure, label, value);
+  }
+}

@@ -1,0 +1,5 @@
+/// A member watches its own disk, its files and the progress of its replicas.
+@NullMarked
+package io.concordkv.node.health;
+
+import org.jspecify.annotations.NullMarked;

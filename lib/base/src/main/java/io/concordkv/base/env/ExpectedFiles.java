@@ -1,0 +1,279 @@
+package io.concordkv.base.env;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A file system that notices when another program deletes or replaces the files of a store.
+///
+/// Writes to an open file succeed after it has lost its name, but no restart finds them. So this
+/// class remembers each file that its owner has opened and not deleted, and [#findLoss] looks for
+/// it. A file that is open for writing, or locked, must also keep its identity.
+///
+/// Any thread may use it. The owner must rename and delete these files only through it.
+public final class ExpectedFiles implements FileSystem {
+  /// Limit of the files that one check looks for, beside the urgent ones.
+  private static final int FILES_PER_CHECK = 500;
+
+  private final FileSystem files;
+  private final Predicate<String> matters;
+  private final ConcurrentSkipListMap<String, Expected> expected = new ConcurrentSkipListMap<>();
+
+  /// The changes of `expected` that have begun, and those that are complete.
+  private final AtomicLong begun = new AtomicLong();
+
+  private final AtomicLong ended = new AtomicLong();
+
+  /// The check continues after this path. Only [#findLoss] uses it.
+  private volatile String cursor = "";
+
+  private static final class Expected {
+    /// Null if any file with this name will do.
+    volatile @Nullable String identity;
+  }
+
+  /// @param missing false: another file has its name
+  public record Loss(String path, boolean missing) {}
+
+  /// @param matters selects the paths that no other program may change
+  public ExpectedFiles(FileSystem files, Predicate<String> matters) {
+    this.files = files;
+    this.matters = matters;
+  }
+
+  /// Checks the files with the prefixes `urgent`, and the next 500 of all files. Blocks. One thread
+  /// at a time may call it.
+  public Optional<Loss> findLoss(List<String> urgent) {
+    var first = urgent.stream().flatMap(prefix -> below(prefix).keySet().stream());
+    var next = expected.tailMap(cursor, false).keySet().stream().limit(FILES_PER_CHECK).toList();
+    cursor = next.size() < FILES_PER_CHECK ? "" : next.getLast();
+    return Stream.concat(first, next.stream())
+        .distinct()
+        .map(this::check)
+        .filter(Objects::nonNull)
+        .findFirst();
+  }
+
+  private Map<String, Expected> below(String prefix) {
+    return expected.subMap(prefix, prefix + Character.MAX_VALUE);
+  }
+
+  /// The result counts only if the owner has changed no name meanwhile.
+  private @Nullable Loss check(String path) {
+    long complete = ended.get();
+    var file = expected.get(path);
+    if (file == null) {
+      return null;
+    }
+    var identity = file.identity;
+    String found;
+    try {
+      found = files.identity(path);
+    } catch (FileException _) {
+      // Nothing is known. The next read or write of the file reports the error.
+      return null;
+    }
+    boolean intact = found != null && (identity == null || identity.equals(found));
+    return intact || begun.get() != complete ? null : new Loss(path, found == null);
+  }
+
+  private void change(Runnable change) {
+    begun.incrementAndGet();
+    try {
+      change.run();
+    } finally {
+      ended.incrementAndGet();
+    }
+  }
+
+  /// Another thread may have deleted the file since it was opened.
+  private Expected expect(String path, boolean pinned) {
+    var file = new Expected();
+    change(() -> {
+      expected.put(path, file);
+      var identity = files.identity(path);
+      if (identity == null) {
+        expected.remove(path, file);
+      } else if (pinned) {
+        file.identity = identity;
+      }
+    });
+    return file;
+  }
+
+  @Override
+  public StoredFile open(String path, Mode mode) {
+    if (mode == Mode.READ || !matters.test(path)) {
+      var file = files.open(path, mode);
+      if (!expected.containsKey(path) && matters.test(path)) {
+        var _ = expect(path, false);
+      }
+      return file;
+    }
+    // Opening may replace the file by an encrypted copy.
+    change(() -> expected.remove(path));
+    var file = files.open(path, mode);
+    return new Writable(file, expect(path, true));
+  }
+
+  @Override
+  public AutoCloseable lock(String path) {
+    var lock = files.lock(path);
+    if (matters.test(path)) {
+      var _ = expect(path, true);
+    }
+    return lock;
+  }
+
+  @Override
+  public void rename(String from, String to) {
+    change(() -> {
+      try {
+        files.rename(from, to);
+        expected.remove(to);
+        var file = expected.get(from);
+        if (file != null && matters.test(to)) {
+          expected.put(to, file);
+        } else if (matters.test(to)) {
+          var _ = expect(to, false);
+        }
+      } finally {
+        forget(from);
+      }
+    });
+  }
+
+  @Override
+  public void recycle(String from, String to) {
+    change(() -> {
+      try {
+        files.recycle(from, to);
+      } finally {
+        forget(from);
+        forget(to);
+      }
+    });
+  }
+
+  private void forget(String path) {
+    below(path + "/").clear();
+    expected.remove(path);
+  }
+
+  @Override
+  public void delete(String path) {
+    change(() -> {
+      try {
+        files.delete(path);
+      } finally {
+        forget(path);
+      }
+    });
+  }
+
+  @Override
+  public boolean exists(String path) {
+    return files.exists(path);
+  }
+
+  @Override
+  public @Nullable String identity(String path) {
+    return files.identity(path);
+  }
+
+  @Override
+  public long size(String path) {
+    return files.size(path);
+  }
+
+  @Override
+  public void createDirectories(String path) {
+    files.createDirectories(path);
+  }
+
+  @Override
+  public List<String> list(String directory) {
+    return files.list(directory);
+  }
+
+  @Override
+  public boolean encrypts() {
+    return files.encrypts();
+  }
+
+  @Override
+  public void link(String from, String to) {
+    files.link(from, to);
+  }
+
+  @Override
+  public void syncDirectory(String directory) {
+    files.syncDirectory(directory);
+  }
+
+  @Override
+  public AutoCloseable lockForReading(String path) {
+    return files.lockForReading(path);
+  }
+
+  @Override
+  public long usableSpace() {
+    return files.usableSpace();
+  }
+
+  @Override
+  public String describe(String path) {
+    return files.describe(path);
+  }
+
+  /// Some file systems give a closed file another identity, so it counts only until the close.
+  private record Writable(StoredFile file, Expected expected) implements StoredFile {
+    @Override
+    public String path() {
+      return file.path();
+    }
+
+    @Override
+    public long size() {
+      return file.size();
+    }
+
+    @Override
+    public int read(long position, ByteBuffer target) {
+      return file.read(position, target);
+    }
+
+    @Override
+    public void write(long position, ByteBuffer... sources) {
+      file.write(position, sources);
+    }
+
+    @Override
+    public void preallocate(long bytes) {
+      file.preallocate(bytes);
+    }
+
+    @Override
+    public void truncate(long size) {
+      file.truncate(size);
+    }
+
+    @Override
+    public void sync() {
+      file.sync();
+    }
+
+    @Override
+    public void close() {
+      expected.identity = null;
+      file.close();
+    }
+  }
+}

@@ -1,0 +1,53 @@
+package io.concordkv.raft.progress;
+
+/// The time that a follower takes to acknowledge entries, in ticks. Only ticks in which it answers
+/// heartbeats count, so the delay describes its disk, not an outage.
+public final class AckDelay {
+  /// A follower counts as slow for this many election timeouts after a long delay.
+  private static final int SLOW_TIMEOUTS = 60;
+
+  /// The index whose acknowledgement is timed; 0: none.
+  private long awaited;
+
+  private int waitedTicks;
+
+  /// The previous delay, minus the time since its end.
+  private int previousTicks;
+
+  private int answerTicks;
+  private int slowTicks;
+
+  /// The follower has answered a heartbeat.
+  public void answered(int heartbeatTicks) {
+    answerTicks = heartbeatTicks;
+  }
+
+  public void tick(Progress follower, long lastIndex, int electionTicks) {
+    previousTicks = Math.max(0, previousTicks - 1);
+    slowTicks = Math.max(0, slowTicks - 1);
+    long expected =
+        switch (follower.state()) {
+          case REPLICATE -> follower.next() - 1;
+          case PROBE -> Math.min(follower.match() + 1, lastIndex);
+          case SNAPSHOT -> 0;
+        };
+    if (follower.match() >= awaited || expected <= follower.match()) {
+      previousTicks = Math.max(previousTicks, waitedTicks);
+      waitedTicks = 0;
+      awaited = expected > follower.match() ? expected : 0;
+    } else if (answerTicks > 0 && ++waitedTicks >= electionTicks) {
+      slowTicks = SLOW_TIMEOUTS * electionTicks;
+    }
+    answerTicks = Math.max(0, answerTicks - 1);
+  }
+
+  /// An estimate of the next delay.
+  public int ticks() {
+    return waitedTicks + previousTicks;
+  }
+
+  /// Whether a recent acknowledgement has taken an election timeout or more.
+  public boolean isSlow() {
+    return slowTicks > 0;
+  }
+}

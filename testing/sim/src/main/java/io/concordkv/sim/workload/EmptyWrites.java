@@ -1,0 +1,26 @@
+package io.concordkv.sim.workload;
+
+import io.concordkv.node.command.Command;
+import io.concordkv.sim.cluster.SimNode;
+import java.util.Set;
+
+/// Log entries without an effect, which show that a shard commits.
+public final class EmptyWrites {
+  private EmptyWrites() {}
+
+  /// Proposes one in each of `shards` at a node, and removes the shards that apply it there.
+  public static void send(SimNode at, Set<Long> shards) {
+    var node = at.up();
+    var env = at.env();
+    if (node != null && env != null && !at.witness()) {
+      env.loop()
+          .post(() ->
+              node.hosted().stream()
+                  .filter(shard -> shards.contains(shard.id()))
+                  .toList()
+                  .forEach(shard ->
+                      shard.submit(
+                          new Command.SetDowngrade(""), () -> shards.remove(shard.id()), _ -> {})));
+    }
+  }
+}

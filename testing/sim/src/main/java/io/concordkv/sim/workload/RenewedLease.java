@@ -1,0 +1,49 @@
+package io.concordkv.sim.workload;
+
+import io.concordkv.mvcc.Mutation;
+import io.concordkv.sim.cluster.SimNode;
+import java.util.Objects;
+
+/// A lease without keys that its owner renews on request.
+public final class RenewedLease {
+  /// No other client uses this id.
+  private static final long ID = 999;
+
+  private final SimClients clients;
+  private boolean answered;
+  private boolean granted;
+
+  /// Requests the lease at `member`, which runs. A full keyspace refuses it.
+  public RenewedLease(SimClients clients, SimNode member, long ttlSeconds) {
+    this.clients = clients;
+    var ask = clients.writes().ask(new Mutation.GrantLease(ID, ttlSeconds), member.id());
+    Objects.requireNonNull(member.up())
+        .defaultShard()
+        .grantLease(
+            ID,
+            ttlSeconds,
+            clients.answers(
+                ask,
+                _ -> {
+                  answered = true;
+                  granted = true;
+                },
+                _ -> answered = true));
+  }
+
+  public boolean isAnswered() {
+    return answered;
+  }
+
+  public void renew(SimNode member) {
+    var node = member.up();
+    if (node != null) {
+      node.defaultShard().keepAlive(ID, AsUser.root(_ -> {}, _ -> {}));
+    }
+  }
+
+  /// Whether the lease was granted, and its revocation is committed.
+  public boolean hasEnded() {
+    return granted && !clients.model().leases().containsKey(ID);
+  }
+}
