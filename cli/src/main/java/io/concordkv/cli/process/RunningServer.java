@@ -166,7 +166,7 @@ public final class RunningServer implements AutoCloseable {
     node.standby().connect(links, options.start().pairRules(), () -> asked.complete(true));
     node.transactions().observeBlocked(problem -> LOG.warn("{}", problem));
     node.observeDamage(problem -> LOG.error("data {}", problem));
-    node.observeConditions(change -> LOG.warn("member {}", change));
+    node.observeConditions(change -> LOG.warn("state of the member {}", change));
     node.placement().observeShortages(ShortageLog::write);
     var backups = options.start().backups();
     var targets = new MemberTargets(env, backups.targets(), backups.keys(), fatal);

@@ -64,7 +64,7 @@ public final class TestNodes {
     MemberType memberType = MemberType.VOTER;
 
     /// Whether the frames of this node are lost.
-    boolean mute;
+    public boolean mute;
 
     /// Whether the frames to this node are lost.
     boolean deaf;

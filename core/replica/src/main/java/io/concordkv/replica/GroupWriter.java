@@ -31,6 +31,7 @@ final class GroupWriter {
   private final ArrayDeque<Written> written = new ArrayDeque<>(1);
   private HardState hardState;
   private boolean suspect;
+  private int reverts;
   private long released;
   private long trimmedTo;
 
@@ -101,6 +102,10 @@ final class GroupWriter {
     return suspect;
   }
 
+  int reverts() {
+    return reverts;
+  }
+
   /// Stores whether the member may have lost entries, if that has changed.
   void suspect(boolean now) {
     if (suspect != now) {
@@ -108,6 +113,7 @@ final class GroupWriter {
       env.reached(now ? "replica/reverted" : "replica/trusted-again");
       append(new LogRecord.Suspect(now));
       if (now) {
+        reverts++;
         wal.sync(wal.end(), () -> {});
       }
     }

@@ -222,6 +222,11 @@ public final class Replica {
     return times.steps(machine.applied().last().index(), env.clock().nanos());
   }
 
+  /// How often a leader has shown since the start that this member lacks acknowledged entries.
+  public int reverts() {
+    return writer.reverts();
+  }
+
   public ReplicaProgress progress() {
     return progress;
   }

@@ -122,6 +122,10 @@ public final class ReplicaHost implements AutoCloseable {
     wakeAll(Replica::leads);
   }
 
+  public boolean isHalted() {
+    return wal.isHalted();
+  }
+
   /// Whether `damage` is in a part of the log that still exists.
   public boolean holds(WalDamage damage) {
     return wal.has(damage);

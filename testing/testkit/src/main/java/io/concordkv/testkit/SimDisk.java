@@ -7,12 +7,10 @@ import io.concordkv.base.env.FileSystem;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
 
 /// The disk of a simulated node, with its page cache and planned faults.
@@ -34,8 +32,6 @@ public final class SimDisk {
   /// The number of open handles for each file.
   private final TreeMap<String, Integer> handles = new TreeMap<>();
 
-  private final Map<SimInode, String> identities = new WeakHashMap<>();
-  private long lastIdentity;
   private long operations;
   private long syncs;
   long writtenBytes;
@@ -44,7 +40,7 @@ public final class SimDisk {
   private long spaceBytes = Long.MAX_VALUE;
   private @Nullable AstrayWrite astray;
   private @Nullable String through;
-  private boolean everDamaged;
+  boolean everDamaged;
   private Reading reading = (_, _, _) -> {};
   private final PlannedFailures syncFailures = new PlannedFailures();
   private final PlannedFailures readFailures = new PlannedFailures();
@@ -185,37 +181,6 @@ public final class SimDisk {
     return everDamaged;
   }
 
-  /// Copies all files as they are in the page cache, like a snapshot of a virtual machine. The
-  /// result replaces the content of the disk by that copy, which counts as damage. Run it between
-  /// two lives of the node.
-  public Runnable copy() {
-    var folders = List.copyOf(directories);
-    var contents = new TreeMap<String, byte[]>();
-    names.keySet().forEach(path -> contents.put(path, content(path)));
-    return () -> {
-      everDamaged = true;
-      changes.clear();
-      directories.clear();
-      directories.addAll(folders);
-      names.clear();
-      contents.forEach((path, content) -> {
-        var inode = new SimInode();
-        inode.write(0, ByteBuffer.wrap(content));
-        inode.sync();
-        names.put(path, inode);
-      });
-      durableNames.clear();
-      durableNames.putAll(names);
-      medium.namesChanged();
-    };
-  }
-
-  /// Deletes the files with `path` in their names, as another program would. This counts as damage.
-  public void erase(String path) {
-    everDamaged = true;
-    paths().stream().filter(name -> name.contains(path)).forEach(this::delete);
-  }
-
   /// Repairs all remaining damage and cancels [#writeAstray].
   public void cure() {
     astray = null;
@@ -319,7 +284,7 @@ public final class SimDisk {
 
   @Nullable String identity(String path) {
     var inode = names.get(path);
-    return inode == null ? null : identities.computeIfAbsent(inode, _ -> "" + ++lastIdentity);
+    return inode == null ? null : inode.identity;
   }
 
   SimInode inode(String operation, String path) {

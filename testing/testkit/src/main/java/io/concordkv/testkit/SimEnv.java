@@ -255,6 +255,16 @@ public final class SimEnv implements Env {
     workers.pauseUntil(simulation.nanos() + duration.toNanos());
   }
 
+  /// Pauses flushes and compactions for `duration`.
+  public void stallBackground(Duration duration) {
+    workers.stallBackground(simulation.nanos() + duration.toNanos());
+  }
+
+  /// Makes each later write of the log take `duration` longer.
+  public void slowLog(Duration duration) {
+    workers.slowLog(duration.toNanos());
+  }
+
   /// Runs a task of the node. A throwable ends the node.
   void guard(Runnable task) {
     try {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// The content of a simulated file, in the page cache and on the medium.
 ///
@@ -25,6 +26,11 @@ final class SimInode {
   private static final int MAX_WRITES = 64;
 
   private static final byte[] ZEROS = new byte[SECTOR_BYTES];
+
+  private static final AtomicLong CREATED = new AtomicLong();
+
+  /// Differs from that of all other files. Its value is not deterministic.
+  final String identity = Long.toString(CREATED.incrementAndGet());
 
   private final HashMap<Long, byte[]> cached = new HashMap<>();
   private final HashMap<Long, byte[]> durable = new HashMap<>();

@@ -24,6 +24,7 @@ final class SimWorkers implements Workers {
   private final Line read;
   private final Line background;
   private long slowNanos;
+  private long logNanos;
 
   /// The state of a lane. It has its own loop, so that the seed determines its order relative to
   /// the node's loop.
@@ -58,7 +59,9 @@ final class SimWorkers implements Workers {
           case READ, SCAN, APPLY -> read;
           case BACKGROUND -> background;
         };
-    long start = Math.max(line.lastStart, simulation.nanos() + duration());
+    long start =
+        Math.max(
+            line.lastStart, simulation.nanos() + duration() + (lane == Lane.LOG ? logNanos : 0));
     line.lastStart = start;
     line.loop.at(start, SimLoop.Kind.WORK, () -> env.guard(() -> work(lane, line, work, then)));
   }
@@ -100,6 +103,14 @@ final class SimWorkers implements Workers {
 
   void stallLog(long nanos) {
     log.loop.pauseUntil(nanos);
+  }
+
+  void stallBackground(long nanos) {
+    background.loop.pauseUntil(nanos);
+  }
+
+  void slowLog(long nanos) {
+    logNanos = nanos;
   }
 
   void kill() {

@@ -27,6 +27,7 @@ public final class CorruptionRepair implements ShardComponent {
   private final Scrubber scrubber;
   private final StateScans scans;
   private final List<Runnable> whenStatePresent = new ArrayList<>();
+  private int reverts;
 
   /// @param checksLog whether this shard checks the log, which all shards of the node share
   /// @param discarded the reason why the state was discarded at the start; null if it was not
@@ -104,6 +105,13 @@ public final class CorruptionRepair implements ShardComponent {
   @Override
   public void sweep() {
     tellWhole();
+    if (reverts != replica.reverts()) {
+      reverts = replica.reverts();
+      alarms.note(
+          "damaged=LOG found=leader problem=\"the data directory is older than what this member has"
+              + " acknowledged, as after the revert of a disk. The member gets the entries again, and does"
+              + " not vote until then\"");
+    }
     var damage = engine.damage();
     if (damage != null) {
       stateDamaged(damage);

@@ -74,6 +74,8 @@ final class Scrubber {
 
   private void step() {
     long bytes = Math.max(1, background.scrubBytesPerSecond() * STEP.toMillis() / 1000);
+    // A failed read would end a member that has lost its files, and has its data only in memory.
+    closed |= host.isHalted();
     var logScrub = log;
     var fileScrub = closed || logScrub != null ? null : nextFile();
     if (closed) {

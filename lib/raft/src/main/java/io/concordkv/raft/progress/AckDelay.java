@@ -32,7 +32,7 @@ public final class AckDelay {
           case SNAPSHOT -> 0;
         };
     if (follower.match() >= awaited || expected <= follower.match()) {
-      previousTicks = Math.max(previousTicks, waitedTicks);
+      previousTicks = awaited == 0 ? previousTicks : waitedTicks;
       waitedTicks = 0;
       awaited = expected > follower.match() ? expected : 0;
     } else if (answerTicks > 0 && ++waitedTicks >= electionTicks) {

@@ -14,6 +14,7 @@ import io.concordkv.sim.model.ModelReplay;
 import io.concordkv.sim.net.LinkSet;
 import io.concordkv.sim.net.SimNetwork;
 import io.concordkv.sim.violation.Violation;
+import io.concordkv.testkit.OtherProgram;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
 import io.concordkv.transport.Transport;
@@ -340,7 +341,7 @@ public final class SimCluster {
   /// Deletes the files of a running node with `path` in their names.
   public void erase(SimNode node, String path) {
     node.erased = true;
-    simulation.disk(node.name).erase(path);
+    OtherProgram.erase(simulation.disk(node.name), path);
   }
 
   /// Limits the free space on the node's disk to `bytes` bytes.

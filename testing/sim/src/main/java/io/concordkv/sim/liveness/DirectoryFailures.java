@@ -4,6 +4,7 @@ import io.concordkv.sim.cluster.SimCluster;
 import io.concordkv.sim.cluster.SimNode;
 import io.concordkv.sim.cluster.SwarmConfig;
 import io.concordkv.sim.oracle.ConfigurationCheck;
+import io.concordkv.testkit.OtherProgram;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;
 import java.util.List;
@@ -47,7 +48,7 @@ public final class DirectoryFailures {
   }
 
   private Copy copyOf(SimNode node) {
-    return new Copy(node, simulation.disk(node.name()).copy());
+    return new Copy(node, OtherProgram.copy(simulation.disk(node.name())));
   }
 
   /// The member has to repair itself, and to serve again.

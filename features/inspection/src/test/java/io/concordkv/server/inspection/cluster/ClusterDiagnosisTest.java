@@ -183,6 +183,19 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  void each_stall_that_a_member_reports_is_serious() {
+    for (var kind : List.of("disk_stalled", "apply_stalled", "commit_stalled", "files_lost")) {
+      three.report(
+          2,
+          report ->
+              report.clearConditions().addConditionsBuilder().setKind(kind).setText("the cause"));
+      var finding = only(three, kind.replace('_', '-'), SERIOUS);
+      assertThat(finding.getSummary()).contains("n2");
+      assertThat(finding.getCause()).isEqualTo("The cause.");
+    }
+  }
+
+  @Test
   void the_space_that_a_disk_needs_grows_with_the_data() {
     assertThat(kinds(three.report(2, report -> report.setDiskFreeBytes(-1)))).isEmpty();
     assertThat(kinds(three.report(2, report -> report.setDiskFreeBytes(1 << 30)))).isEmpty();
