@@ -99,6 +99,8 @@ final class AlarmsTest {
                 reply -> leader.node().defaultShard().alarms().end(alarm, reply)))
         .isEmpty();
 
+    // Each member refuses writes until it has applied the end of the alarm.
+    NAMES.forEach(name -> assertThat(alarms(nodes.one(name))).isEmpty());
     NAMES.forEach(name -> write(nodes.one(name), put(name)));
     restartAll();
     NAMES.forEach(name -> write(nodes.one(name), put(name)));

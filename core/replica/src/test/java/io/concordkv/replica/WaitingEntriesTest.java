@@ -85,7 +85,8 @@ final class WaitingEntriesTest {
   void a_leader_that_does_not_apply_takes_no_more_proposals() {
     start();
     var leader = cluster.leader();
-    leader.machine().stuck = true;
+    // A leader that is stuck alone hands over.
+    cluster.alive().forEach(each -> each.machine().stuck = true);
     int taken = 0;
     for (int i = 0; i < 500; i++) {
       if (leader.replica().propose(Bytes.of(KILOBYTE + i)) instanceof ProposeResult.Accepted) {
@@ -94,7 +95,7 @@ final class WaitingEntriesTest {
       cluster.simulation.runFor(Duration.ofMillis(5));
     }
     assertThat(taken).isBetween(50, 80);
-    leader.machine().stuck = false;
+    cluster.alive().forEach(each -> each.machine().stuck = false);
     cluster.propose("last");
     cluster.awaitEverywhere("last");
   }

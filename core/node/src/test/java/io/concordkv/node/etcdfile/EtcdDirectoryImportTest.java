@@ -94,6 +94,7 @@ final class EtcdDirectoryImportTest {
     nodes.settle();
 
     nodes.put(nodes.one("a"), "new");
+    nodes.settle();
     assertThat(nodes.keys(nodes.one("c"))).isEqualTo(12);
     assertThat(nodes.one("b").node().defaultShard().stateMachine().members())
         .extracting(member -> member.name() + "=" + member.peerUrls().getFirst())

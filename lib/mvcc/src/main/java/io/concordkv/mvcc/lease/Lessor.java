@@ -209,6 +209,10 @@ public final class Lessor {
 
   private void hold(StoredLease lease, long graceNanos) {
     revoked(lease.id());
+    if (held.isEmpty()) {
+      // Without leases, the calls of `runFor` may have been rare.
+      runFor(Duration.ofNanos(runNanos));
+    }
     long deadline = nanos() + lease.ttlSeconds() * NANOS + graceNanos;
     var made = new Held(lease, deadline);
     held.put(lease.id(), made);
