@@ -158,6 +158,20 @@ class StalledMemberTest {
   }
 
   @Test
+  void a_follower_between_two_slow_syncs_does_not_count_as_fast() {
+    var nodes = TestNodes.found(3, NodeConfig.DEFAULT);
+    var leader = nodes.leader();
+    long term = term(leader);
+    int millis = 3000;
+    for (var each : all(nodes)) {
+      millis += 700;
+      each.env().slowLog(Duration.ofMillis(millis));
+    }
+    work(nodes, leader, 120, false);
+    assertThat(term(leader)).isEqualTo(term);
+  }
+
+  @Test
   void a_preferred_member_with_a_slow_disk_does_not_get_the_leadership_back() {
     var nodes = TestNodes.of(3, NodeConfig.DEFAULT);
     var low =
