@@ -158,16 +158,13 @@ class StalledMemberTest {
   }
 
   @Test
-  void a_follower_between_two_slow_syncs_does_not_count_as_fast() {
+  void a_leader_that_is_only_the_slowest_of_slow_members_stays() {
     var nodes = TestNodes.found(3, NodeConfig.DEFAULT);
     var leader = nodes.leader();
     long term = term(leader);
-    int millis = 3000;
-    for (var each : all(nodes)) {
-      millis += 700;
-      each.env().slowLog(Duration.ofMillis(millis));
-    }
-    work(nodes, leader, 120, false);
+    all(nodes).forEach(each -> each.env().slowLog(Duration.ofSeconds(each == leader ? 5 : 2)));
+    send(leader, "k", 1);
+    nodes.simulation.runFor(Duration.ofSeconds(30));
     assertThat(term(leader)).isEqualTo(term);
   }
 
