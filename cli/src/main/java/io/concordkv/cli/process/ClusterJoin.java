@@ -1,5 +1,7 @@
 package io.concordkv.cli.process;
 
+import org.jspecify.annotations.Nullable;
+import io.concordkv.tls.TlsContext;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.NetworkUrl;
@@ -80,11 +82,7 @@ final class ClusterJoin {
     var failures = new ArrayList<String>();
     for (var url : others()) {
       try {
-        var page =
-            switch (options.peerWire()) {
-              case TCP -> overHttp(url);
-              case GRPC -> overGrpc(url);
-            };
+        var page = page(url);
         return check(url, page.cluster(), MembersPage.parse(page.json()));
       } catch (IOException | IllegalArgumentException | TlsException e) {
         failures.add(url + " (" + (e.getMessage() == null ? e : TlsFailure.reason(e)) + ")");
@@ -101,30 +99,40 @@ final class ClusterJoin {
             + " --peer-transport must be theirs");
   }
 
-  private Roster.Page overHttp(String url) throws IOException, InterruptedException {
+  /// Asks at each address of the host in `url`, until one answers.
+  private Roster.Page page(String url) throws IOException, InterruptedException {
+    var named = address(url);
+    var secure = tls.dialing(named);
+    var failure = new IOException("unknown host");
+    for (var host : InetAddress.getAllByName(named.getHostString())) {
+      var address = new InetSocketAddress(host, named.getPort());
+      try {
+        return switch (options.peerWire()) {
+          case TCP -> overHttp(NetworkUrl.schemeOf(url), address, secure);
+          case GRPC -> GrpcMembers.ask(address, ASK, secure);
+        };
+      } catch (IOException e) {
+        failure = e;
+      }
+    }
+    throw failure;
+  }
+
+  private static Roster.Page overHttp(
+      String scheme, InetSocketAddress address, @Nullable TlsContext secure)
+      throws IOException, InterruptedException {
+    // The IP address stands for the host name: the HTTP client refuses names with an underscore.
+    var url = new NetworkUrl(scheme, address.getAddress().getHostAddress(), address.getPort(), "");
     var builder = HttpClient.newBuilder().connectTimeout(ASK).version(HttpClient.Version.HTTP_1_1);
-    var secure = tls.dialing(address(url));
     if (secure != null) {
       builder.sslContext(secure.java());
     }
     try (var http = builder.build()) {
-      var request = HttpRequest.newBuilder(page(url)).timeout(ASK).build();
+      var request = HttpRequest.newBuilder(URI.create(url + "/members")).timeout(ASK).build();
       var answer = http.send(request, HttpResponse.BodyHandlers.ofString());
       var cluster = answer.headers().firstValue("X-Etcd-Cluster-Id").orElse("");
       return new Roster.Page(Long.parseUnsignedLong(cluster, 16), answer.body());
     }
-  }
-
-  /// Returns the URL of the member list, with the IP address instead of the host name: the HTTP
-  /// client refuses names with an underscore.
-  private static URI page(String url) throws IOException {
-    var parsed = NetworkUrl.parse(url);
-    var address = InetAddress.getByName(parsed.host()).getHostAddress();
-    return URI.create(new NetworkUrl(parsed.scheme(), address, parsed.port(), "") + "/members");
-  }
-
-  private Roster.Page overGrpc(String url) throws IOException {
-    return GrpcMembers.ask(address(url), ASK, tls.dialing(address(url)));
   }
 
   private static InetSocketAddress address(String url) {

@@ -1,5 +1,7 @@
 package io.concordkv.cli.process;
 
+import org.jspecify.annotations.Nullable;
+import io.concordkv.transport.InboundPeer;
 import io.concordkv.base.env.Clock;
 import io.concordkv.replica.wire.MessageCodec;
 import io.concordkv.server.metrics.MemberMetrics;
@@ -66,6 +68,11 @@ final class MeasuredTransport implements Transport {
   @Override
   public boolean connected(long node) {
     return transport.connected(node);
+  }
+
+  @Override
+  public @Nullable InboundPeer inboundOnly(long node) {
+    return transport.inboundOnly(node);
   }
 
   @Override

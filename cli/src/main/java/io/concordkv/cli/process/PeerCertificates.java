@@ -99,6 +99,14 @@ final class PeerCertificates implements PeerTls {
     return members.getOrDefault(place, secureByDefault) ? to(peer.getHostString()) : null;
   }
 
+  /// A member without a certificate cannot dial one that has moved to TLS. During a rolling move,
+  /// it answers on the plain connections that it accepts from all members anyway.
+  @Override
+  public boolean permitsReverse(InetSocketAddress listen, List<InetSocketAddress> peer) {
+    return (listening.isEmpty() && options.dialing().certFile().isEmpty())
+        || PeerTls.super.permitsReverse(listen, peer);
+  }
+
   private TlsContext to(String host) {
     if (dialing.size() >= MAX_HOSTS) {
       dialing.clear();

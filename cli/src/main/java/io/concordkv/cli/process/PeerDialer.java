@@ -1,5 +1,8 @@
 package io.concordkv.cli.process;
 
+import java.security.Security;
+import java.util.stream.Stream;
+import io.concordkv.server.wire.ApiLevel;
 import io.concordkv.base.NetworkUrl;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.env.RealEnv;
@@ -46,6 +49,19 @@ final class PeerDialer implements MemberDialer {
     this.expelled = expelled;
   }
 
+  /// Turns off the caches of Java and gRPC for host names, unless the JVM's options set them. They
+  /// would keep the old address of a member for 30 s, and a failed lookup for 10 s. Call it before
+  /// the first lookup of the process.
+  static void disableNameCaches() {
+    for (var kind : List.of("ttl", "negative.ttl")) {
+      var name = "networkaddress.cache." + kind;
+      var seconds = System.getProperty(name, System.getProperty("sun.net.inetaddr." + kind, "0"));
+      // Java reads the security property, and gRPC the system property.
+      Security.setProperty(name, seconds);
+      System.setProperty(name, seconds);
+    }
+  }
+
   @Override
   public Transport dial(long self, long cluster, long directoryId) {
     this.self = self;
@@ -85,16 +101,18 @@ final class PeerDialer implements MemberDialer {
       return;
     }
     var peers = new TreeMap<Long, InetSocketAddress>();
+    var further = new TreeMap<Long, List<InetSocketAddress>>();
     var directoryIds = new TreeMap<Long, Long>();
     for (var member : members) {
       directoryIds.put(member.id(), member.directoryId());
-      var address =
+      var addresses =
           member.peerUrls().stream()
-              .map(PeerDialer::address)
-              .filter(each -> each != null)
-              .findFirst();
-      if (member.id() != self) {
-        address.ifPresent(at -> peers.put(member.id(), at));
+              .flatMap(url -> Stream.ofNullable(address(url)))
+              .distinct()
+              .toList();
+      if (member.id() != self && !addresses.isEmpty()) {
+        peers.put(member.id(), addresses.getFirst());
+        further.put(member.id(), addresses.subList(1, addresses.size()));
       }
     }
     tls.members(members.stream().flatMap(member -> member.peerUrls().stream()).toList());
@@ -106,8 +124,8 @@ final class PeerDialer implements MemberDialer {
     last = members;
     lastRemoved = removed;
     if (transport != null) {
-      var page = new Roster.Page(cluster, MembersPage.of(members));
-      transport.roster(new Roster(peers, directoryIds, new TreeSet<>(removed), page));
+      var page = new Roster.Page(cluster, MembersPage.of(members), ApiLevel.JSON);
+      transport.roster(new Roster(peers, directoryIds, new TreeSet<>(removed), page, further));
     }
   }
 

@@ -49,6 +49,7 @@ public record ServerCommand(String name, List<String> prefixes, String dataDir, 
       System.out.print(usage());
       return ExitCode.OK.number();
     }
+    PeerDialer.disableNameCaches();
     Start start;
     var messages = new StartMessages(false);
     try {

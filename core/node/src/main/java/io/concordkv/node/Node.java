@@ -1,5 +1,6 @@
 package io.concordkv.node;
 
+import io.concordkv.transport.InboundPeer;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
@@ -214,6 +215,12 @@ public final class Node {
   /// Whether this node has a peer connection to another member. On the loop.
   public boolean isConnected(long member) {
     return member != id() && transport.connected(member);
+  }
+
+  /// Describes a member that has connected to this node, but cannot be dialed; otherwise null. On
+  /// the loop.
+  public @Nullable InboundPeer inboundOnly(long member) {
+    return transport.inboundOnly(member);
   }
 
   /// The history that stays when this node compacts as a leader.

@@ -174,6 +174,11 @@ public final class TlsContext extends SslContext {
     return identity == null ? null : identity.certificate();
   }
 
+  /// Whether the other side needs a valid certificate.
+  public boolean verifiesPeer() {
+    return side == Side.CLIENT ? settings.verified() : side == Side.STRICT_SERVER;
+  }
+
   /// Whether this server refuses a client that presents the certificate of the server.
   public boolean refusesOwnCertificate() {
     var loaded = current;

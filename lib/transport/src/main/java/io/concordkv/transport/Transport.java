@@ -1,5 +1,6 @@
 package io.concordkv.transport;
 
+import org.jspecify.annotations.Nullable;
 import java.util.function.LongConsumer;
 
 /// Carries frames to other nodes. A frame arrives at most once, in any order, or never. Calls never
@@ -20,6 +21,11 @@ public interface Transport extends AutoCloseable {
   /// Whether a frame to `node` is likely to arrive now. A frame that is sent without a connection
   /// is lost.
   boolean connected(long node);
+
+  /// Describes `node` if it has connected to this node, but cannot be dialed; otherwise null.
+  default @Nullable InboundPeer inboundOnly(long node) {
+    return null;
+  }
 
   @Override
   void close();

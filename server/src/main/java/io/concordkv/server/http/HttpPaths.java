@@ -23,10 +23,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Routes HTTP paths to their handlers. A response may come from any thread.
 public final class HttpPaths {
-  private static final String VERSION =
-      "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%s\",\"storage\":\"%s\"}"
-          .formatted(ApiLevel.SERVER, ApiLevel.CLUSTER, ApiLevel.STORAGE);
-
   private static final String METRICS_TYPE =
       "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
 
@@ -81,7 +77,7 @@ public final class HttpPaths {
     routes.add(new Route("/metrics", (_, path, then) -> scrapes.run(path, then)));
     add(
         "/version",
-        (method, _) -> method.equals("GET") ? HttpAnswer.json(VERSION) : HttpAnswer.onlyGet());
+        (method, _) -> method.equals("GET") ? HttpAnswer.json(ApiLevel.JSON) : HttpAnswer.onlyGet());
     add("/debug/", (method, path) -> DebugPaths.answer(method, path, switches.profiling));
     // The console calls only the gateway.
     if (switches.console && gateway != null) {

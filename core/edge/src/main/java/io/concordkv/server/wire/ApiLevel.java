@@ -17,5 +17,10 @@ public final class ApiLevel {
   /// The storage version.
   public static final String STORAGE = "3.7.0";
 
+  /// The response to `GET /version`, on the ports for clients and for peers.
+  public static final String JSON =
+      "{\"etcdserver\":\"%s\",\"etcdcluster\":\"%s\",\"storage\":\"%s\"}"
+          .formatted(SERVER, CLUSTER, STORAGE);
+
   private ApiLevel() {}
 }

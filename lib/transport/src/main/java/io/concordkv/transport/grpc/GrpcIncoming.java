@@ -1,5 +1,11 @@
 package io.concordkv.transport.grpc;
 
+import java.net.InetSocketAddress;
+import java.util.function.Predicate;
+import java.util.List;
+import io.concordkv.transport.peer.Line;
+import io.concordkv.transport.Frame;
+import org.jspecify.annotations.Nullable;
 import io.concordkv.base.Bytes;
 import io.concordkv.transport.peer.Handshake;
 import io.concordkv.transport.peer.Incoming;
@@ -9,12 +15,16 @@ import io.grpc.ServerCall;
 /// Reads one call of a peer: a hello, then messages with frames. Called on the transport's thread.
 final class GrpcIncoming extends GrpcSource {
   private final HelloLimit limit = HelloLimit.ofCall();
+  private final Predicate<List<InetSocketAddress>> permitsReverse;
   private boolean greeted;
   private boolean paused;
   private boolean asked;
 
-  GrpcIncoming(ServerCall<Bytes, Bytes> call) {
+  /// @param permitsReverse whether the call may carry frames to a peer with these addresses
+  GrpcIncoming(ServerCall<Bytes, Bytes> call, Predicate<List<InetSocketAddress>> permitsReverse) {
     super(call);
+    this.permitsReverse = permitsReverse;
+    call.setOnReadyThreshold(GrpcLine.UNSENT_BYTES);
   }
 
   @Override
@@ -68,5 +78,42 @@ final class GrpcIncoming extends GrpcSource {
   public void pause(boolean paused) {
     this.paused = paused;
     ask();
+  }
+
+  @Override
+  public void onReady() {
+    if (incoming != null) {
+      incoming.writable();
+    }
+  }
+
+  @Override
+  public @Nullable Line reverse(List<InetSocketAddress> peer) {
+    return permitsReverse.test(peer) ? new Responses() : null;
+  }
+
+  /// The sending side of the call.
+  private final class Responses implements Line {
+    @Override
+    public boolean writable() {
+      return !over && call.isReady();
+    }
+
+    @Override
+    public void write(List<Frame> frames, int bytes, Runnable gone) {
+      if (!over) {
+        call.sendMessage(RawMessages.of(frames, bytes));
+      }
+      gone.run();
+    }
+
+    /// gRPC flushes each message when it is sent.
+    @Override
+    public void flush() {}
+
+    @Override
+    public void close() {
+      GrpcIncoming.this.close();
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.concordkv.transport.grpc;
 
+import io.grpc.Context;
 import io.concordkv.base.Bytes;
 import io.concordkv.tls.TlsFailure;
 import io.concordkv.transport.Frame;
@@ -17,12 +18,12 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One outgoing call on its own channel: a hello, its answer, then frames.
+/// One outgoing call on its own channel: a hello, its answer, then frames in both directions.
 ///
 /// gRPC may call back on any thread and during other calls, so all events are passed to the
 /// transport's thread.
 final class GrpcLine extends ClientCall.Listener<Bytes> implements Line {
-  private static final int UNSENT_BYTES = 512 << 10;
+  static final int UNSENT_BYTES = 512 << 10;
 
   private final ManagedChannel channel;
   private final EventExecutor thread;
@@ -30,14 +31,26 @@ final class GrpcLine extends ClientCall.Listener<Bytes> implements Line {
   private final ClientCall<Bytes, Bytes> call;
   private boolean opened;
   private boolean closedHere;
+  private boolean cancelled;
+  private boolean paused;
+
+  /// Whether a message is requested and not yet handled.
+  private boolean asked = true;
+
   private String problem = "";
 
   private GrpcLine(ManagedChannel channel, EventExecutor thread, Events events) {
     this.channel = channel;
     this.thread = thread;
     this.events = events;
-    call =
-        channel.newCall(RawMessages.CARRY, CallOptions.DEFAULT.withOnReadyThreshold(UNSENT_BYTES));
+    // A dial may begin within an incoming call, whose end would cancel this one.
+    var outer = Context.ROOT.attach();
+    try {
+      var options = CallOptions.DEFAULT.withOnReadyThreshold(UNSENT_BYTES);
+      call = channel.newCall(RawMessages.CARRY, options);
+    } finally {
+      Context.ROOT.detach(outer);
+    }
   }
 
   static Line dial(
@@ -51,17 +64,14 @@ final class GrpcLine extends ClientCall.Listener<Bytes> implements Line {
 
   @Override
   public boolean writable() {
-    return call.isReady();
+    return !cancelled && call.isReady();
   }
 
   @Override
   public void write(List<Frame> frames, int bytes, Runnable gone) {
-    var message = new byte[bytes];
-    var out = ByteBuffer.wrap(message);
-    for (var frame : frames) {
-      FrameCodec.encode(frame, out);
+    if (!cancelled) {
+      call.sendMessage(RawMessages.of(frames, bytes));
     }
-    call.sendMessage(Bytes.wrap(message));
     // From here on gRPC's readiness limits the buffered bytes.
     gone.run();
   }
@@ -73,12 +83,45 @@ final class GrpcLine extends ClientCall.Listener<Bytes> implements Line {
   @Override
   public void close() {
     closedHere = true;
+    cancelled = true;
     call.cancel("closed", null);
   }
 
   @Override
   public void onMessage(Bytes message) {
-    thread.execute(() -> answered(Handshake.readAnswer(message)));
+    thread.execute(() -> {
+      asked = false;
+      if (opened) {
+        read(message);
+      } else {
+        answered(Handshake.readAnswer(message));
+      }
+      ask();
+    });
+  }
+
+  private void read(Bytes message) {
+    var bytes = message.toByteBuffer();
+    events.read(bytes);
+    events.handOver();
+    if (bytes.hasRemaining()) {
+      problem = "damaged message: it ends within a frame";
+      cancelled = true;
+      call.cancel(problem, null);
+    }
+  }
+
+  @Override
+  public void pause(boolean paused) {
+    this.paused = paused;
+    ask();
+  }
+
+  private void ask() {
+    if (opened && !paused && !asked && !cancelled) {
+      asked = true;
+      call.request(1);
+    }
   }
 
   private void answered(Handshake.@Nullable Answer answer) {

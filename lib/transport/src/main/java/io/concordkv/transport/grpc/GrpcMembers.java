@@ -28,7 +28,8 @@ public final class GrpcMembers extends ClientCall.Listener<Bytes> {
   /// @param tls null if the node expects a plain connection
   public static Roster.Page ask(
       InetSocketAddress address, Duration patience, @Nullable TlsContext tls) throws IOException {
-    var found = new InetSocketAddress(address.getHostString(), address.getPort());
+    var found =
+        address.isUnresolved() ? new InetSocketAddress(address.getHostString(), address.getPort()) : address;
     if (found.isUnresolved()) {
       throw new IOException("unknown host");
     }

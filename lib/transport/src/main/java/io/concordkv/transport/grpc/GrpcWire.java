@@ -57,7 +57,7 @@ public final class GrpcWire implements Wire {
   public InetSocketAddress listen(InetSocketAddress address, Accepted accepted) {
     var service =
         ServerServiceDefinition.builder(RawMessages.CARRY.getServiceName())
-            .addMethod(RawMessages.CARRY, (call, _) -> new GrpcIncoming(call).begin(accepted))
+            .addMethod(RawMessages.CARRY, (call, _) -> new GrpcIncoming(call, peer -> tls.permitsReverse(address, peer)).begin(accepted))
             .addMethod(RawMessages.MEMBERS, (call, _) -> new GrpcPage(call).begin(accepted))
             .build();
     var secure = tls.accepting(address);
@@ -75,7 +75,7 @@ public final class GrpcWire implements Wire {
             .addStreamTracerFactory(HelloLimit.FACTORY)
             .addService(service);
     sockets.listenOptions(builder::withOption);
-    sockets.acceptOptions(builder::withChildOption);
+    sockets.acceptOptions(config.timeout(), builder::withChildOption);
     try {
       var server = builder.build().start();
       servers.add(server);
@@ -101,6 +101,7 @@ public final class GrpcWire implements Wire {
             .eventLoopGroup(sockets.group())
             .directExecutor()
             .disableRetry()
+            .maxInboundMessageSize(config.maxFrameBytes() + BATCH_BYTES)
             .maxInboundMetadataSize(MAX_HEADER_BYTES)
             .flowControlWindow(WINDOW_BYTES);
     sockets.dialOptions(config.timeout(), builder::withOption);

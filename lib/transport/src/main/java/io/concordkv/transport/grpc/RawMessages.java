@@ -1,5 +1,9 @@
 package io.concordkv.transport.grpc;
 
+import java.nio.ByteBuffer;
+import java.util.List;
+import io.concordkv.transport.Frame;
+import io.concordkv.transport.FrameCodec;
 import io.concordkv.base.Bytes;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
@@ -28,6 +32,16 @@ final class RawMessages implements MethodDescriptor.Marshaller<Bytes> {
         .setRequestMarshaller(new RawMessages())
         .setResponseMarshaller(new RawMessages())
         .build();
+  }
+
+  /// Returns the message for frames with a total size of `bytes`.
+  static Bytes of(List<Frame> frames, int bytes) {
+    var message = new byte[bytes];
+    var out = ByteBuffer.wrap(message);
+    for (var frame : frames) {
+      FrameCodec.encode(frame, out);
+    }
+    return Bytes.wrap(message);
   }
 
   @Override

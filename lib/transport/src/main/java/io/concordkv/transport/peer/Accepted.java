@@ -13,15 +13,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The connections that peers opened to this node. Owned by the thread of the [Sockets].
-@SuppressWarnings("FutureReturnValueIgnored") // scheduled tasks end with their thread
+/// The connections that peers opened to this node. Owned by the thread of the [PeerHost].
 public final class Accepted {
   private final PeerConfig config;
-  private final Sockets sockets;
+  private final PeerHost host;
   private final Inbox inbox;
   private final Set<Incoming> open = new LinkedHashSet<>();
   private final Map<Lane, Map<Long, Incoming>> byLane = new EnumMap<>(Lane.class);
@@ -34,12 +32,12 @@ public final class Accepted {
   /// @param welcomed called for each peer that is admitted
   Accepted(
       PeerConfig config,
-      Sockets sockets,
+      PeerHost host,
       Inbox inbox,
       FileBudget files,
       Consumer<Handshake.Hello> welcomed) {
     this.config = config;
-    this.sockets = sockets;
+    this.host = host;
     this.inbox = inbox;
     this.welcomed = welcomed;
     roster = Roster.of(config.peers());
@@ -49,7 +47,7 @@ public final class Accepted {
 
   /// Creates listeners whose connections count towards the limit of open files.
   public ChannelFactory<ServerChannel> listeners() {
-    var plain = new ReflectiveChannelFactory<ServerChannel>(sockets.listening());
+    var plain = new ReflectiveChannelFactory<ServerChannel>(Sockets.listenerType());
     return () -> {
       var listener = plain.newChannel();
       listener.pipeline().addLast(gate);
@@ -86,10 +84,9 @@ public final class Accepted {
     if (closed) {
       return null;
     }
-    var incoming =
-        new Incoming(this, config, task -> sockets.thread().execute(task), inbox, source);
+    var incoming = new Incoming(this, config, host::post, inbox, source);
     open.add(incoming);
-    sockets.thread().schedule(incoming::expire, config.timeout().toNanos(), TimeUnit.NANOSECONDS);
+    var _ = host.after(config.timeout(), incoming::expire);
     return incoming;
   }
 
@@ -102,12 +99,37 @@ public final class Accepted {
   /// replaces the old one.
   void keep(Handshake.Hello hello, Incoming incoming) {
     gate.welcomed(incoming.remote());
-    welcomed.accept(hello);
     var before =
         byLane.computeIfAbsent(hello.lane(), _ -> new TreeMap<>()).put(hello.from(), incoming);
     if (before != null) {
       before.close();
     }
+    welcomed.accept(hello);
+  }
+
+  /// The admitted connection of a peer; null if it has none.
+  @Nullable Incoming find(long peer, Lane lane) {
+    return byLane.getOrDefault(lane, new TreeMap<>()).get(peer);
+  }
+
+  /// Checks the identity in a hello.
+  Handshake.Answer answer(Handshake.Hello said) {
+    if (said.version() != Handshake.VERSION) {
+      return Handshake.Answer.OTHER_VERSION;
+    } else if (said.cluster() != config.cluster()) {
+      return Handshake.Answer.OTHER_CLUSTER;
+    } else if (said.to() != config.self()) {
+      return Handshake.Answer.OTHER_NODE;
+    } else if (said.from() == config.self()) {
+      return Handshake.Answer.SAME_NODE;
+    } else if (roster.removed().contains(said.from())) {
+      return Handshake.Answer.REMOVED;
+    }
+    // A member that has not published its directory id yet has none here.
+    long directoryId = roster.directoryIds().getOrDefault(said.from(), 0L);
+    return directoryId == 0 || directoryId == said.directoryId()
+        ? Handshake.Answer.WELCOME
+        : Handshake.Answer.LOST_ITS_DATA;
   }
 
   void forget(Handshake.@Nullable Hello hello, Incoming incoming) {

@@ -1,5 +1,8 @@
 package io.concordkv.transport.peer;
 
+import io.concordkv.transport.Frame;
+import io.concordkv.transport.FrameCodec;
+import java.util.List;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
@@ -17,6 +20,9 @@ public final class Handshake {
 
   public static final int ANSWER_BYTES = 11;
   public static final int VERSION = 2;
+
+  /// The group of the frames that carry the hello and the answer of the reverse direction.
+  static final long REVERSE_GROUP = -1;
 
   private static final int MAGIC = 0x434B5650; // "CKVP"
   private static final int CRC_BYTES = 4;
@@ -106,6 +112,19 @@ public final class Handshake {
   public static String refusal(@Nullable Answer answer) {
     Check.that(answer != Answer.WELCOME, "the answer is a refusal");
     return "refused: " + (answer == null ? "no peer listens at this address" : answer.text);
+  }
+
+  /// The message for the log of the node that refuses.
+  static String refusal(Hello said, Answer answer) {
+    return "refused peer=%x cluster=%x version=%d for node=%x: %s"
+        .formatted(said.from(), said.cluster(), said.version(), said.to(), answer.name());
+  }
+
+  /// Sends a hello or an answer on an open connection.
+  static void sendReverse(Line line, Lane lane, Bytes message) {
+    var frame = new Frame(lane, REVERSE_GROUP, 0, message);
+    line.write(List.of(frame), FrameCodec.encodedBytes(frame), () -> {});
+    line.flush();
   }
 
   private static boolean genuine(Bytes message, int length) {

@@ -1,21 +1,15 @@
 package io.concordkv.transport.peer;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.CorruptionError;
-import io.concordkv.transport.Frame;
-import io.concordkv.transport.FrameCodec;
 import io.concordkv.transport.Inbox;
-import io.concordkv.transport.Lane;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// One connection that a peer opened. It answers the hello, passes frames to the loop, and pauses
-/// reading while too many bytes wait there. Called on the thread of the [Sockets].
+/// One connection that a peer opened. It answers the hello and reads frames. Called on the thread
+/// of the [PeerHost].
 public final class Incoming {
   /// The transport-specific part of the connection.
   public interface Source {
@@ -26,28 +20,30 @@ public final class Incoming {
 
     /// The address of the peer, for messages.
     String remote();
+
+    /// Returns the sending side of this connection, for a peer with these addresses. Null if it may
+    /// not carry frames to that peer ([PeerTls#permitsReverse]).
+    default @Nullable Line reverse(List<InetSocketAddress> peer) {
+      return null;
+    }
   }
 
   private final Accepted accepted;
   private final PeerConfig config;
-  private final Consumer<Runnable> thread;
-  private final Inbox inbox;
   private final Source source;
-  private final AtomicLong unhandledBytes = new AtomicLong();
-  private final AtomicBoolean paused = new AtomicBoolean();
+  private final FrameReader reader;
   private Handshake.@Nullable Hello hello;
-  private List<Frame> batch = new ArrayList<>();
-  private long batchBytes;
-  private boolean ended;
+
+  /// The link that may send on this connection.
+  private @Nullable Link link;
 
   /// @param thread runs tasks on the thread of the sockets
   Incoming(
       Accepted accepted, PeerConfig config, Consumer<Runnable> thread, Inbox inbox, Source source) {
     this.accepted = accepted;
     this.config = config;
-    this.thread = thread;
-    this.inbox = inbox;
     this.source = source;
+    reader = new FrameReader(config, thread, inbox, new Reading());
   }
 
   /// Returns the answer to the first bytes of a peer. Null if they are not a hello; the connection
@@ -58,39 +54,16 @@ public final class Incoming {
       refuse("it does not speak this protocol");
       return null;
     }
-    var answer = answer(said);
+    var answer = accepted.answer(said);
     if (answer == Handshake.Answer.WELCOME) {
       hello = said;
+      reader.admit(said);
       accepted.keep(said, this);
     } else {
-      ended = true;
-      config
-          .problems()
-          .accept(
-              "refused peer=%x cluster=%x version=%d for node=%x: %s"
-                  .formatted(
-                      said.from(), said.cluster(), said.version(), said.to(), answer.name()));
+      reader.stop();
+      config.problems().accept(Handshake.refusal(said, answer));
     }
     return answer;
-  }
-
-  private Handshake.Answer answer(Handshake.Hello said) {
-    if (said.version() != Handshake.VERSION) {
-      return Handshake.Answer.OTHER_VERSION;
-    } else if (said.cluster() != config.cluster()) {
-      return Handshake.Answer.OTHER_CLUSTER;
-    } else if (said.to() != config.self()) {
-      return Handshake.Answer.OTHER_NODE;
-    } else if (said.from() == config.self()) {
-      return Handshake.Answer.SAME_NODE;
-    } else if (accepted.roster().removed().contains(said.from())) {
-      return Handshake.Answer.REMOVED;
-    }
-    // A member that has not published its directory id yet has none here.
-    long directoryId = accepted.roster().directoryIds().getOrDefault(said.from(), 0L);
-    return directoryId == 0 || directoryId == said.directoryId()
-        ? Handshake.Answer.WELCOME
-        : Handshake.Answer.LOST_ITS_DATA;
   }
 
   /// The list of members, for a node that asks for it.
@@ -101,52 +74,24 @@ public final class Incoming {
   /// Reads all complete frames; the rest stays in `in`. Damage closes the connection, because the
   /// start of the next frame is unknown. The peer then dials again.
   public void read(ByteBuffer in) {
-    int end = in.limit();
-    try {
-      while (!ended) {
-        int bytes = FrameCodec.frameBytes(in, config.maxFrameBytes());
-        if (bytes == 0 || bytes > in.remaining()) {
-          return;
-        }
-        in.limit(in.position() + bytes);
-        batch.add(FrameCodec.decode(in, config.maxFrameBytes()));
-        in.limit(end);
-        batchBytes += bytes;
-      }
-    } catch (CorruptionError damaged) {
-      refuse(damaged.toString());
-    }
-    in.limit(end).position(end);
+    reader.read(in);
   }
 
   /// Passes the frames read so far to the loop, in one task.
   public void handOver() {
-    var from = hello;
-    if (from == null || batch.isEmpty()) {
-      return;
-    }
-    long bytes = batchBytes;
-    var frames = batch;
-    batch = new ArrayList<>(Math.min(frames.size(), 256));
-    batchBytes = 0;
-    var lane = from.lane();
-    if (unhandledBytes.addAndGet(bytes) > config.queueBytes(lane)) {
-      paused.set(true);
-      source.pause(true);
-    }
-    inbox.add(from.from(), lane, frames, () -> handled(lane, bytes));
+    reader.handOver();
   }
 
-  private void handled(Lane lane, long bytes) {
-    if (unhandledBytes.addAndGet(-bytes) <= config.queueBytes(lane) / 2
-        && paused.compareAndSet(true, false)) {
-      thread.accept(() -> source.pause(false));
+  /// The sending side of the connection accepts frames again.
+  public void writable() {
+    if (link != null) {
+      link.drain();
     }
   }
 
   /// Reports the reason and closes the connection.
   public void refuse(String why) {
-    if (!ended) {
+    if (!reader.isStopped()) {
       accepted.refused(source.remote(), why);
       close();
     }
@@ -154,12 +99,28 @@ public final class Incoming {
 
   /// The connection has ended.
   public void gone() {
-    ended = true;
+    end(true);
     accepted.forget(hello, this);
   }
 
   String remote() {
     return source.remote();
+  }
+
+  void serve(Link link) {
+    this.link = link;
+  }
+
+  /// As [Source#reverse]. Also null if the latest roster refuses the peer.
+  @Nullable Line reverse(List<InetSocketAddress> peer) {
+    return hello != null && accepted.answer(hello) == Handshake.Answer.WELCOME
+        ? source.reverse(peer)
+        : null;
+  }
+
+  /// The address in the hello of the peer.
+  String advertised() {
+    return hello == null ? "" : hello.address();
   }
 
   void expire() {
@@ -169,7 +130,35 @@ public final class Incoming {
   }
 
   void close() {
-    ended = true;
+    end(false);
     source.close();
+  }
+
+  private void end(boolean closedByPeer) {
+    reader.stop();
+    var served = link;
+    link = null;
+    if (served != null) {
+      served.acceptedEnded(this, closedByPeer);
+    }
+  }
+
+  private final class Reading implements FrameReader.Connection {
+    @Override
+    public void pause(boolean paused) {
+      source.pause(paused);
+    }
+
+    @Override
+    public void handshake(Bytes message) {
+      if (link != null) {
+        link.reverseAnswered(Incoming.this, Handshake.readAnswer(message));
+      }
+    }
+
+    @Override
+    public void refuse(String why) {
+      Incoming.this.refuse(why);
+    }
   }
 }

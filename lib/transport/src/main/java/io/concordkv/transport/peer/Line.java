@@ -1,10 +1,11 @@
 package io.concordkv.transport.peer;
 
+import java.nio.ByteBuffer;
 import io.concordkv.transport.Frame;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// An outgoing connection, which is used only to send.
+/// A connection that this node has dialed, or the sending side of an accepted one.
 public interface Line {
   /// Whether the connection accepts more frames. If not, [Events#writable] is called later.
   boolean writable();
@@ -16,6 +17,9 @@ public interface Line {
   /// Flushes the frames written before.
   void flush();
 
+  /// Stops or resumes reading the reverse direction of a dialed connection.
+  default void pause(boolean paused) {}
+
   /// Closes the connection. [Events#ended] is still called.
   void close();
 
@@ -25,6 +29,14 @@ public interface Line {
     void opened();
 
     void writable();
+
+    /// Takes the complete frames of the reverse direction from `in`, after [#opened].
+    default void read(ByteBuffer in) {
+      in.position(in.limit());
+    }
+
+    /// No more bytes are available for now.
+    default void handOver() {}
 
     /// The peer refused, and the connection ends. Null: its answer was invalid.
     void refused(Handshake.@Nullable Answer why);

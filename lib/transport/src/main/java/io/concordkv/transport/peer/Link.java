@@ -1,61 +1,77 @@
 package io.concordkv.transport.peer;
 
 import io.concordkv.transport.Frame;
+import io.concordkv.transport.InboundPeer;
 import io.concordkv.transport.Lane;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One lane to one peer: a queue of frames and the connection that sends them. A lost connection is
-/// dialed again. Without a connection, frames are dropped instead of queued.
+/// One lane to one peer: a queue of frames, and the choice of the connection that sends them.
 ///
-/// Thread safety: any thread may call [#offer] and [#isOpen]; all else runs on the transport's
-/// thread.
-@SuppressWarnings("FutureReturnValueIgnored") // scheduled tasks end with their thread
+/// 1. The link sends on the connection of its [LinkDialer] whenever that is open.
+/// 2. If the peer has connected to this node, but the dials fail or take long, the link sends a
+///    hello on the peer's connection. After a welcome, it sends in this reverse direction. An older
+///    release ignores the hello.
+/// 3. Without a connection, frames are dropped instead of queued.
+///
+/// Each frame is written to one connection once, so it arrives at most once.
+///
+/// Thread safety: any thread may call [#offer], [#isOpen] and [#inboundOnly]; all else runs on the
+/// transport's thread.
 final class Link {
   private static final int WRITE_BYTES = 256 << 10;
 
+  /// The link waits for its own dial for this fraction of the timeout. A dial whose packets are
+  /// dropped takes all of it.
+  private static final int PATIENCE_DIVISOR = 10;
+
   private final PeerTransport transport;
   private final PeerConfig config;
-  private final Sockets sockets;
-  private final Wire wire;
-  private final long peer;
-  private final InetSocketAddress address;
-  private final Lane lane;
+  private final PeerHost host;
+  private final Handshake.Hello hello;
   private final SendQueue queue;
+  private final LinkDialer dialer;
   private volatile boolean open;
-  private @Nullable Attempt current;
-  private @Nullable Future<?> pause;
-  private int failures;
-  private boolean closed;
-  private String lastProblem = "";
+  private volatile @Nullable InboundPeer inboundOnly;
+  private @Nullable Line dialed;
+  private @Nullable Incoming accepted;
 
-  Link(
-      PeerTransport transport,
-      PeerConfig config,
-      Sockets sockets,
-      Wire wire,
-      long peer,
-      InetSocketAddress address,
-      Lane lane) {
+  /// The sending side of `accepted`, once it has carried the hello.
+  private @Nullable Line reverse;
+
+  private boolean reverseWelcome;
+
+  /// Whether the link no longer waits for its own dial.
+  private boolean dialOverdue;
+
+  private boolean closed;
+
+  Link(PeerTransport transport, PeerConfig config, PeerHost host, long peer, Lane lane) {
     this.transport = transport;
     this.config = config;
-    this.sockets = sockets;
-    this.wire = wire;
-    this.peer = peer;
-    this.address = address;
-    this.lane = lane;
+    this.host = host;
+    hello =
+        new Handshake.Hello(
+            Handshake.VERSION,
+            lane,
+            config.cluster(),
+            config.self(),
+            peer,
+            config.directoryId(),
+            config.advertised());
     queue = new SendQueue(config.queueFrames(), config.queueBytes(lane));
-  }
-
-  InetSocketAddress address() {
-    return address;
+    dialer = new LinkDialer(transport, config, host, hello, this);
   }
 
   boolean isOpen() {
     return open;
+  }
+
+  /// The peer, if it is connected to this node but cannot be dialed.
+  @Nullable InboundPeer inboundOnly() {
+    return inboundOnly;
   }
 
   /// Queues a frame. False if it was dropped.
@@ -65,153 +81,132 @@ final class Link {
 
   /// Writes queued frames as long as the connection accepts them, then flushes once.
   void drain() {
-    var to = current;
-    if (to == null || !open) {
-      return;
-    }
+    var line = line();
     boolean wrote = false;
-    while (to.line.writable() && !queue.isEmpty()) {
+    while (line != null && line.writable() && !queue.isEmpty()) {
       var batch = new ArrayList<Frame>();
       int bytes = queue.take(batch, WRITE_BYTES);
-      to.line.write(batch, bytes, () -> queue.gone(batch.size(), bytes));
+      line.write(batch, bytes, () -> queue.gone(batch.size(), bytes));
       wrote = true;
     }
-    if (wrote) {
-      to.line.flush();
+    if (line != null && wrote) {
+      line.flush();
     }
   }
 
-  void dial() {
-    if (closed) {
-      return;
-    }
-    if (address.isUnresolved()) {
-      sockets.resolve(address, this::connect, this::unknown);
-    } else {
-      connect(address);
-    }
+  private @Nullable Line line() {
+    return closed ? null : dialed != null ? dialed : reverseWelcome ? reverse : null;
   }
 
-  void close() {
+  /// Sets the addresses of the peer. The roster has changed, so the reverse direction is checked
+  /// again.
+  void update(List<InetSocketAddress> addresses) {
+    dialer.update(addresses);
+    if (accepted != null && reverse != null && accepted.reverse(addresses) == null) {
+      dropReverse();
+    }
+    choose(false);
+  }
+
+  List<InetSocketAddress> addresses() {
+    return dialer.addresses();
+  }
+
+  /// @param removed whether the peer was removed from the cluster
+  void close(boolean removed) {
     closed = true;
-    open = false;
-    if (current != null) {
-      current.line.close();
+    dialer.close(removed);
+    choose(false);
+  }
+
+  /// The peer has connected to this node, so it runs.
+  void accepted(Incoming connection) {
+    dropReverse();
+    accepted = connection;
+    connection.serve(this);
+    awaitDial();
+    dialer.resume();
+    choose(false);
+  }
+
+  void acceptedEnded(Incoming connection, boolean closedByPeer) {
+    if (connection.equals(accepted)) {
+      accepted = null;
+      dropReverse();
+      choose(closedByPeer);
     }
   }
 
-  private void unknown(String why) {
-    report("cannot resolve the name: " + why);
-    again();
-  }
-
-  private void connect(InetSocketAddress target) {
-    if (!closed) {
-      var attempt = new Attempt(target);
-      current = attempt;
-      sockets.thread().schedule(attempt::expire, config.timeout().toNanos(), TimeUnit.NANOSECONDS);
+  /// @param answer null: an invalid one
+  void reverseAnswered(Incoming connection, Handshake.@Nullable Answer answer) {
+    if (connection.equals(accepted) && reverse != null) {
+      reverseWelcome = answer == Handshake.Answer.WELCOME;
+      if (!reverseWelcome) {
+        dialer.report(connection.remote(), Handshake.refusal(answer));
+        transport.refused(answer);
+      }
+      choose(false);
     }
   }
 
-  private void again() {
-    if (closed) {
-      return;
-    }
-    long first = config.firstBackoff().toNanos();
-    long longest = config.maxBackoff().toNanos();
-    long wait = failures >= 20 ? longest : Math.min(longest, first << failures);
-    failures++;
-    long jittered = wait / 2 + config.random().nextLong(wait / 2 + 1);
-    pause = sockets.thread().schedule(this::dial, jittered, TimeUnit.NANOSECONDS);
+  void dialOpened(Line line) {
+    dialed = line;
+    choose(false);
   }
 
-  /// The peer has just connected to this node, so it runs: ends the wait for the next dial.
-  void resume() {
-    var waiting = pause;
-    if (waiting != null && waiting.cancel(false)) {
-      dial();
+  /// The connection of [#dialOpened] has ended.
+  void dialEnded(boolean closedByPeer) {
+    dialed = null;
+    awaitDial();
+    choose(closedByPeer);
+  }
+
+  /// No address of the peer could be dialed.
+  void dialsFailed() {
+    dialOverdue = true;
+    choose(false);
+  }
+
+  private void awaitDial() {
+    dialOverdue = false;
+    var connection = accepted;
+    if (connection != null) {
+      var _ =
+          host.after(
+              config.timeout().dividedBy(PATIENCE_DIVISOR),
+              () -> {
+                if (connection.equals(accepted)) {
+                  dialsFailed();
+                }
+              });
     }
   }
 
-  private void report(String text) {
-    if (!text.equals(lastProblem)) {
-      lastProblem = text;
-      transport.problem(
-          "peer=%x lane=%s address=%s:%d: %s"
-              .formatted(peer, lane, address.getHostString(), address.getPort(), text));
-    }
+  private void dropReverse() {
+    reverse = null;
+    reverseWelcome = false;
   }
 
-  /// One dial and the resulting connection. The next attempt starts only after this one has ended.
-  private final class Attempt implements Line.Events {
-    private final Line line;
-    private boolean answered;
-
-    Attempt(InetSocketAddress target) {
-      line =
-          wire.dial(
-              target,
-              new Handshake.Hello(
-                  Handshake.VERSION,
-                  lane,
-                  config.cluster(),
-                  config.self(),
-                  peer,
-                  config.directoryId(),
-                  config.advertised()),
-              this);
-    }
-
-    void expire() {
-      if (!answered) {
-        line.close();
+  /// Follows a change of the connections.
+  ///
+  /// @param closedByPeer whether the peer's machine has caused it
+  private void choose(boolean closedByPeer) {
+    var only = !closed && dialed == null && dialOverdue ? accepted : null;
+    inboundOnly = only == null ? null : new InboundPeer(only.advertised(), only.remote());
+    if (only != null && reverse == null) {
+      reverse = only.reverse(addresses());
+      if (reverse != null) {
+        Handshake.sendReverse(reverse, hello.lane(), Handshake.write(hello));
       }
     }
-
-    @Override
-    public void opened() {
-      answered = true;
-      if (closed) {
-        line.close();
-        return;
-      }
+    boolean usable = line() != null;
+    if (usable != open) {
       queue.clear();
-      failures = 0;
-      lastProblem = "";
-      open = true;
-    }
-
-    @Override
-    public void writable() {
-      drain();
-    }
-
-    @Override
-    public void refused(Handshake.@Nullable Answer why) {
-      if (why == Handshake.Answer.REMOVED) {
-        transport.expelled(PeerTransport.Expulsion.REMOVED);
-      } else if (why == Handshake.Answer.LOST_ITS_DATA) {
-        transport.expelled(PeerTransport.Expulsion.LOST_ITS_DATA);
+      open = usable;
+      if (!usable && closedByPeer && hello.lane() == Lane.CONTROL) {
+        transport.lost(hello.to());
       }
     }
-
-    @Override
-    public void ended(boolean closedByPeer, String problem) {
-      answered = true;
-      current = null;
-      boolean wasOpen = open;
-      open = false;
-      queue.clear();
-      if (closed) {
-        return;
-      }
-      if (wasOpen && closedByPeer && lane == Lane.CONTROL) {
-        transport.lost(peer);
-      }
-      if (!problem.isEmpty()) {
-        report(problem);
-      }
-      again();
-    }
+    drain();
   }
 }

@@ -1,5 +1,7 @@
 package io.concordkv.transport.peer;
 
+import java.util.List;
+import io.concordkv.tls.TlsException;
 import io.concordkv.tls.TlsContext;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +27,22 @@ public interface PeerTls {
   /// Returns the certificates for a connection to a peer. Null if the peer expects a plain one.
   /// Called on the transport's thread for each dial.
   ///
-  /// @throws io.concordkv.tls.TlsException if they are unusable
+  /// @throws TlsException if they are unusable
   @Nullable TlsContext dialing(InetSocketAddress peer);
+
+  /// Whether a connection that was accepted at `listen` may carry frames to a peer with these
+  /// addresses. It must protect them as well as a dial to one of the addresses would: with TLS, and
+  /// with a check of the peer's certificate.
+  default boolean permitsReverse(InetSocketAddress listen, List<InetSocketAddress> peer) {
+    try {
+      int given = protection(accepting(listen));
+      return peer.stream().anyMatch(address -> protection(dialing(address)) <= given);
+    } catch (TlsException unusable) {
+      return false;
+    }
+  }
+
+  private static int protection(@Nullable TlsContext tls) {
+    return tls == null ? 0 : tls.verifiesPeer() ? 2 : 1;
+  }
 }

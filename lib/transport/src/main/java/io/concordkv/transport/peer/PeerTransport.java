@@ -1,5 +1,7 @@
 package io.concordkv.transport.peer;
 
+import java.util.ArrayList;
+import io.concordkv.transport.InboundPeer;
 import io.concordkv.base.Check;
 import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.env.Scheduler;
@@ -30,7 +32,7 @@ public final class PeerTransport implements Transport {
   private final PeerConfig config;
   private final Scheduler loop;
   private final Inbox inbox;
-  private final Sockets sockets;
+  private final PeerHost host;
   private final Wire wire;
   private final Accepted accepted;
   private final InetSocketAddress listening;
@@ -49,13 +51,13 @@ public final class PeerTransport implements Transport {
   }
 
   private PeerTransport(
-      Scheduler loop, PeerConfig config, Sockets sockets, Wire wire, FileBudget files) {
+      Scheduler loop, PeerConfig config, PeerHost host, Wire wire, FileBudget files) {
     this.loop = loop;
     this.config = config;
-    this.sockets = sockets;
+    this.host = host;
     this.wire = wire;
     inbox = new Inbox(loop);
-    accepted = new Accepted(config, sockets, inbox, files, this::welcomed);
+    accepted = new Accepted(config, host, inbox, files, this::welcomed);
     var addresses = config.listen().stream().map(each -> wire.listen(each, accepted)).toList();
     listening = addresses.getFirst();
   }
@@ -70,14 +72,20 @@ public final class PeerTransport implements Transport {
   public static PeerTransport open(
       Scheduler loop, PeerConfig config, Wire.Maker maker, FileBudget files) {
     var sockets = new Sockets();
-    var wire = maker.on(sockets, config);
+    return open(loop, config, sockets, maker.on(sockets, config), files);
+  }
+
+  /// Like [#open(Scheduler, PeerConfig, Wire.Maker, FileBudget)], on any network. The transport
+  /// closes `host` and `wire`.
+  public static PeerTransport open(
+      Scheduler loop, PeerConfig config, PeerHost host, Wire wire, FileBudget files) {
     try {
-      var transport = new PeerTransport(loop, config, sockets, wire, files);
+      var transport = new PeerTransport(loop, config, host, wire, files);
       transport.roster(Roster.of(config.peers()));
       return transport;
     } catch (UncheckedIOException failed) {
       wire.close();
-      sockets.close();
+      host.close();
       throw failed;
     }
   }
@@ -90,12 +98,10 @@ public final class PeerTransport implements Transport {
   /// Updates the peers. Known peers that are missing in `roster` stay connected unless they were
   /// removed: a node that lags behind may not know all members that replicate to it.
   public void roster(Roster roster) {
-    sockets
-        .thread()
-        .execute(() -> {
-          accepted.roster(roster);
-          connect(roster);
-        });
+    host.post(() -> {
+      accepted.roster(roster);
+      connect(roster);
+    });
   }
 
   /// Sets the listener that is called, on the loop, when a peer refuses this node permanently. Call
@@ -126,7 +132,7 @@ public final class PeerTransport implements Transport {
       return;
     }
     if (lanes.get(frame.lane().code()).offer(frame) && wakeUnderWay.compareAndSet(false, true)) {
-      sockets.thread().execute(this::drain);
+      host.post(this::drain);
     }
   }
 
@@ -144,21 +150,36 @@ public final class PeerTransport implements Transport {
   }
 
   @Override
+  public @Nullable InboundPeer inboundOnly(long node) {
+    var lanes = links.get(node);
+    return lanes == null ? null : lanes.get(Lane.CONTROL.code()).inboundOnly();
+  }
+
+  @Override
   public void close() {
     if (!closed) {
       closed = true;
       inbox.close();
-      sockets
-          .thread()
-          .submit(() -> {
-            accepted.close();
-            links.values().forEach(lanes -> lanes.forEach(Link::close));
-            links = new TreeMap<>();
-          })
-          .awaitUninterruptibly();
+      host.await(() -> {
+        links.values().forEach(lanes -> lanes.forEach(link -> link.close(false)));
+        links = new TreeMap<>();
+        accepted.close();
+      });
       wire.close();
-      sockets.close();
+      host.close();
     }
+  }
+
+  Wire wire() {
+    return wire;
+  }
+
+  Inbox inbox() {
+    return inbox;
+  }
+
+  Handshake.Answer answer(Handshake.Hello said) {
+    return accepted.answer(said);
   }
 
   void lost(long peer) {
@@ -168,7 +189,16 @@ public final class PeerTransport implements Transport {
     }
   }
 
-  void expelled(Expulsion why) {
+  /// A peer has refused a hello of this node. Null: its answer was invalid.
+  void refused(Handshake.@Nullable Answer why) {
+    if (why == Handshake.Answer.REMOVED) {
+      expelled(Expulsion.REMOVED);
+    } else if (why == Handshake.Answer.LOST_ITS_DATA) {
+      expelled(Expulsion.LOST_ITS_DATA);
+    }
+  }
+
+  private void expelled(Expulsion why) {
     var listener = onExpelled;
     if (listener != null && !closed) {
       loop.post(() -> listener.accept(why));
@@ -180,7 +210,7 @@ public final class PeerTransport implements Transport {
   private void welcomed(Handshake.Hello hello) {
     var known = links.get(hello.from());
     if (known != null) {
-      known.forEach(Link::resume);
+      attach(hello.from(), hello.lane(), known.get(hello.lane().code()));
       return;
     }
     var address = hello.address();
@@ -189,13 +219,20 @@ public final class PeerTransport implements Transport {
     }
     int colon = address.lastIndexOf(':');
     try {
-      var host = address.substring(0, Math.max(0, colon)).replaceAll("[\\[\\]]", "");
+      var name = address.substring(0, Math.max(0, colon)).replaceAll("[\\[\\]]", "");
       int port = Integer.parseInt(address.substring(colon + 1));
       var next = new TreeMap<>(links);
-      next.put(hello.from(), dial(hello.from(), InetSocketAddress.createUnresolved(host, port)));
+      next.put(hello.from(), dial(hello.from(), List.of(InetSocketAddress.createUnresolved(name, port))));
       links = next;
     } catch (IllegalArgumentException e) {
       problem("peer=%x: invalid address in its hello: \"%s\"".formatted(hello.from(), address));
+    }
+  }
+
+  private void attach(long peer, Lane lane, Link link) {
+    var connection = accepted.find(peer, lane);
+    if (connection != null) {
+      link.accepted(connection);
     }
   }
 
@@ -221,30 +258,30 @@ public final class PeerTransport implements Transport {
     }
     var next = new TreeMap<Long, List<Link>>();
     links.forEach((peer, lanes) -> {
-      var now = lanes.getFirst().address();
-      boolean moved = !roster.peers().getOrDefault(peer, now).equals(now);
-      if (moved || roster.removed().contains(peer)) {
-        lanes.forEach(Link::close);
+      if (roster.removed().contains(peer)) {
+        lanes.forEach(link -> link.close(true));
       } else {
+        var listed = roster.addresses(peer);
+        lanes.forEach(link -> link.update(listed.isEmpty() ? link.addresses() : listed));
         next.put(peer, lanes);
       }
     });
-    roster
-        .peers()
-        .forEach((peer, address) -> {
-          if (peer != config.self()
-              && !next.containsKey(peer)
-              && !roster.removed().contains(peer)) {
-            next.put(peer, dial(peer, address));
-          }
-        });
+    for (long peer : roster.peers().keySet()) {
+      if (peer != config.self() && !next.containsKey(peer) && !roster.removed().contains(peer)) {
+        next.put(peer, dial(peer, roster.addresses(peer)));
+      }
+    }
     links = next;
   }
 
-  private List<Link> dial(long peer, InetSocketAddress address) {
-    return LANES.stream()
-        .map(lane -> new Link(this, config, sockets, wire, peer, address, lane))
-        .peek(Link::dial)
-        .toList();
+  private List<Link> dial(long peer, List<InetSocketAddress> addresses) {
+    var lanes = new ArrayList<Link>();
+    for (var lane : LANES) {
+      var link = new Link(this, config, host, peer, lane);
+      link.update(addresses);
+      attach(peer, lane, link);
+      lanes.add(link);
+    }
+    return lanes;
   }
 }

@@ -1,5 +1,7 @@
 package io.concordkv.transport.peer;
 
+import java.util.List;
+import java.util.stream.Stream;
 import java.net.InetSocketAddress;
 import java.util.Collections;
 import java.util.Map;
@@ -10,23 +12,49 @@ import java.util.TreeSet;
 
 /// The peers that this node knows.
 ///
-/// @param peers their addresses; an unresolved name is resolved at each dial
+/// @param peers the first address of each; an unresolved name is resolved at each dial
 /// @param directoryIds the directory id of each member; a node with another one has lost its data
 ///   and is refused
 /// @param removed the ids of removed members, which are refused permanently
 /// @param page the answer to `GET /members`
+/// @param furtherAddresses the other addresses of peers that have several
 public record Roster(
     SortedMap<Long, InetSocketAddress> peers,
     SortedMap<Long, Long> directoryIds,
     SortedSet<Long> removed,
-    Page page) {
+    Page page,
+    SortedMap<Long, List<InetSocketAddress>> furtherAddresses) {
   /// The list of members as JSON and the id of their cluster, for joining nodes and for operators.
-  public record Page(long cluster, String json) {}
+  ///
+  /// @param version the answer to `GET /version`; empty: none
+  public record Page(long cluster, String json, String version) {
+    public Page(long cluster, String json) {
+      this(cluster, json, "");
+    }
+  }
 
   public Roster {
     peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
     directoryIds = Collections.unmodifiableSortedMap(new TreeMap<>(directoryIds));
     removed = Collections.unmodifiableSortedSet(new TreeSet<>(removed));
+    furtherAddresses = Collections.unmodifiableSortedMap(new TreeMap<>(furtherAddresses));
+  }
+
+  /// Peers with one address each.
+  public Roster(
+      SortedMap<Long, InetSocketAddress> peers,
+      SortedMap<Long, Long> directoryIds,
+      SortedSet<Long> removed,
+      Page page) {
+    this(peers, directoryIds, removed, page, new TreeMap<>());
+  }
+
+  /// All addresses of a peer, in order; none if it is unknown.
+  List<InetSocketAddress> addresses(long peer) {
+    return Stream.concat(
+            Stream.ofNullable(peers.get(peer)),
+            furtherAddresses.getOrDefault(peer, List.of()).stream())
+        .toList();
   }
 
   /// Peers of which only the addresses are known.

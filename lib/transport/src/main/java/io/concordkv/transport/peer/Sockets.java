@@ -1,5 +1,16 @@
 package io.concordkv.transport.peer;
 
+import io.concordkv.base.env.Timer;
+import io.netty.channel.socket.nio.NioChannelOption;
+import jdk.net.ExtendedSocketOptions;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.Map;
+import java.util.HashMap;
+import java.util.stream.Stream;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -24,20 +35,26 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// The sockets of a transport and its two threads: one for all network traffic, one for name
-/// lookups, which block. Uses epoll where available, otherwise NIO.
+/// The sockets of a transport and its threads: one for all network traffic, and one for each name
+/// lookup in progress, since lookups block. Uses epoll where available, otherwise NIO.
 @SuppressWarnings("FutureReturnValueIgnored") // failures during the close do not matter
-public final class Sockets implements AutoCloseable {
+public final class Sockets implements PeerHost {
   /// Sets a socket option on a builder or bootstrap.
   public interface Options {
     <T> void set(ChannelOption<T> option, T value);
   }
 
+  /// The keep-alive probes of an idle connection within the timeout.
+  private static final int PROBES = 3;
+
   private final boolean epoll = Epoll.isAvailable();
   private final EventLoopGroup network =
       new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("concord-net", true), handler());
-  private final DefaultEventExecutor names =
-      new DefaultEventExecutor(new DefaultThreadFactory("concord-names", true));
+  private final ExecutorService names =
+      Executors.newCachedThreadPool(new DefaultThreadFactory("concord-names", true));
+
+  /// The lookups in progress, which all lanes share. Owned by the network thread.
+  private final Map<String, CompletableFuture<InetAddress[]>> lookups = new HashMap<>();
 
   private IoHandlerFactory handler() {
     return epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
@@ -57,24 +74,59 @@ public final class Sockets implements AutoCloseable {
   }
 
   public Class<? extends ServerChannel> listening() {
-    return epoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
+    return listenerType();
+  }
+
+  static Class<? extends ServerChannel> listenerType() {
+    return Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
+  }
+
+  @Override
+  public void post(Runnable task) {
+    thread().execute(task);
+  }
+
+  @Override
+  public Timer after(Duration delay, Runnable task) {
+    var scheduled = thread().schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+    return () -> scheduled.cancel(false);
+  }
+
+  @Override
+  public void await(Runnable task) {
+    thread().submit(task).awaitUninterruptibly();
   }
 
   /// Sets the options of an outgoing connection.
   ///
   /// @param timeout limit for the dial and for the peer's TCP to acknowledge sent data
   public void dialOptions(Duration timeout, Options options) {
-    int millis = Math.toIntExact(timeout.toMillis());
-    options.set(ChannelOption.TCP_NODELAY, true);
-    options.set(ChannelOption.SO_KEEPALIVE, true);
-    options.set(ChannelOption.CONNECT_TIMEOUT_MILLIS, millis);
-    if (epoll) {
-      // After a partition, TCP waits up to minutes between retries. A new connection works at once.
-      options.set(EpollChannelOption.TCP_USER_TIMEOUT, millis);
-    }
+    acceptOptions(timeout, options);
+    options.set(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(timeout.toMillis()));
   }
 
   /// Sets the options of an accepted connection.
+  ///
+  /// @param timeout limit for the peer's TCP to acknowledge sent data, or the probes of an idle
+  ///   connection
+  public void acceptOptions(Duration timeout, Options options) {
+    acceptOptions(options);
+    // A machine that fails or moves closes no connection. Without probes, an idle one would stay,
+    // and its dialer would open no new one for the reverse direction.
+    int seconds = Math.clamp(timeout.toSeconds() / PROBES, 1, Short.MAX_VALUE);
+    if (epoll) {
+      options.set(EpollChannelOption.TCP_KEEPIDLE, seconds);
+      options.set(EpollChannelOption.TCP_KEEPINTVL, seconds);
+      // After a partition, TCP waits up to minutes between retries. A new connection works at once.
+      options.set(EpollChannelOption.TCP_USER_TIMEOUT, Math.toIntExact(timeout.toMillis()));
+    } else {
+      options.set(NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE), seconds);
+      options.set(NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPINTERVAL), seconds);
+      options.set(NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPCOUNT), PROBES);
+    }
+  }
+
+  /// Sets the options of all connections that do not depend on the timeout.
   public void acceptOptions(Options options) {
     options.set(ChannelOption.TCP_NODELAY, true);
     options.set(ChannelOption.SO_KEEPALIVE, true);
@@ -86,21 +138,34 @@ public final class Sockets implements AutoCloseable {
     options.set(ChannelOption.SO_BACKLOG, 128);
   }
 
-  /// Resolves the name in `address`. Calls `found`, or `failed` with the reason, on the transport's
-  /// thread.
-  void resolve(
-      InetSocketAddress address, Consumer<InetSocketAddress> found, Consumer<String> failed) {
-    names
-        .submit(() -> InetAddress.getByName(address.getHostString()))
-        .addListener((Future<InetAddress> lookUp) ->
-            thread()
-                .execute(() -> {
-                  if (lookUp.isSuccess()) {
-                    found.accept(new InetSocketAddress(lookUp.getNow(), address.getPort()));
-                  } else {
-                    failed.accept(String.valueOf(lookUp.cause().getMessage()));
-                  }
-                }));
+  @Override
+  public void resolve(
+      InetSocketAddress address, Consumer<List<InetSocketAddress>> found, Consumer<String> failed) {
+    var name = address.getHostString();
+    var lookup = lookups.computeIfAbsent(name, this::lookUp);
+    lookup.whenCompleteAsync(
+        (all, failure) -> {
+          lookups.remove(name, lookup);
+          if (failure == null) {
+            found.accept(
+                Stream.of(all).map(each -> new InetSocketAddress(each, address.getPort())).toList());
+          } else {
+            failed.accept(String.valueOf(failure.getMessage()));
+          }
+        },
+        thread());
+  }
+
+  private CompletableFuture<InetAddress[]> lookUp(String name) {
+    var result = new CompletableFuture<InetAddress[]>();
+    names.execute(() -> {
+      try {
+        result.complete(InetAddress.getAllByName(name));
+      } catch (UnknownHostException | RuntimeException e) {
+        result.completeExceptionally(e);
+      }
+    });
+    return result;
   }
 
   /// Whether the peer's machine ended the connection, as opposed to a timeout.
@@ -112,7 +177,7 @@ public final class Sockets implements AutoCloseable {
   /// Closes all sockets and waits for that, at most 2 seconds.
   @Override
   public void close() {
-    names.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    names.shutdown();
     network.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
   }
 }

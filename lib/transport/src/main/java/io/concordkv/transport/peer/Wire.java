@@ -3,7 +3,7 @@ package io.concordkv.transport.peer;
 import java.net.InetSocketAddress;
 
 /// The protocol-specific part of a transport, implemented for TCP and gRPC. All calls and callbacks
-/// run on the thread of the [Sockets], except [#listen] and [#close].
+/// run on the thread of the [PeerHost], except [#listen] and [#close].
 public interface Wire extends AutoCloseable {
   /// Creates a wire. The caller closes the sockets after it.
   interface Maker {

@@ -1,5 +1,6 @@
 package io.concordkv.transport.tcp;
 
+import java.time.Instant;
 import io.concordkv.transport.peer.Roster;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -7,8 +8,8 @@ import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/// `GET /members` on the peer port, as in etcd. A joining node learns the cluster id and the
-/// members from it; operators can read it with curl.
+/// The HTTP paths of the peer port, as in etcd. A joining node learns the cluster id and the members
+/// from `/members`. Probes call `/version` and `/raft/probing`.
 final class MembersEndpoint {
   private static final byte[] METHOD = {'G', 'E', 'T', ' '};
   private static final ByteBuf END =
@@ -44,8 +45,15 @@ final class MembersEndpoint {
   }
 
   static byte[] answer(String path, Roster.Page page) {
-    boolean found = path.equals("/members") || path.startsWith("/members?");
-    var body = found ? page.json() + "\n" : "404 page not found\n";
+    var json =
+        switch (path.split("\\?", -1)[0]) {
+          case "/members" -> page.json() + "\n";
+          case "/version" -> page.version();
+          case "/raft/probing" -> "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}\n";
+          default -> "";
+        };
+    boolean found = !json.isEmpty();
+    var body = found ? json : "404 page not found\n";
     var text =
         "HTTP/1.1 "
             + (found ? "200 OK" : "404 Not Found")

@@ -1,5 +1,8 @@
 package io.concordkv.transport.tcp;
 
+import java.net.InetSocketAddress;
+import java.util.function.Predicate;
+import io.concordkv.transport.peer.Line;
 import io.concordkv.base.Bytes;
 import io.concordkv.tls.TlsFailure;
 import io.concordkv.transport.peer.Accepted;
@@ -22,16 +25,20 @@ final class TcpIncoming extends ByteToMessageDecoder implements Incoming.Source 
   private static final int ADDRESS_LENGTH = 39;
 
   private final Channel channel;
+  private final Predicate<List<InetSocketAddress>> permitsReverse;
   private @Nullable Incoming incoming;
   private boolean greeted;
   private boolean over;
 
-  private TcpIncoming(Channel channel) {
+  private TcpIncoming(Channel channel, Predicate<List<InetSocketAddress>> permitsReverse) {
     this.channel = channel;
+    this.permitsReverse = permitsReverse;
   }
 
-  static void start(Channel channel, Accepted accepted) {
-    var source = new TcpIncoming(channel);
+  /// @param permitsReverse whether the connection may carry frames to a peer with these addresses
+  static void start(
+      Channel channel, Accepted accepted, Predicate<List<InetSocketAddress>> permitsReverse) {
+    var source = new TcpIncoming(channel, permitsReverse);
     source.incoming = accepted.admit(source);
     if (source.incoming == null) {
       channel.close();
@@ -96,6 +103,13 @@ final class TcpIncoming extends ByteToMessageDecoder implements Incoming.Source 
   }
 
   @Override
+  public void channelWritabilityChanged(ChannelHandlerContext context) {
+    if (incoming != null) {
+      incoming.writable();
+    }
+  }
+
+  @Override
   public void channelInactive(ChannelHandlerContext context) throws Exception {
     super.channelInactive(context);
     if (incoming != null) {
@@ -121,6 +135,11 @@ final class TcpIncoming extends ByteToMessageDecoder implements Incoming.Source 
   @Override
   public void pause(boolean paused) {
     channel.config().setAutoRead(!paused);
+  }
+
+  @Override
+  public @Nullable Line reverse(List<InetSocketAddress> peer) {
+    return permitsReverse.test(peer) ? new TcpSender(channel) : null;
   }
 
   @Override

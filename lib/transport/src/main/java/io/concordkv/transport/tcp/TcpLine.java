@@ -20,10 +20,12 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import java.net.InetSocketAddress;
 import java.util.List;
 
-/// An outgoing TCP connection: sends a hello, waits for the answer, and then reads nothing more.
+/// An outgoing TCP connection: sends a hello, waits for the answer, and then reads the frames of
+/// the reverse direction.
 @SuppressWarnings("FutureReturnValueIgnored") // a failure closes the connection
 final class TcpLine extends ByteToMessageDecoder implements Line {
   private final Channel channel;
+  private final TcpSender sender;
   private final Handshake.Hello hello;
   private final Events events;
   private boolean opened;
@@ -32,6 +34,7 @@ final class TcpLine extends ByteToMessageDecoder implements Line {
 
   private TcpLine(Channel channel, Handshake.Hello hello, Events events) {
     this.channel = channel;
+    sender = new TcpSender(channel);
     this.hello = hello;
     this.events = events;
   }
@@ -72,23 +75,22 @@ final class TcpLine extends ByteToMessageDecoder implements Line {
 
   @Override
   public boolean writable() {
-    return channel.isWritable();
+    return sender.writable();
   }
 
   @Override
   public void write(List<Frame> frames, int bytes, Runnable gone) {
-    var out = channel.alloc().directBuffer(bytes);
-    for (var frame : frames) {
-      int length = FrameCodec.encodedBytes(frame);
-      FrameCodec.encode(frame, out.internalNioBuffer(out.writerIndex(), length));
-      out.writerIndex(out.writerIndex() + length);
-    }
-    channel.write(out).addListener(_ -> gone.run());
+    sender.write(frames, bytes, gone);
   }
 
   @Override
   public void flush() {
-    channel.flush();
+    sender.flush();
+  }
+
+  @Override
+  public void pause(boolean paused) {
+    channel.config().setAutoRead(!paused);
   }
 
   @Override
@@ -106,8 +108,13 @@ final class TcpLine extends ByteToMessageDecoder implements Line {
 
   @Override
   protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-    if (opened || closedHere) {
+    if (closedHere || !problem.isEmpty()) {
       in.skipBytes(in.readableBytes());
+    } else if (opened) {
+      var bytes = in.nioBuffer();
+      int before = bytes.position();
+      events.read(bytes);
+      in.skipBytes(bytes.position() - before);
     } else if (in.readableBytes() >= Handshake.ANSWER_BYTES) {
       var words = new byte[Handshake.ANSWER_BYTES];
       in.readBytes(words);
@@ -124,6 +131,12 @@ final class TcpLine extends ByteToMessageDecoder implements Line {
   }
 
   @Override
+  public void channelReadComplete(ChannelHandlerContext context) throws Exception {
+    super.channelReadComplete(context);
+    events.handOver();
+  }
+
+  @Override
   public void channelWritabilityChanged(ChannelHandlerContext context) {
     if (opened) {
       events.writable();
@@ -133,6 +146,7 @@ final class TcpLine extends ByteToMessageDecoder implements Line {
   @Override
   public void channelInactive(ChannelHandlerContext context) throws Exception {
     super.channelInactive(context);
+    events.handOver();
     if (!opened && problem.isEmpty()) {
       problem = "the peer closed the connection without an answer: its log has the reason";
     }

@@ -48,6 +48,7 @@ public final class TcpWire implements Wire {
         new ServerBootstrap()
             .group(sockets.group())
             .channelFactory(accepted.listeners())
+            .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, UNSENT_BYTES)
             .childHandler(
                 new ChannelInitializer<Channel>() {
                   @Override
@@ -55,11 +56,11 @@ public final class TcpWire implements Wire {
                     if (secure != null) {
                       channel.pipeline().addLast(TlsContext.withoutHttp2(secure.handler(channel)));
                     }
-                    TcpIncoming.start(channel, accepted);
+                    TcpIncoming.start(channel, accepted, peer -> tls.permitsReverse(address, peer));
                   }
                 });
     sockets.listenOptions(bootstrap::option);
-    sockets.acceptOptions(bootstrap::childOption);
+    sockets.acceptOptions(config.timeout(), bootstrap::childOption);
     var bind = bootstrap.bind(address).awaitUninterruptibly();
     if (!bind.isSuccess()) {
       throw new UncheckedIOException(

@@ -57,6 +57,11 @@ public final class TestTls implements PeerTls {
     return TlsContext.server(settings, true, _ -> {});
   }
 
+  /// The context of a port that asks for no certificate.
+  TlsContext acceptingAnybody() {
+    return TlsContext.server(settings, false, _ -> {});
+  }
+
   @Override
   public TlsContext dialing(InetSocketAddress peer) {
     return TlsContext.client(settings, peer.getHostString(), true, _ -> {});

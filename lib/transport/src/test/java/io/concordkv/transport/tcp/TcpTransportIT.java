@@ -83,6 +83,57 @@ final class TcpTransportIT extends PeerTransportContract {
     }
   }
 
+  @Test
+  void probes_get_the_version_and_the_time() throws Exception {
+    try (var third = open(3, 42, anyPort())) {
+      var page = new Roster.Page(42, "[]", "{\"etcdserver\":\"3\"}");
+      third.roster(new Roster(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), page));
+      assertThat(get(third, "/version?x")).startsWith("HTTP/1.1 200 OK").endsWith(page.version());
+      assertThat(get(third, "/raft/probing"))
+          .startsWith("HTTP/1.1 200 OK")
+          .containsPattern("\r\n\r\n\\{\"OK\":true,\"Now\":\"[-0-9]+T[:.0-9]+Z\"}\n$");
+    }
+  }
+
+  /// Lets node 3 dial a socket of the test as node 2, which sends `first` and then a frame.
+  private void assertReverseRefused(Bytes first, String problem) throws IOException {
+    try (var listener = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+      addresses.clear();
+      addresses.put(2L, (InetSocketAddress) listener.getLocalSocketAddress());
+      try (var dialer = open(3, 42, anyPort())) {
+        var got = new ArrayList<Frame>();
+        dialer.onFrame((_, frame) -> got.add(frame));
+        var sockets = welcome(listener);
+        socket(sockets, Lane.DATA).getOutputStream().write(first.plus(encoded("x")).toArray());
+        loop.runUntil(() -> hasProblem(problem) || !got.isEmpty());
+        assertThat(got).isEmpty();
+        for (var socket : sockets.values()) {
+          socket.close();
+        }
+      }
+    }
+  }
+
+  private static Bytes reverseHello(long cluster, long from) {
+    var hello = new Handshake.Hello(Handshake.VERSION, Lane.DATA, cluster, from, 3, 0, "");
+    return FrameCodec.encode(new Frame(Lane.DATA, -1, 0, Handshake.write(hello)));
+  }
+
+  @Test
+  void the_reverse_direction_needs_a_hello() throws IOException {
+    assertReverseRefused(Bytes.EMPTY, "without an accepted hello");
+  }
+
+  @Test
+  void the_reverse_direction_is_only_for_the_dialed_node() throws IOException {
+    assertReverseRefused(reverseHello(42, 9), "reverse direction is invalid");
+  }
+
+  @Test
+  void the_reverse_direction_is_closed_to_another_cluster() throws IOException {
+    assertReverseRefused(reverseHello(43, 2), "without an accepted hello");
+  }
+
   private static String get(PeerTransport from, String path) throws IOException {
     try (var socket = new Socket()) {
       socket.connect(from.localAddress());

@@ -28,6 +28,7 @@ final class ClusterDiagnosis {
           DataChecks::corruptAlarm,
           DataChecks::noSpaceAlarm,
           DataChecks::damage,
+          QuorumChecks::memberUndialed,
           QuorumChecks::memberDown,
           QuorumChecks::memberUnstarted,
           QuorumChecks::memberSilent,

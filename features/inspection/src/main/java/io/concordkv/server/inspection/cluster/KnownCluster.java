@@ -97,11 +97,15 @@ record KnownCluster(
     var report = reports.get(member.id());
     if (report != null) {
       return described.setState(State.UP).setReport(report);
-    } else if (reports.values().stream()
-        .anyMatch(each -> each.getConnectedList().contains(member.id()))) {
+    } else if (reports.values().stream().anyMatch(each -> hasConnection(each, member.id()))) {
       return described.setState(State.CONNECTED);
     }
     return described.setState(member.started() ? State.DOWN : State.UNSTARTED);
+  }
+
+  private static boolean hasConnection(MemberReport report, long member) {
+    return report.getConnectedList().contains(member)
+        || report.getInboundOnlyList().stream().anyMatch(each -> each.getId() == member);
   }
 
   /// @param replicas the descriptions of the shard by the members with a replica

@@ -109,6 +109,16 @@ public final class LocalReport {
         .map(Member::id)
         .filter(node::isConnected)
         .forEach(report::addConnected);
+    for (var member : node.defaultShard().stateMachine().members()) {
+      var inbound = node.inboundOnly(member.id());
+      if (inbound != null) {
+        report
+            .addInboundOnlyBuilder()
+            .setId(member.id())
+            .setAdvertised(inbound.advertised())
+            .setSource(inbound.source());
+      }
+    }
     if (withSettings) {
       settings.forEach(setting -> report.addSettings(message(setting)));
     }

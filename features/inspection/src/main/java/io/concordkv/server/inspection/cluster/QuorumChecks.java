@@ -8,6 +8,9 @@ import static io.concordkv.server.inspection.cluster.ClusterFacts.finding;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.listed;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.name;
 
+import java.util.regex.Pattern;
+import io.concordkv.base.NetworkUrl;
+import io.concordkv.proto.v1.InboundMember;
 import io.concordkv.proto.v1.Finding;
 import io.concordkv.proto.v1.MemberDescription;
 import io.concordkv.proto.v1.MemberDescription.State;
@@ -22,6 +25,8 @@ import java.util.stream.Stream;
 
 /// The findings about quorums, leaders, copies and the connections of members.
 final class QuorumChecks {
+  private static final Pattern ADDRESS = Pattern.compile("([\\w.:%-]+):(\\d{1,5})");
+
   private QuorumChecks() {}
 
   static Stream<Finding.Builder> noQuorum(ClusterFacts facts) {
@@ -64,6 +69,68 @@ final class QuorumChecks {
                 "An election takes a few seconds. If it takes longer, check the connections between"
                     + " the peer URLs and the logs of the members.")
             .setCommand("concord status --all -w table"));
+  }
+
+  /// A member that connects to others, which cannot dial it.
+  static Stream<Finding.Builder> memberUndialed(ClusterFacts facts) {
+    return facts.members().stream()
+        .flatMap(member ->
+            inbound(facts, member).findFirst().stream().map(seen -> undialed(facts, member, seen)));
+  }
+
+  private static Stream<InboundMember> inbound(ClusterFacts facts, MemberDescription member) {
+    return facts.reporting().flatMap(other -> inbound(other, member));
+  }
+
+  private static Stream<InboundMember> inbound(MemberDescription at, MemberDescription member) {
+    return at.getReport().getInboundOnlyList().stream()
+        .filter(each -> each.getId() == member.getId());
+  }
+
+  private static Finding.Builder undialed(
+      ClusterFacts facts, MemberDescription member, InboundMember seen) {
+    var urls = member.getPeerUrlsList();
+    var others =
+        facts
+            .reporting()
+            .filter(other -> inbound(other, member).findAny().isPresent())
+            .map(ClusterFacts::name)
+            .toList();
+    var advertised = advertisedUrl(urls, seen.getAdvertised());
+    var cause =
+        "%s cannot dial it at %s, but it connects from %s."
+            .formatted(listed(others), listed(urls), seen.getSource().replaceFirst("^.*/", ""));
+    var found =
+        advertised.isEmpty()
+            ? finding("member-undialed", WARNING, name(member) + " runs, but cannot be dialed")
+                .setCause(cause)
+                .setRemedy(
+                    "During a move to TLS, continue with the next member. Otherwise check the"
+                        + " firewall and the peer certificates. If its URL has changed, run this"
+                        + " command.")
+            : finding("member-moved", WARNING, name(member) + " runs at another peer URL")
+                .setCause(cause + " It advertises " + advertised + ".")
+                .setRemedy(
+                    "Store its new URL with this command. Two members that cannot dial each other"
+                        + " have no connection.");
+    return found
+        .setMember(member.getId())
+        .setCommand(
+            "concord member update %x --peer-urls=%s"
+                .formatted(member.getId(), advertised.isEmpty() ? "NEW_URL" : advertised));
+  }
+
+  /// Returns `address` with the scheme of the first of `urls`. Empty if it is one of them, or no
+  /// plain address: the text comes from another node, and becomes part of a command.
+  private static String advertisedUrl(List<String> urls, String address) {
+    var parts = ADDRESS.matcher(address);
+    if (urls.isEmpty() || !parts.matches()) {
+      return "";
+    }
+    var scheme = NetworkUrl.schemeOf(urls.getFirst());
+    var url = new NetworkUrl(scheme, parts.group(1), Integer.parseInt(parts.group(2)), "");
+    boolean known = urls.stream().map(NetworkUrl::placeOf).anyMatch(url.place()::equals);
+    return known || url.isWildcard() ? "" : url.toString();
   }
 
   static Stream<Finding.Builder> memberDown(ClusterFacts facts) {

@@ -5,6 +5,9 @@ import static io.concordkv.proto.v1.Finding.Severity.SERIOUS;
 import static io.concordkv.proto.v1.Finding.Severity.WARNING;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.proto.v1.InboundMember;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import io.concordkv.proto.v1.CertificateExpiry;
 import io.concordkv.proto.v1.DiagnoseResponse.Health;
 import io.concordkv.proto.v1.Finding;
@@ -126,6 +129,33 @@ class ClusterDiagnosisTest {
   void running_members_without_a_peer_connection_are_a_warning() {
     assertThat(only(three.disconnect(2, 3), "peers-apart", WARNING).getSummary())
         .isEqualTo("n2 has no peer connection to n3");
+  }
+
+  private ReportedCluster connectsToFirst(long member, String advertised) {
+    var inbound = InboundMember.newBuilder().setId(member).setAdvertised(advertised);
+    return three.report(1, report -> report.addInboundOnly(inbound.setSource("/10.0.1.3:4711")));
+  }
+
+  @Test
+  void a_member_that_connects_from_elsewhere_gets_its_update_command() {
+    var finding = only(connectsToFirst(3, "10.0.1.3:2380"), "member-moved", WARNING);
+    assertThat(finding.getCause()).contains("n1 cannot dial it", "connects from 10.0.1.3:4711");
+    assertThat(finding.getCommand())
+        .isEqualTo("concord member update 3 --peer-urls=http://10.0.1.3:2380");
+  }
+
+  @Test
+  void a_member_is_not_down_while_it_connects_to_another() {
+    three.kill(3);
+    assertThat(kinds(connectsToFirst(3, "::1:2380"))).containsExactly("member-moved");
+    assertThat(three.diagnose().getFindings(0).getCommand()).endsWith("=http://[::1]:2380");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"N3:2380", "", "0.0.0.0:2380", "a;b:2380"})
+  void a_member_without_a_usable_new_address_is_only_undialed(String advertised) {
+    assertThat(only(connectsToFirst(3, advertised), "member-undialed", WARNING).getCommand())
+        .isEqualTo("concord member update 3 --peer-urls=NEW_URL");
   }
 
   @Test
