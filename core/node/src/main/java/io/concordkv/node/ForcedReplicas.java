@@ -1,5 +1,6 @@
 package io.concordkv.node;
 
+import java.util.function.Supplier;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.NodeConfig;
@@ -26,12 +27,14 @@ import org.jspecify.annotations.Nullable;
 /// @param self the id of the node
 /// @param by the operator, for the record
 record ForcedReplicas(Env env, NodeConfig config, ReplicaHost host, long self, String by) {
-  /// Forces the default shard and returns its log. [ReplicaHost#sync] waits until it is durable.
+  /// Returns the action that forces the default shard and returns its log. Null if this node lacks
+  /// the state, or is no member at the end of its log.
   ///
   /// @param stored the applied position of its state; null: none
-  List<Entry> forceDefault(ConfigurationEntry first, @Nullable SnapshotMark stored) {
-    return host.forceAndRead(
-        replica(Node.GROUP, first), applied(first, stored), alone(Node.GROUP), _ -> {});
+  @Nullable Supplier<List<Entry>> prepareDefault(
+      ConfigurationEntry first, @Nullable SnapshotMark stored) {
+    return host.prepareForceAndRead(
+        replica(Node.GROUP, first), applied(first, stored), alone(Node.GROUP), 0);
   }
 
   /// Returns the action that forces the shard of a keyspace; null if no replica has arrived, or if

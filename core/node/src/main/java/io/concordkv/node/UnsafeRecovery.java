@@ -141,6 +141,16 @@ public final class UnsafeRecovery {
                 + " is the directory of a witness, which has none of the cluster's data: nothing was"
                 + " changed. Recover a member that has it");
       }
+      var forceDefault =
+          only == null ? replicas.prepareDefault(identity.firstEntry(Node.GROUP), stored) : null;
+      if (only == null && forceDefault == null) {
+        throw new ConcordException(
+            ErrorCode.MEMBER_NOT_FOUND,
+            ("%s is the directory of member %x, which was removed from its cluster or has not"
+                    + " received its data: nothing was changed. Recover another member, or restore"
+                    + " a snapshot")
+                .formatted(env.files().describe(""), identity.member()));
+      }
       var actions = new TreeMap<Long, Runnable>();
       var unusable = new ArrayList<Long>();
       for (long shard : new TreeSet<>(only == null ? host.unstarted() : only)) {
@@ -162,8 +172,8 @@ public final class UnsafeRecovery {
       actions.values().forEach(Runnable::run);
       var shards = List.copyOf(actions.keySet());
       Done done;
-      if (only == null) {
-        var log = replicas.forceDefault(identity.firstEntry(Node.GROUP), stored);
+      if (forceDefault != null) {
+        var log = forceDefault.get();
         var lost = lost(LoggedShardMap.read(engine, log), actions.keySet());
         done = new Done(cluster, identity.member(), log.getLast().index(), shards, unusable, lost);
       } else {
@@ -201,9 +211,9 @@ public final class UnsafeRecovery {
   }
 
   private static boolean isWitness(MemberIdentity identity, @Nullable SnapshotMark stored) {
-    return stored == null
-        ? identity.first().stream()
+    // The stored state of a witness may be older than its addition.
+    return identity.first().stream()
             .anyMatch(each -> each.id() == identity.member() && each.witness())
-        : stored.configuration().witnesses().contains(identity.member());
+        || (stored != null && stored.configuration().witnesses().contains(identity.member()));
   }
 }

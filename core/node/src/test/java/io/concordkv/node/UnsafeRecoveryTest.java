@@ -3,6 +3,10 @@ package io.concordkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.concordkv.node.command.MemberType;
+import io.concordkv.node.table.Member;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.Env;
 import io.concordkv.mvcc.Operation;
@@ -65,6 +69,66 @@ class UnsafeRecoveryTest {
     nodes.start("n0");
     nodes.settle();
     assertThat(nodes.one("n0").members).hasSize(3);
+  }
+
+  /// Stops `name`, and checks that its recovery is refused and leaves the log as it is.
+  private void assertRefused(String name, long cluster, String why) {
+    nodes.stop(name);
+    var env = nodes.simulation.env(name);
+    // After a recovery, the log would end with a configuration that has this member.
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThatThrownBy(() -> recover(env, cluster))
+          .hasMessageContaining(why)
+          .hasMessageContaining("nothing was changed");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "LEARNER, false, was removed",
+    "LEARNER, true, was removed",
+    "VOTER, false, was removed",
+    "WITNESS, false, of a witness"
+  })
+  void a_removed_member_is_refused(MemberType type, boolean promoted, String why) {
+    var first = nodes.one("n0");
+    long id = nodes.add(first, "n3", type).member().id();
+    nodes.join("n3", first);
+    nodes.settle();
+    var membership = first.node().defaultShard().membership();
+    if (promoted) {
+      nodes.<List<Member>>ask(reply -> membership.promote(id, reply));
+    }
+    nodes.<List<Member>>ask(reply -> membership.remove(id, reply));
+    nodes.simulation.runFor(Duration.ofSeconds(2));
+    assertRefused("n3", first.node().cluster(), why);
+  }
+
+  @Test
+  void a_new_member_that_has_received_nothing_is_refused() {
+    var first = nodes.one("n0");
+    nodes.add(first, "n3", true);
+    nodes.join("n3", first);
+    nodes.deafen("n3");
+    nodes.simulation.runFor(Duration.ofSeconds(2));
+    assertRefused("n3", first.node().cluster(), "has not received its data");
+  }
+
+  @Test
+  void a_learner_continues_as_the_only_voter() {
+    var first = nodes.one("n0");
+    long cluster = first.node().cluster();
+    nodes.put(first, "k");
+    nodes.add(first, "n3", true);
+    nodes.join("n3", first);
+    nodes.settle();
+    List.of("n3", "n2", "n1", "n0").forEach(nodes::stop);
+    recover(nodes.simulation.env("n3"), cluster);
+
+    var alone = nodes.start("n3");
+    nodes.put(alone, "l");
+    assertThat(nodes.keys(alone)).isEqualTo(2);
+    assertThat(alone.members).singleElement().matches(each -> each.type() == MemberType.VOTER);
   }
 
   private List<Long> ids(String... names) {

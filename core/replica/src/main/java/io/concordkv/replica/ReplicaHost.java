@@ -1,5 +1,6 @@
 package io.concordkv.replica;
 
+import java.util.function.Supplier;
 import io.concordkv.base.Check;
 import io.concordkv.base.env.Env;
 import io.concordkv.raft.ConfigurationEntry;
@@ -158,7 +159,7 @@ public final class ReplicaHost implements AutoCloseable {
   /// lost members had are lost. If those members return, the group has two different histories.
   /// Call it instead of [#start]; `then` receives the index of the entry after it is durable.
   ///
-  /// @deprecated use [#forceAndRead]
+  /// @deprecated use [#prepareForceAndRead]
   @Deprecated
   @SuppressWarnings("InlineMeSuggester")
   public void force(
@@ -167,6 +168,9 @@ public final class ReplicaHost implements AutoCloseable {
   }
 
   /// As [#force], and returns the entries of the log.
+  ///
+  /// @deprecated use [#prepareForceAndRead], which refuses a replica that is no member
+  @Deprecated
   public List<Entry> forceAndRead(
       ReplicaConfig config, SnapshotMark applied, ConfigurationEntry next, LongConsumer then) {
     var forced = recovery(config, applied).force(next, 0);
@@ -181,12 +185,22 @@ public final class ReplicaHost implements AutoCloseable {
   /// @param skipped the number of terms to leave out
   public @Nullable Runnable prepareForce(
       ReplicaConfig config, SnapshotMark applied, ConfigurationEntry next, long skipped) {
+    var action = prepareForceAndRead(config, applied, next, skipped);
+    return action == null ? null : action::get;
+  }
+
+  /// As [#prepareForce]. The action returns the entries of the log.
+  public @Nullable Supplier<List<Entry>> prepareForceAndRead(
+      ReplicaConfig config, SnapshotMark applied, ConfigurationEntry next, long skipped) {
     var found = recovery(config, applied);
     if (!found.isUsableBy(this.config.node())) {
       return null;
     }
-    var records = found.force(next, skipped).repair();
-    return () -> records.forEach(record -> wal.append(record.encode(config.group())));
+    var forced = found.force(next, skipped);
+    return () -> {
+      forced.repair().forEach(record -> wal.append(record.encode(config.group())));
+      return forced.entries();
+    };
   }
 
   /// Runs `then` after all records so far are durable.
