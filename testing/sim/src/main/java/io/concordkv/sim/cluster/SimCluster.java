@@ -50,6 +50,9 @@ public final class SimCluster {
     this.simulation = simulation;
     this.swarm = swarm;
     this.network = network;
+    if (swarm.has(SwarmToggle.DIALS)) {
+      network.useConnections(swarm.config().electionTimeout());
+    }
     nodes = new ArrayList<>();
     for (int i = 0; i < swarm.nodes(); i++) {
       nodes.add(machine("n" + i, true));
@@ -240,6 +243,7 @@ public final class SimCluster {
     @Override
     public void members(List<Member> members, List<Long> removed) {
       node.released = removed;
+      network.members(node.id, members.stream().map(Member::id).toList(), removed);
     }
   }
 

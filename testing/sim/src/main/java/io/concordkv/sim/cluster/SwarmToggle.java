@@ -85,7 +85,10 @@ public enum SwarmToggle {
   /// keep their runs.
   ALL_FAULTS(0),
   /// A schedule saves the cluster to a failing target, and random times are restored.
-  BACKUPS(0);
+  BACKUPS(0),
+  /// The production transport chooses the connections from the start. Dials fail in one direction,
+  /// and machines get new addresses. No seed draws this toggle.
+  DIALS(0);
 
   /// Number of seeds in four, on average, that have this toggle on.
   private final int quarters;

@@ -16,6 +16,10 @@ enum FaultKind {
   ONE_WAY(SwarmToggle.ONE_WAY),
   /// One node can send but not receive, or receive but not send.
   MUTE(SwarmToggle.ONE_WAY),
+  /// Dials fail in one direction, or at most addresses.
+  FAILED_DIALS(SwarmToggle.DIALS, 6),
+  /// A machine gets new addresses. Its names may keep the old ones for a while.
+  NEW_ADDRESS(SwarmToggle.DIALS, 6),
   /// The leader receives only delayed messages.
   LAG(SwarmToggle.LAGS, 2),
   /// An election with delayed votes.

@@ -82,6 +82,22 @@ final class LinkFaults {
         new NetworkFault.Cut(LinkSet.link(ids.getFirst(), ids.getLast())), fault.harmMillis());
   }
 
+  void failDials(PlannedFault fault) {
+    var chance = fault.chance();
+    var route = chance.nextBoolean() ? LinkSet.oneDirection(chance.nextLong()) : LinkSet.ALL;
+    int usable = route.equals(LinkSet.ALL) ? chance.nextInt(Integer.MAX_VALUE) : -1;
+    field.trouble(
+        new NetworkFault.Undialable(route, usable, chance.nextBoolean()), fault.harmMillis());
+  }
+
+  void move(PlannedFault fault) {
+    long node = field.victim(fault).id();
+    field.network.move(node);
+    if (fault.chance().nextBoolean()) {
+      field.trouble(new NetworkFault.Undialable(LinkSet.to(node), -1, true), fault.harmMillis());
+    }
+  }
+
   void mute(PlannedFault fault) {
     long node = field.leaderOr(field.victim(fault)).id();
     boolean deaf = fault.chance().nextBoolean();

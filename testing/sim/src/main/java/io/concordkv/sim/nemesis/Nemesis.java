@@ -121,6 +121,8 @@ public final class Nemesis {
       case RING -> between.ring(fault);
       case ONE_WAY -> between.oneWay(fault);
       case MUTE -> between.mute(fault);
+      case FAILED_DIALS -> between.failDials(fault);
+      case NEW_ADDRESS -> between.move(fault);
       case LAG -> between.lag(fault);
       case LAG_VOTES -> between.lagVotes(fault);
       case LOSE_APPEND_REPLIES -> between.deaf(fault, MessageCodec.APPEND_REPLY);

@@ -1,5 +1,6 @@
 package io.concordkv.sim.net;
 
+import java.util.SplittableRandom;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -30,6 +31,11 @@ public interface LinkSet {
 
   static LinkSet to(long node) {
     return (a, b) -> b == node && a != node;
+  }
+
+  /// One direction of each link. `seed` chooses it.
+  static LinkSet oneDirection(long seed) {
+    return (a, b) -> new SplittableRandom(seed + (a ^ b)).nextBoolean() == (a < b);
   }
 
   /// Links between nodes without a common group. Links between two nodes outside all groups are not

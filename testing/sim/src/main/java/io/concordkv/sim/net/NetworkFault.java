@@ -9,6 +9,19 @@ public sealed interface NetworkFault {
   /// All frames are lost.
   record Cut(LinkSet route) implements NetworkFault {}
 
+  /// Dials to some network interfaces fail, and their connections die without a reset. Connections
+  /// that were dialed in the other direction still carry frames both ways. Has an effect only after
+  /// [SimNetwork#useConnections].
+  ///
+  /// @param usable the one interface that still works, modulo their number; negative: none
+  /// @param silent whether a dial gets no answer, instead of a refusal
+  record Undialable(LinkSet route, int usable, boolean silent) implements NetworkFault {
+    boolean blocks(long from, long to, int toInterface) {
+      return route.covers(from, to)
+          && (usable < 0 || usable % SimAddress.INTERFACES != toInterface);
+    }
+  }
+
   /// Frames of these kinds are lost, all others arrive.
   record Deaf(LinkSet route, List<Integer> kinds) implements NetworkFault {
     public Deaf {

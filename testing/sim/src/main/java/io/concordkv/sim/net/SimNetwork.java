@@ -1,5 +1,8 @@
 package io.concordkv.sim.net;
 
+import java.util.Objects;
+import io.concordkv.transport.peer.PeerTransport;
+import io.concordkv.transport.peer.Roster;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.replica.ReplicaHost;
@@ -45,6 +48,7 @@ public final class SimNetwork {
   private final List<NetworkFault> troubles = new ArrayList<>();
   private final RepeatedFrames echoes = new RepeatedFrames();
   private LongBinaryOperator distanceMicros = (_, _) -> 0;
+  private @Nullable SimConnections connections;
 
   public SimNetwork(Simulation simulation, FrameObserver wiretap) {
     this.simulation = simulation;
@@ -56,7 +60,41 @@ public final class SimNetwork {
   public Transport attach(SimEnv env, long node) {
     var port = new Port(env, node);
     ports.put(node, port);
+    port.openConnections();
     return port;
+  }
+
+  /// Tells the transport of `node` its peers, and the removed members that it refuses.
+  public void members(long node, List<Long> members, List<Long> removed) {
+    Objects.requireNonNull(ports.get(node)).know(SimConnections.roster(members, removed));
+  }
+
+  /// From now on, a frame needs a connection of the production transport. The nodes connect within
+  /// the current instant. Further calls do nothing.
+  public void useConnections(Duration electionTimeout) {
+    if (connections == null) {
+      // Short enough that a node tries all addresses of a peer before a lease ends.
+      var timeout = electionTimeout.dividedBy(2);
+      connections =
+          new SimConnections(simulation, timeout, this::blocking, (a, b) -> !connects(a, b));
+      ports.values().forEach(Port::openConnections);
+      tellCuts();
+    }
+  }
+
+  /// Gives `node` new addresses, which its names have at once. Its connections die without a reset.
+  /// Only after [#useConnections].
+  public void move(long node) {
+    Objects.requireNonNull(connections).move(node);
+  }
+
+  private NetworkFault.@Nullable Undialable blocking(long from, long to, int toInterface) {
+    for (var trouble : troubles) {
+      if (trouble instanceof NetworkFault.Undialable fault && fault.blocks(from, to, toInterface)) {
+        return fault;
+      }
+    }
+    return null;
   }
 
   /// Sets a lasting delay from each node to each other one, which no healing ends.
@@ -91,7 +129,9 @@ public final class SimNetwork {
   }
 
   private void tellCuts() {
-    wiretap.cuts((int) troubles.stream().filter(NetworkFault.Cut.class::isInstance).count());
+    int cuts = (int) troubles.stream().filter(NetworkFault.Cut.class::isInstance).count();
+    // A node may notice the loss of a connection at any time, as that of a link.
+    wiretap.cuts(connections == null ? cuts : cuts + 1);
   }
 
   /// Breaks the connections of `route`. Frames in transit are lost, and only a part of the last
@@ -115,6 +155,9 @@ public final class SimNetwork {
 
   /// Closes all connections of `node`, as its machine does when the process ends.
   public void hangUp(long node) {
+    if (connections != null) {
+      connections.hangUp(node);
+    }
     for (long other : ports.keySet()) {
       if (other != node) {
         tell(node, other);
@@ -160,14 +203,23 @@ public final class SimNetwork {
       var frames = new ArrayList<Frame>(HeartbeatBatchCodec.decode(frame));
       frames.forEach(each -> wiretap.sent(from, to, each));
       if (frames.removeIf(each -> unheard(from, to, each))) {
-        pass(from, to, HeartbeatBatchCodec.encode(frames));
+        leave(from, to, HeartbeatBatchCodec.encode(frames));
         return;
       }
     } else {
       wiretap.sent(from, to, frame);
     }
     if (!unheard(from, to, frame)) {
+      leave(from, to, frame);
+    }
+  }
+
+  private void leave(long from, long to, Frame frame) {
+    var peers = Objects.requireNonNull(ports.get(from)).peers;
+    if (peers == null) {
       pass(from, to, frame);
+    } else {
+      peers.send(to, frame);
     }
   }
 
@@ -193,8 +245,8 @@ public final class SimNetwork {
         case NetworkFault.Cut _ -> {
           return;
         }
-        case NetworkFault.Deaf _ -> {
-          // Lost kinds of frames are already removed in `send`.
+        case NetworkFault.Deaf _, NetworkFault.Undialable _ -> {
+          // Their frames are already lost.
         }
         case NetworkFault.Foul(_, var foul) -> weather = foul;
         case NetworkFault.Late late when late.delays(frame.kind()) -> lateMicros = late.maxMicros();
@@ -309,10 +361,26 @@ public final class SimNetwork {
     private final long node;
     private @Nullable Receiver receiver;
     private LongConsumer onDisconnect = _ -> {};
+    private Roster roster = SimConnections.roster(List.of(), List.of());
+    private @Nullable PeerTransport peers;
 
     Port(SimEnv env, long node) {
       this.env = env;
       this.node = node;
+    }
+
+    void openConnections() {
+      if (connections != null && env.alive()) {
+        peers = connections.open(env, node, (from, frame) -> pass(from, node, frame));
+        peers.roster(roster);
+      }
+    }
+
+    void know(Roster latest) {
+      if (peers != null && !latest.equals(roster)) {
+        peers.roster(latest);
+      }
+      roster = latest;
     }
 
     @Override
@@ -338,7 +406,7 @@ public final class SimNetwork {
 
     @Override
     public boolean connected(long toNode) {
-      return !cut(node, toNode);
+      return !cut(node, toNode) && (peers == null || peers.connected(toNode));
     }
 
     void deliver(long from, Frame frame) {
@@ -351,6 +419,9 @@ public final class SimNetwork {
     @Override
     public void close() {
       receiver = null;
+      if (peers != null) {
+        peers.close();
+      }
     }
   }
 }
