@@ -119,6 +119,9 @@ public final class LocalReport {
             .setSource(inbound.source());
       }
     }
+    for (var condition : node.conditions()) {
+      report.addConditionsBuilder().setKind(condition.kind().label()).setText(condition.text());
+    }
     if (withSettings) {
       settings.forEach(setting -> report.addSettings(message(setting)));
     }
