@@ -1,13 +1,12 @@
 package io.concordkv.cli.process;
 
-import org.jspecify.annotations.Nullable;
-import io.concordkv.tls.TlsContext;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.NetworkUrl;
 import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.node.api.Bootstrap.Existing;
 import io.concordkv.node.table.Member;
+import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsException;
 import io.concordkv.tls.TlsFailure;
 import io.concordkv.transport.grpc.GrpcMembers;
@@ -26,6 +25,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /// Lets a node without data join an existing cluster. It requests the member list from the
 /// configured peer URLs and finds itself by its own peer URL.

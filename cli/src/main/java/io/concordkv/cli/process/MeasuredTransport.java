@@ -1,15 +1,15 @@
 package io.concordkv.cli.process;
 
-import org.jspecify.annotations.Nullable;
-import io.concordkv.transport.InboundPeer;
 import io.concordkv.base.env.Clock;
 import io.concordkv.replica.wire.MessageCodec;
 import io.concordkv.server.metrics.MemberMetrics;
 import io.concordkv.transport.Frame;
+import io.concordkv.transport.InboundPeer;
 import io.concordkv.transport.Receiver;
 import io.concordkv.transport.Transport;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /// Measures the traffic with other members. The round-trip time is that of heartbeats, which only
 /// the leader sends. All calls are on the loop of the node.

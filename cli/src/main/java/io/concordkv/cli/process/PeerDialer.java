@@ -1,14 +1,12 @@
 package io.concordkv.cli.process;
 
-import java.security.Security;
-import java.util.stream.Stream;
-import io.concordkv.server.wire.ApiLevel;
 import io.concordkv.base.NetworkUrl;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.node.MemberDialer;
 import io.concordkv.node.table.Member;
+import io.concordkv.server.wire.ApiLevel;
 import io.concordkv.transport.Transport;
 import io.concordkv.transport.grpc.GrpcWire;
 import io.concordkv.transport.peer.PeerConfig;
@@ -18,10 +16,12 @@ import io.concordkv.transport.peer.Roster;
 import io.concordkv.transport.peer.Wire;
 import io.concordkv.transport.tcp.TcpWire;
 import java.net.InetSocketAddress;
+import java.security.Security;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

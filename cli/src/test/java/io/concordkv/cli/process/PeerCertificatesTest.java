@@ -64,7 +64,8 @@ final class PeerCertificatesTest {
     }
     var flags = flags(files);
     flags.add("--listen-peer-urls=" + String.join(",", urls));
-    var tls = PeerCertificates.of(ServerOptions.of(ServerSettings.of(flags, Map.of(), List.of()), ""));
+    var tls =
+        PeerCertificates.of(ServerOptions.of(ServerSettings.of(flags, Map.of(), List.of()), ""));
     tls.members(List.of(peerScheme + "://peer:2380"));
 
     var peer = List.of(InetSocketAddress.createUnresolved("peer", 2380));

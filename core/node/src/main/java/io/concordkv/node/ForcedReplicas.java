@@ -1,6 +1,5 @@
 package io.concordkv.node;
 
-import java.util.function.Supplier;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.api.NodeConfig;
@@ -20,6 +19,7 @@ import io.concordkv.replica.ReplicaHost;
 import io.concordkv.storage.engine.lsm.LsmDirectory;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Makes the replicas of a stopped node the only members of their shards, for [UnsafeRecovery].

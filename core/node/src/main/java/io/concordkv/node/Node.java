@@ -1,6 +1,5 @@
 package io.concordkv.node;
 
-import io.concordkv.transport.InboundPeer;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
@@ -40,6 +39,7 @@ import io.concordkv.node.transaction.TransactionDriver;
 import io.concordkv.node.transaction.Transactions;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.transport.Frame;
+import io.concordkv.transport.InboundPeer;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
 import java.util.ArrayList;

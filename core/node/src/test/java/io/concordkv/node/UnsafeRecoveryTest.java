@@ -3,10 +3,6 @@ package io.concordkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.concordkv.node.command.MemberType;
-import io.concordkv.node.table.Member;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.Env;
 import io.concordkv.mvcc.Operation;
@@ -16,6 +12,8 @@ import io.concordkv.mvcc.Span;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.command.MemberType;
+import io.concordkv.node.table.Member;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +21,8 @@ import java.util.Objects;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class UnsafeRecoveryTest {
   private TestNodes nodes = TestNodes.found(3, NodeConfig.DEFAULT);

@@ -1,6 +1,5 @@
 package io.concordkv.replica;
 
-import java.util.function.Supplier;
 import io.concordkv.base.Check;
 import io.concordkv.base.env.Env;
 import io.concordkv.raft.ConfigurationEntry;
@@ -30,6 +29,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The groups of one event loop, with the log and the transport that they share.

@@ -1,7 +1,7 @@
 package io.concordkv.transport;
 
-import org.jspecify.annotations.Nullable;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /// Carries frames to other nodes. A frame arrives at most once, in any order, or never. Calls never
 /// block and never throw. The queue of each lane is bounded, and a full one drops new frames.

@@ -77,7 +77,8 @@ public final class HttpPaths {
     routes.add(new Route("/metrics", (_, path, then) -> scrapes.run(path, then)));
     add(
         "/version",
-        (method, _) -> method.equals("GET") ? HttpAnswer.json(ApiLevel.JSON) : HttpAnswer.onlyGet());
+        (method, _) ->
+            method.equals("GET") ? HttpAnswer.json(ApiLevel.JSON) : HttpAnswer.onlyGet());
     add("/debug/", (method, path) -> DebugPaths.answer(method, path, switches.profiling));
     // The console calls only the gateway.
     if (switches.console && gateway != null) {

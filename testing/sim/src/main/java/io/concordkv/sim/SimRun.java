@@ -9,6 +9,7 @@ import io.concordkv.sim.cluster.SwarmConfig;
 import io.concordkv.sim.cluster.SwarmToggle;
 import io.concordkv.sim.keyspace.KeyspaceClients;
 import io.concordkv.sim.keyspace.ShardChecks;
+import io.concordkv.sim.liveness.DialFailures;
 import io.concordkv.sim.liveness.DirectoryFailures;
 import io.concordkv.sim.liveness.DiskFailures;
 import io.concordkv.sim.liveness.LivenessDrill;
@@ -138,6 +139,7 @@ public final class SimRun {
               shards.forgetReverted(member);
             });
     failures.addAll(directories.all());
+    failures.addAll(new DialFailures(simulation, cluster, network, swarm).all());
     liveness = new LivenessDrill(simulation, cluster, clients, swarm, phases::await, failures);
     simulation.observe(this::look);
   }

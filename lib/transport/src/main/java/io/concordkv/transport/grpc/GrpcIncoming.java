@@ -1,16 +1,16 @@
 package io.concordkv.transport.grpc;
 
-import java.net.InetSocketAddress;
-import java.util.function.Predicate;
-import java.util.List;
-import io.concordkv.transport.peer.Line;
-import io.concordkv.transport.Frame;
-import org.jspecify.annotations.Nullable;
 import io.concordkv.base.Bytes;
+import io.concordkv.transport.Frame;
 import io.concordkv.transport.peer.Handshake;
 import io.concordkv.transport.peer.Incoming;
+import io.concordkv.transport.peer.Line;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /// Reads one call of a peer: a hello, then messages with frames. Called on the transport's thread.
 final class GrpcIncoming extends GrpcSource {

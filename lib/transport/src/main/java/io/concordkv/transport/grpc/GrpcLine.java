@@ -1,20 +1,18 @@
 package io.concordkv.transport.grpc;
 
-import io.grpc.Context;
 import io.concordkv.base.Bytes;
 import io.concordkv.tls.TlsFailure;
 import io.concordkv.transport.Frame;
-import io.concordkv.transport.FrameCodec;
 import io.concordkv.transport.peer.Handshake;
 import io.concordkv.transport.peer.Line;
 import io.concordkv.transport.peer.Sockets;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.netty.util.concurrent.EventExecutor;
-import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -29,7 +29,9 @@ public final class GrpcMembers extends ClientCall.Listener<Bytes> {
   public static Roster.Page ask(
       InetSocketAddress address, Duration patience, @Nullable TlsContext tls) throws IOException {
     var found =
-        address.isUnresolved() ? new InetSocketAddress(address.getHostString(), address.getPort()) : address;
+        address.isUnresolved()
+            ? new InetSocketAddress(address.getHostString(), address.getPort())
+            : address;
     if (found.isUnresolved()) {
       throw new IOException("unknown host");
     }

@@ -57,7 +57,11 @@ public final class GrpcWire implements Wire {
   public InetSocketAddress listen(InetSocketAddress address, Accepted accepted) {
     var service =
         ServerServiceDefinition.builder(RawMessages.CARRY.getServiceName())
-            .addMethod(RawMessages.CARRY, (call, _) -> new GrpcIncoming(call, peer -> tls.permitsReverse(address, peer)).begin(accepted))
+            .addMethod(
+                RawMessages.CARRY,
+                (call, _) ->
+                    new GrpcIncoming(call, peer -> tls.permitsReverse(address, peer))
+                        .begin(accepted))
             .addMethod(RawMessages.MEMBERS, (call, _) -> new GrpcPage(call).begin(accepted))
             .build();
     var secure = tls.accepting(address);

@@ -1,16 +1,16 @@
 package io.concordkv.transport.grpc;
 
-import java.nio.ByteBuffer;
-import java.util.List;
+import io.concordkv.base.Bytes;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.FrameCodec;
-import io.concordkv.base.Bytes;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.List;
 
 /// The methods of the peer service. Their messages are plain bytes.
 final class RawMessages implements MethodDescriptor.Marshaller<Bytes> {

@@ -1,14 +1,14 @@
 package io.concordkv.transport.peer;
 
-import io.concordkv.transport.Frame;
-import io.concordkv.transport.FrameCodec;
-import java.util.List;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.Crc32c;
+import io.concordkv.transport.Frame;
+import io.concordkv.transport.FrameCodec;
 import io.concordkv.transport.Lane;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The start of a connection. The dialing node sends a hello with its identity and the node that it

@@ -1,7 +1,7 @@
 package io.concordkv.transport.peer;
 
-import java.nio.ByteBuffer;
 import io.concordkv.transport.Frame;
+import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package io.concordkv.transport.peer;
 
-import java.util.List;
-import io.concordkv.tls.TlsException;
 import io.concordkv.tls.TlsContext;
+import io.concordkv.tls.TlsException;
 import java.net.InetSocketAddress;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Tells which connections between members use TLS, and their certificates.

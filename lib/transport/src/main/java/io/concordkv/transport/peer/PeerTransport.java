@@ -1,18 +1,18 @@
 package io.concordkv.transport.peer;
 
-import java.util.ArrayList;
-import io.concordkv.transport.InboundPeer;
 import io.concordkv.base.Check;
 import io.concordkv.base.budget.FileBudget;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.FrameCodec;
+import io.concordkv.transport.InboundPeer;
 import io.concordkv.transport.Inbox;
 import io.concordkv.transport.Lane;
 import io.concordkv.transport.Receiver;
 import io.concordkv.transport.Transport;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -222,7 +222,9 @@ public final class PeerTransport implements Transport {
       var name = address.substring(0, Math.max(0, colon)).replaceAll("[\\[\\]]", "");
       int port = Integer.parseInt(address.substring(colon + 1));
       var next = new TreeMap<>(links);
-      next.put(hello.from(), dial(hello.from(), List.of(InetSocketAddress.createUnresolved(name, port))));
+      next.put(
+          hello.from(),
+          dial(hello.from(), List.of(InetSocketAddress.createUnresolved(name, port))));
       links = next;
     } catch (IllegalArgumentException e) {
       problem("peer=%x: invalid address in its hello: \"%s\"".formatted(hello.from(), address));

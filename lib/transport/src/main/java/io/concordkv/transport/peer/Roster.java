@@ -1,14 +1,14 @@
 package io.concordkv.transport.peer;
 
-import java.util.List;
-import java.util.stream.Stream;
 import java.net.InetSocketAddress;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /// The peers that this node knows.
 ///

@@ -1,16 +1,6 @@
 package io.concordkv.transport.peer;
 
 import io.concordkv.base.env.Timer;
-import io.netty.channel.socket.nio.NioChannelOption;
-import jdk.net.ExtendedSocketOptions;
-import java.net.UnknownHostException;
-import java.util.List;
-import java.util.Map;
-import java.util.HashMap;
-import java.util.stream.Stream;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -23,17 +13,25 @@ import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.util.concurrent.DefaultEventExecutor;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
-import io.netty.util.concurrent.Future;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
+import jdk.net.ExtendedSocketOptions;
 
 /// The sockets of a transport and its threads: one for all network traffic, and one for each name
 /// lookup in progress, since lookups block. Uses epoll where available, otherwise NIO.
@@ -148,7 +146,9 @@ public final class Sockets implements PeerHost {
           lookups.remove(name, lookup);
           if (failure == null) {
             found.accept(
-                Stream.of(all).map(each -> new InetSocketAddress(each, address.getPort())).toList());
+                Stream.of(all)
+                    .map(each -> new InetSocketAddress(each, address.getPort()))
+                    .toList());
           } else {
             failed.accept(String.valueOf(failure.getMessage()));
           }

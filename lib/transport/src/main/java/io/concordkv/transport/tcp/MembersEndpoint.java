@@ -1,15 +1,15 @@
 package io.concordkv.transport.tcp;
 
-import java.time.Instant;
 import io.concordkv.transport.peer.Roster;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/// The HTTP paths of the peer port, as in etcd. A joining node learns the cluster id and the members
-/// from `/members`. Probes call `/version` and `/raft/probing`.
+/// The HTTP paths of the peer port, as in etcd. A joining node learns the cluster id and the
+/// members from `/members`. Probes call `/version` and `/raft/probing`.
 final class MembersEndpoint {
   private static final byte[] METHOD = {'G', 'E', 'T', ' '};
   private static final ByteBuf END =

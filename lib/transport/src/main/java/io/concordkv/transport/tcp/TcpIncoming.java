@@ -1,20 +1,20 @@
 package io.concordkv.transport.tcp;
 
-import java.net.InetSocketAddress;
-import java.util.function.Predicate;
-import io.concordkv.transport.peer.Line;
 import io.concordkv.base.Bytes;
 import io.concordkv.tls.TlsFailure;
 import io.concordkv.transport.peer.Accepted;
 import io.concordkv.transport.peer.Handshake;
 import io.concordkv.transport.peer.Incoming;
+import io.concordkv.transport.peer.Line;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;
+import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 

@@ -4,7 +4,6 @@ import io.concordkv.base.Bytes;
 import io.concordkv.tls.TlsException;
 import io.concordkv.tls.TlsFailure;
 import io.concordkv.transport.Frame;
-import io.concordkv.transport.FrameCodec;
 import io.concordkv.transport.peer.Handshake;
 import io.concordkv.transport.peer.Line;
 import io.concordkv.transport.peer.PeerTls;

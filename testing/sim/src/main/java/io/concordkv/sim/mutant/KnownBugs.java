@@ -15,7 +15,8 @@ import java.util.TreeMap;
 /// replicas of keyspaces, and T for transactions over several keyspaces. H is for the halves of
 /// split shards, and for leases over shards. D is for datacenters.
 ///
-/// J is for journals, promotions and standby clusters. B is for backups.
+/// J is for journals, promotions and standby clusters. B is for backups. W is for the connections
+/// between members.
 final class KnownBugs {
   private KnownBugs() {}
 
@@ -35,6 +36,7 @@ final class KnownBugs {
     span(rows, "T", 1, 25);
     span(rows, "H", 1, 11);
     span(rows, "B", 1, 11);
+    span(rows, "W", 1, 3);
     return rows;
   }
 
@@ -54,7 +56,7 @@ final class KnownBugs {
     while (digits < name.length() && Character.isDigit(name.charAt(digits))) {
       digits++;
     }
-    int order = "RSMENPADKJTHB".indexOf(name.charAt(0));
+    int order = "RSMENPADKJTHBW".indexOf(name.charAt(0));
     return "%02d%03d%s"
         .formatted(order, Integer.parseInt(name.substring(1, digits)), name.substring(digits));
   }

@@ -1,9 +1,9 @@
 package io.concordkv.sim.net;
 
-import java.util.SplittableRandom;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.SplittableRandom;
 
 /// A set of links. Each direction of a link is separate.
 public interface LinkSet {

@@ -1,8 +1,5 @@
 package io.concordkv.sim.net;
 
-import java.util.Objects;
-import io.concordkv.transport.peer.PeerTransport;
-import io.concordkv.transport.peer.Roster;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.replica.ReplicaHost;
@@ -15,10 +12,13 @@ import io.concordkv.transport.Frame;
 import io.concordkv.transport.FrameCodec;
 import io.concordkv.transport.Receiver;
 import io.concordkv.transport.Transport;
+import io.concordkv.transport.peer.PeerTransport;
+import io.concordkv.transport.peer.Roster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.LongBinaryOperator;
 import java.util.function.LongConsumer;

@@ -8,10 +8,9 @@ import static io.concordkv.server.inspection.cluster.ClusterFacts.finding;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.listed;
 import static io.concordkv.server.inspection.cluster.ClusterFacts.name;
 
-import java.util.regex.Pattern;
 import io.concordkv.base.NetworkUrl;
-import io.concordkv.proto.v1.InboundMember;
 import io.concordkv.proto.v1.Finding;
+import io.concordkv.proto.v1.InboundMember;
 import io.concordkv.proto.v1.MemberDescription;
 import io.concordkv.proto.v1.MemberDescription.State;
 import io.concordkv.proto.v1.ShardDescription;
@@ -21,6 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// The findings about quorums, leaders, copies and the connections of members.

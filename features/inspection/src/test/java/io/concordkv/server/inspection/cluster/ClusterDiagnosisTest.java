@@ -5,18 +5,18 @@ import static io.concordkv.proto.v1.Finding.Severity.SERIOUS;
 import static io.concordkv.proto.v1.Finding.Severity.WARNING;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.concordkv.proto.v1.InboundMember;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import io.concordkv.proto.v1.CertificateExpiry;
 import io.concordkv.proto.v1.DiagnoseResponse.Health;
 import io.concordkv.proto.v1.Finding;
 import io.concordkv.proto.v1.Finding.Severity;
+import io.concordkv.proto.v1.InboundMember;
 import io.concordkv.proto.v1.ShardAlarm;
 import io.concordkv.proto.v1.SilentMember.Reason;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ClusterDiagnosisTest {
   private final ReportedCluster three = new ReportedCluster(3);
