@@ -46,6 +46,9 @@ final class Link {
   /// Whether the link no longer waits for its own dial.
   private boolean dialOverdue;
 
+  /// Whether all dials have failed since the latest connection in either direction.
+  private boolean undialable;
+
   private boolean closed;
 
   Link(PeerTransport transport, PeerConfig config, PeerHost host, long peer, Lane lane) {
@@ -163,12 +166,18 @@ final class Link {
 
   /// No address of the peer could be dialed.
   void dialsFailed() {
+    undialable = true;
+    stopWaiting();
+  }
+
+  private void stopWaiting() {
     dialOverdue = true;
     choose(false);
   }
 
   private void awaitDial() {
     dialOverdue = false;
+    undialable = false;
     var connection = accepted;
     if (connection != null) {
       var _ =
@@ -176,7 +185,7 @@ final class Link {
               config.timeout().dividedBy(PATIENCE_DIVISOR),
               () -> {
                 if (connection.equals(accepted)) {
-                  dialsFailed();
+                  stopWaiting();
                 }
               });
     }
@@ -192,7 +201,8 @@ final class Link {
   /// @param closedByPeer whether the peer's machine has caused it
   private void choose(boolean closedByPeer) {
     var only = !closed && dialed == null && dialOverdue ? accepted : null;
-    inboundOnly = only == null ? null : new InboundPeer(only.advertised(), only.remote());
+    inboundOnly =
+        only == null || !undialable ? null : new InboundPeer(only.advertised(), only.remote());
     if (only != null && reverse == null) {
       reverse = only.reverse(addresses());
       if (reverse != null) {

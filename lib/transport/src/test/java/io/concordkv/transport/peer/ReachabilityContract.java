@@ -166,6 +166,7 @@ public abstract class ReachabilityContract {
     }
     loop.runUntil(() -> payloads().size() == sent.size());
     assertThat(payloads()).containsExactlyInAnyOrderElementsOf(sent);
+    loop.runUntil(() -> one.inboundOnly(2) != null);
     assertThat(Objects.requireNonNull(one.inboundOnly(2)).advertised()).isEqualTo("moved:2");
     assertThat(two.inboundOnly(1)).isNull();
   }

@@ -81,7 +81,8 @@ final class PeerProxy implements AutoCloseable {
         link.opened(node);
         node.setTcpNoDelay(true);
         node.getOutputStream().write(hello);
-        // Frames flow in one direction only. The other direction carries the reply to the greeting.
+        // The other direction carries the reply to the greeting, and frames if the node cannot
+        // dial.
         var back = Thread.ofVirtual().start(() -> pump(node, caller, link, resets));
         pump(caller, node, link, resets);
         back.join();

@@ -147,7 +147,8 @@ class ClusterDiagnosisTest {
   @Test
   void a_member_is_not_down_while_it_connects_to_another() {
     three.kill(3);
-    assertThat(kinds(connectsToFirst(3, "::1:2380"))).containsExactly("member-moved");
+    assertThat(kinds(connectsToFirst(3, "::1:2380")))
+        .containsExactly("member-moved", "member-silent");
     assertThat(three.diagnose().getFindings(0).getCommand()).endsWith("=http://[::1]:2380");
   }
 
