@@ -17,6 +17,7 @@ import io.concordkv.transport.peer.Wire;
 import io.concordkv.transport.tcp.TcpWire;
 import java.net.InetSocketAddress;
 import java.security.Security;
+import java.time.Instant;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -124,9 +125,18 @@ final class PeerDialer implements MemberDialer {
     last = members;
     lastRemoved = removed;
     if (transport != null) {
-      var page = new Roster.Page(cluster, MembersPage.of(members), ApiLevel.JSON);
+      var page = new Roster.Page(cluster, MembersPage.of(members), PeerDialer::probe);
       transport.roster(new Roster(peers, directoryIds, new TreeSet<>(removed), page, further));
     }
+  }
+
+  /// The response to a path that monitoring calls at the peer port of etcd; empty: none.
+  private static String probe(String path) {
+    return switch (path) {
+      case "/version" -> ApiLevel.JSON;
+      case "/raft/probing" -> "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}\n";
+      default -> "";
+    };
   }
 
   private static long learners(List<Member> members) {

@@ -30,6 +30,7 @@ import io.concordkv.node.maintenance.LogLossHorizon;
 import io.concordkv.node.members.ClusterUpgrade;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.members.MemberIntroductions;
+import io.concordkv.node.members.UndialedMember;
 import io.concordkv.node.sharded.ShardSplits;
 import io.concordkv.node.sharded.ShardedTransactions;
 import io.concordkv.node.standby.ClusterPair;
@@ -39,7 +40,6 @@ import io.concordkv.node.transaction.TransactionDriver;
 import io.concordkv.node.transaction.Transactions;
 import io.concordkv.replica.ReplicaHost;
 import io.concordkv.transport.Frame;
-import io.concordkv.transport.InboundPeer;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -226,10 +226,16 @@ public final class Node {
     return member != id() && transport.connected(member);
   }
 
-  /// Describes a member that has connected to this node, but cannot be dialed; otherwise null. On
-  /// the loop.
-  public @Nullable InboundPeer inboundOnly(long member) {
-    return transport.inboundOnly(member);
+  /// The members that have connected to this node, but cannot be dialed. On the loop.
+  public List<UndialedMember> undialedMembers() {
+    var found = new ArrayList<UndialedMember>();
+    for (var member : hosted.stateMachine().members()) {
+      var peer = transport.inboundOnly(member.id());
+      if (peer != null) {
+        found.add(new UndialedMember(member.id(), peer.advertised(), peer.source()));
+      }
+    }
+    return found;
   }
 
   /// The history that stays when this node compacts as a leader.

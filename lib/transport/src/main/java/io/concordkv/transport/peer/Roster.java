@@ -8,6 +8,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /// The peers that this node knows.
@@ -26,10 +27,13 @@ public record Roster(
     SortedMap<Long, List<InetSocketAddress>> furtherAddresses) {
   /// The list of members as JSON and the id of their cluster, for joining nodes and for operators.
   ///
-  /// @param version the answer to `GET /version`; empty: none
-  public record Page(long cluster, String json, String version) {
+  /// @param probes returns the JSON response for another path, or an empty text if there is none.
+  ///   Called on the transport's thread
+  public record Page(long cluster, String json, UnaryOperator<String> probes) {
+    private static final UnaryOperator<String> NO_PROBES = _ -> "";
+
     public Page(long cluster, String json) {
-      this(cluster, json, "");
+      this(cluster, json, NO_PROBES);
     }
   }
 

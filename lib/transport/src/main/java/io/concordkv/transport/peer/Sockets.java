@@ -18,6 +18,9 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
+import io.netty.util.concurrent.ThreadPerTaskExecutor;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -25,9 +28,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -48,11 +49,11 @@ public final class Sockets implements PeerHost {
   private final boolean epoll = Epoll.isAvailable();
   private final EventLoopGroup network =
       new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("concord-net", true), handler());
-  private final ExecutorService names =
-      Executors.newCachedThreadPool(new DefaultThreadFactory("concord-names", true));
+  private final ThreadPerTaskExecutor names =
+      new ThreadPerTaskExecutor(new DefaultThreadFactory("concord-names", true));
 
   /// The lookups in progress, which all lanes share. Owned by the network thread.
-  private final Map<String, CompletableFuture<InetAddress[]>> lookups = new HashMap<>();
+  private final Map<String, Future<InetAddress[]>> lookups = new HashMap<>();
 
   private IoHandlerFactory handler() {
     return epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
@@ -71,6 +72,9 @@ public final class Sockets implements PeerHost {
     return epoll ? EpollSocketChannel.class : NioSocketChannel.class;
   }
 
+  /// @deprecated use [Accepted#listeners]
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public Class<? extends ServerChannel> listening() {
     return listenerType();
   }
@@ -141,28 +145,32 @@ public final class Sockets implements PeerHost {
       InetSocketAddress address, Consumer<List<InetSocketAddress>> found, Consumer<String> failed) {
     var name = address.getHostString();
     var lookup = lookups.computeIfAbsent(name, this::lookUp);
-    lookup.whenCompleteAsync(
-        (all, failure) -> {
-          lookups.remove(name, lookup);
-          if (failure == null) {
-            found.accept(
-                Stream.of(all)
-                    .map(each -> new InetSocketAddress(each, address.getPort()))
-                    .toList());
-          } else {
-            failed.accept(String.valueOf(failure.getMessage()));
-          }
-        },
-        thread());
+    lookup.addListener(_ -> {
+      lookups.remove(name, lookup);
+      if (lookup.isSuccess()) {
+        var all = Stream.of(lookup.getNow());
+        found.accept(all.map(each -> new InetSocketAddress(each, address.getPort())).toList());
+      } else {
+        failed.accept(String.valueOf(lookup.cause().getMessage()));
+      }
+    });
   }
 
-  private CompletableFuture<InetAddress[]> lookUp(String name) {
-    var result = new CompletableFuture<InetAddress[]>();
+  /// The result is set on the network thread, so that no listener runs within [#resolve].
+  private Future<InetAddress[]> lookUp(String name) {
+    Promise<InetAddress[]> result = thread().newPromise();
     names.execute(() -> {
+      Runnable report;
       try {
-        result.complete(InetAddress.getAllByName(name));
+        var all = InetAddress.getAllByName(name);
+        report = () -> result.setSuccess(all);
       } catch (UnknownHostException | RuntimeException e) {
-        result.completeExceptionally(e);
+        report = () -> result.setFailure(e);
+      }
+      try {
+        post(report);
+      } catch (RejectedExecutionException closed) {
+        // Nobody waits for the result any more.
       }
     });
     return result;
@@ -177,7 +185,6 @@ public final class Sockets implements PeerHost {
   /// Closes all sockets and waits for that, at most 2 seconds.
   @Override
   public void close() {
-    names.shutdown();
     network.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
   }
 }

@@ -5,7 +5,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
-import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /// The HTTP paths of the peer port, as in etcd. A joining node learns the cluster id and the
@@ -45,13 +44,8 @@ final class MembersEndpoint {
   }
 
   static byte[] answer(String path, Roster.Page page) {
-    var json =
-        switch (path.split("\\?", -1)[0]) {
-          case "/members" -> page.json() + "\n";
-          case "/version" -> page.version();
-          case "/raft/probing" -> "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}\n";
-          default -> "";
-        };
+    var plain = path.split("\\?", -1)[0];
+    var json = plain.equals("/members") ? page.json() + "\n" : page.probes().apply(plain);
     boolean found = !json.isEmpty();
     var body = found ? json : "404 page not found\n";
     var text =

@@ -83,18 +83,6 @@ final class TcpTransportIT extends PeerTransportContract {
     }
   }
 
-  @Test
-  void probes_get_the_version_and_the_time() throws Exception {
-    try (var third = open(3, 42, anyPort())) {
-      var page = new Roster.Page(42, "[]", "{\"etcdserver\":\"3\"}");
-      third.roster(new Roster(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), page));
-      assertThat(get(third, "/version?x")).startsWith("HTTP/1.1 200 OK").endsWith(page.version());
-      assertThat(get(third, "/raft/probing"))
-          .startsWith("HTTP/1.1 200 OK")
-          .containsPattern("\r\n\r\n\\{\"OK\":true,\"Now\":\"[-0-9]+T[:.0-9]+Z\"}\n$");
-    }
-  }
-
   /// Lets node 3 dial a socket of the test as node 2, which sends `first` and then a frame.
   private void assertReverseRefused(Bytes first, String problem) throws IOException {
     try (var listener = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {

@@ -1,14 +1,19 @@
 package io.concordkv.cli.process;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.transport.LoopbackPorts;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Members whose peer URLs are outdated, or change in turn.
+/// Members whose peer URLs are outdated, or change in turn, and the probes of the peer port.
 final class PeerAddressesIT {
   @TempDir Path directory;
 
@@ -57,6 +62,21 @@ final class PeerAddressesIT {
       // Nobody listens at the first URL.
       nodes.ok(update + "http://127.0.0.1:1," + moved);
       awaitDoctor(nodes, "member update", false);
+    }
+  }
+
+  private static String get(String url) throws IOException {
+    try (var body = URI.create(url).toURL().openStream()) {
+      return new String(body.readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+
+  @Test
+  void the_peer_port_answers_the_probes_of_etcd() throws IOException {
+    try (var nodes = TestCluster.in(directory, 1).found()) {
+      assertThat(get(nodes.peerUrl(0) + "/version?x")).isEqualTo(get(nodes.url(0) + "/version"));
+      assertThat(get(nodes.peerUrl(0) + "/raft/probing"))
+          .matches("\\{\"OK\":true,\"Now\":\"[-0-9]+T[:.0-9]+Z\"}\n");
     }
   }
 

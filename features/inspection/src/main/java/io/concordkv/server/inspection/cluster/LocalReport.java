@@ -109,15 +109,12 @@ public final class LocalReport {
         .map(Member::id)
         .filter(node::isConnected)
         .forEach(report::addConnected);
-    for (var member : node.defaultShard().stateMachine().members()) {
-      var inbound = node.inboundOnly(member.id());
-      if (inbound != null) {
-        report
-            .addInboundOnlyBuilder()
-            .setId(member.id())
-            .setAdvertised(inbound.advertised())
-            .setSource(inbound.source());
-      }
+    for (var member : node.undialedMembers()) {
+      report
+          .addInboundOnlyBuilder()
+          .setId(member.id())
+          .setAdvertised(member.advertised())
+          .setSource(member.source());
     }
     for (var condition : node.conditions()) {
       report.addConditionsBuilder().setKind(condition.kind().label()).setText(condition.text());
