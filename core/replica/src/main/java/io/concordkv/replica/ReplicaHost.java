@@ -203,7 +203,12 @@ public final class ReplicaHost implements AutoCloseable {
   public @Nullable Runnable prepareForce(
       ReplicaConfig config, SnapshotMark applied, ConfigurationEntry next, long skipped) {
     var action = prepareForceAndRead(config, applied, next, skipped);
-    return action == null ? null : action::get;
+    if (action == null) {
+      return null;
+    }
+    return () -> {
+      var _ = action.get();
+    };
   }
 
   /// As [#prepareForce]. The action returns the entries of the log.
