@@ -6,6 +6,7 @@ import io.concordkv.base.env.RealEnv;
 import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.node.MemberDialer;
 import io.concordkv.node.table.Member;
+import io.concordkv.server.wire.ApiLevel;
 import io.concordkv.transport.Transport;
 import io.concordkv.transport.grpc.GrpcWire;
 import io.concordkv.transport.peer.PeerConfig;
@@ -15,10 +16,13 @@ import io.concordkv.transport.peer.Roster;
 import io.concordkv.transport.peer.Wire;
 import io.concordkv.transport.tcp.TcpWire;
 import java.net.InetSocketAddress;
+import java.security.Security;
+import java.time.Instant;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +48,19 @@ final class PeerDialer implements MemberDialer {
     this.env = env;
     this.options = options;
     this.expelled = expelled;
+  }
+
+  /// Turns off the caches of Java and gRPC for host names, unless the JVM's options set them. They
+  /// would keep the old address of a member for 30 s, and a failed lookup for 10 s. Call it before
+  /// the first lookup of the process.
+  static void disableNameCaches() {
+    for (var kind : List.of("ttl", "negative.ttl")) {
+      var name = "networkaddress.cache." + kind;
+      var seconds = System.getProperty(name, System.getProperty("sun.net.inetaddr." + kind, "0"));
+      // Java reads the security property, and gRPC the system property.
+      Security.setProperty(name, seconds);
+      System.setProperty(name, seconds);
+    }
   }
 
   @Override
@@ -85,16 +102,18 @@ final class PeerDialer implements MemberDialer {
       return;
     }
     var peers = new TreeMap<Long, InetSocketAddress>();
+    var further = new TreeMap<Long, List<InetSocketAddress>>();
     var directoryIds = new TreeMap<Long, Long>();
     for (var member : members) {
       directoryIds.put(member.id(), member.directoryId());
-      var address =
+      var addresses =
           member.peerUrls().stream()
-              .map(PeerDialer::address)
-              .filter(each -> each != null)
-              .findFirst();
-      if (member.id() != self) {
-        address.ifPresent(at -> peers.put(member.id(), at));
+              .flatMap(url -> Stream.ofNullable(address(url)))
+              .distinct()
+              .toList();
+      if (member.id() != self && !addresses.isEmpty()) {
+        peers.put(member.id(), addresses.getFirst());
+        further.put(member.id(), addresses.subList(1, addresses.size()));
       }
     }
     tls.members(members.stream().flatMap(member -> member.peerUrls().stream()).toList());
@@ -106,9 +125,18 @@ final class PeerDialer implements MemberDialer {
     last = members;
     lastRemoved = removed;
     if (transport != null) {
-      var page = new Roster.Page(cluster, MembersPage.of(members));
-      transport.roster(new Roster(peers, directoryIds, new TreeSet<>(removed), page));
+      var page = new Roster.Page(cluster, MembersPage.of(members), PeerDialer::probe);
+      transport.roster(new Roster(peers, directoryIds, new TreeSet<>(removed), page, further));
     }
+  }
+
+  /// The response to a path that monitoring calls at the peer port of etcd; empty: none.
+  private static String probe(String path) {
+    return switch (path) {
+      case "/version" -> ApiLevel.JSON;
+      case "/raft/probing" -> "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}\n";
+      default -> "";
+    };
   }
 
   private static long learners(List<Member> members) {

@@ -19,6 +19,7 @@ import io.concordkv.replica.ReplicaHost;
 import io.concordkv.storage.engine.lsm.LsmDirectory;
 import io.concordkv.storage.engine.lsm.LsmEngine;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Makes the replicas of a stopped node the only members of their shards, for [UnsafeRecovery].
@@ -26,12 +27,14 @@ import org.jspecify.annotations.Nullable;
 /// @param self the id of the node
 /// @param by the operator, for the record
 record ForcedReplicas(Env env, NodeConfig config, ReplicaHost host, long self, String by) {
-  /// Forces the default shard and returns its log. [ReplicaHost#sync] waits until it is durable.
+  /// Returns the action that forces the default shard and returns its log. Null if this node lacks
+  /// the state, or is no member at the end of its log.
   ///
   /// @param stored the applied position of its state; null: none
-  List<Entry> forceDefault(ConfigurationEntry first, @Nullable SnapshotMark stored) {
-    return host.forceAndRead(
-        replica(Node.GROUP, first), applied(first, stored), alone(Node.GROUP), _ -> {});
+  @Nullable Supplier<List<Entry>> prepareDefault(
+      ConfigurationEntry first, @Nullable SnapshotMark stored) {
+    return host.prepareForceAndRead(
+        replica(Node.GROUP, first), applied(first, stored), alone(Node.GROUP), 0);
   }
 
   /// Returns the action that forces the shard of a keyspace; null if no replica has arrived, or if

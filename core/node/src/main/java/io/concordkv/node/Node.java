@@ -30,6 +30,7 @@ import io.concordkv.node.maintenance.LogLossHorizon;
 import io.concordkv.node.members.ClusterUpgrade;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.node.members.MemberIntroductions;
+import io.concordkv.node.members.UndialedMember;
 import io.concordkv.node.sharded.ShardSplits;
 import io.concordkv.node.sharded.ShardedTransactions;
 import io.concordkv.node.standby.ClusterPair;
@@ -223,6 +224,18 @@ public final class Node {
   /// Whether this node has a peer connection to another member. On the loop.
   public boolean isConnected(long member) {
     return member != id() && transport.connected(member);
+  }
+
+  /// The members that have connected to this node, but cannot be dialed. On the loop.
+  public List<UndialedMember> undialedMembers() {
+    var found = new ArrayList<UndialedMember>();
+    for (var member : hosted.stateMachine().members()) {
+      var peer = transport.inboundOnly(member.id());
+      if (peer != null) {
+        found.add(new UndialedMember(member.id(), peer.advertised(), peer.source()));
+      }
+    }
+    return found;
   }
 
   /// The history that stays when this node compacts as a leader.

@@ -1,12 +1,16 @@
 package io.concordkv.transport.grpc;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.transport.Frame;
+import io.concordkv.transport.FrameCodec;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.List;
 
 /// The methods of the peer service. Their messages are plain bytes.
 final class RawMessages implements MethodDescriptor.Marshaller<Bytes> {
@@ -28,6 +32,16 @@ final class RawMessages implements MethodDescriptor.Marshaller<Bytes> {
         .setRequestMarshaller(new RawMessages())
         .setResponseMarshaller(new RawMessages())
         .build();
+  }
+
+  /// Returns the message for frames with a total size of `bytes`.
+  static Bytes of(List<Frame> frames, int bytes) {
+    var message = new byte[bytes];
+    var out = ByteBuffer.wrap(message);
+    for (var frame : frames) {
+      FrameCodec.encode(frame, out);
+    }
+    return Bytes.wrap(message);
   }
 
   @Override

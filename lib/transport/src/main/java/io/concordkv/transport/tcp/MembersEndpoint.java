@@ -7,8 +7,8 @@ import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/// `GET /members` on the peer port, as in etcd. A joining node learns the cluster id and the
-/// members from it; operators can read it with curl.
+/// The HTTP paths of the peer port, as in etcd. A joining node learns the cluster id and the
+/// members from `/members`. Probes call `/version` and `/raft/probing`.
 final class MembersEndpoint {
   private static final byte[] METHOD = {'G', 'E', 'T', ' '};
   private static final ByteBuf END =
@@ -44,8 +44,10 @@ final class MembersEndpoint {
   }
 
   static byte[] answer(String path, Roster.Page page) {
-    boolean found = path.equals("/members") || path.startsWith("/members?");
-    var body = found ? page.json() + "\n" : "404 page not found\n";
+    var plain = path.split("\\?", -1)[0];
+    var json = plain.equals("/members") ? page.json() + "\n" : page.probes().apply(plain);
+    boolean found = !json.isEmpty();
+    var body = found ? json : "404 page not found\n";
     var text =
         "HTTP/1.1 "
             + (found ? "200 OK" : "404 Not Found")

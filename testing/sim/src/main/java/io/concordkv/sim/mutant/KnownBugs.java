@@ -16,7 +16,7 @@ import java.util.TreeMap;
 /// split shards, and for leases over shards. D is for datacenters.
 ///
 /// J is for journals, promotions and standby clusters. B is for backups. L is for liveness under
-/// partial failures.
+/// partial failures, and W for the connections between members.
 final class KnownBugs {
   private KnownBugs() {}
 
@@ -37,6 +37,7 @@ final class KnownBugs {
     span(rows, "H", 1, 11);
     span(rows, "B", 1, 11);
     span(rows, "L", 1, 11);
+    span(rows, "W", 1, 3);
     return rows;
   }
 
@@ -56,7 +57,7 @@ final class KnownBugs {
     while (digits < name.length() && Character.isDigit(name.charAt(digits))) {
       digits++;
     }
-    int order = "RSMENPADKJTHBL".indexOf(name.charAt(0));
+    int order = "RSMENPADKJTHBLW".indexOf(name.charAt(0));
     return "%02d%03d%s"
         .formatted(order, Integer.parseInt(name.substring(1, digits)), name.substring(digits));
   }
