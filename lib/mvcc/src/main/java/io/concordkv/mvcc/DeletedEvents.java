@@ -38,7 +38,10 @@ public final class DeletedEvents extends AbstractList<Event> implements RandomAc
   public Event get(int at) {
     int place = from + at;
     var gone = new KeyValue(keys.get(place), 0, revision, 0, 0, Bytes.EMPTY);
-    return new Event(Event.Kind.DELETE, gone, previous == null ? null : previous.get(place));
+    var pair = previous == null ? null : previous.get(place);
+    // The previous pair of an event is that before its revision.
+    return new Event(
+        Event.Kind.DELETE, gone, pair == null || pair.modRevision() == revision ? null : pair);
   }
 
   /// The events of the keys in `span`.

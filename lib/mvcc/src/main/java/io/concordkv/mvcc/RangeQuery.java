@@ -1,10 +1,13 @@
 package io.concordkv.mvcc;
 
+import io.concordkv.base.Check;
+
 /// A range query with the rules of etcd's `Range`.
 ///
 /// @param limit 0 or less: no limit
 /// @param revision 0 or less: the newest
 /// @param minModRevision bounds are inclusive; 0 disables one
+/// @param pageBytes see [#page]; 0: no limit
 public record RangeQuery(
     Span span,
     long limit,
@@ -16,7 +19,33 @@ public record RangeQuery(
     long minModRevision,
     long maxModRevision,
     long minCreateRevision,
-    long maxCreateRevision) {
+    long maxCreateRevision,
+    long pageBytes) {
+  public RangeQuery {
+    Check.that(
+        pageBytes == 0
+            || (target == SortTarget.KEY
+                && order != SortOrder.DESCEND
+                && (minModRevision | maxModRevision | minCreateRevision | maxCreateRevision) == 0),
+        "a page is in key order, and has no filter");
+  }
+
+  /// A query without a limit in bytes.
+  public RangeQuery(
+      Span span,
+      long limit,
+      long revision,
+      SortOrder order,
+      SortTarget target,
+      boolean keysOnly,
+      boolean countOnly,
+      long minModRevision,
+      long maxModRevision,
+      long minCreateRevision,
+      long maxCreateRevision) {
+    this(span, limit, revision, order, target, keysOnly, countOnly, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision, 0);
+  }
+
   /// In the order of the numbers on the wire.
   public enum SortOrder {
     NONE,
@@ -47,14 +76,20 @@ public record RangeQuery(
   }
 
   public RangeQuery at(long revision) {
-    return with(limit, revision);
+    return with(limit, revision, pageBytes);
   }
 
   public RangeQuery limit(long limit) {
-    return with(limit, revision);
+    return with(limit, revision, pageBytes);
   }
 
-  private RangeQuery with(long limit, long revision) {
+  /// Ends the result before the pair with which its memory would exceed `bytes`, but not before the
+  /// first one. Only for a read outside a transaction, in key order and without filters.
+  public RangeQuery page(long bytes) {
+    return with(limit, revision, bytes);
+  }
+
+  private RangeQuery with(long limit, long revision, long pageBytes) {
     return new RangeQuery(
         span,
         limit,
@@ -66,6 +101,7 @@ public record RangeQuery(
         minModRevision,
         maxModRevision,
         minCreateRevision,
-        maxCreateRevision);
+        maxCreateRevision,
+        pageBytes);
   }
 }

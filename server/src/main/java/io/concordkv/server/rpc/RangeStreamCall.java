@@ -39,7 +39,7 @@ final class RangeStreamCall extends LongCall<RangeRequest, RangeStreamResponse>
   private static final int FIRST_PAGE = 10;
   private static final int LARGEST_PAGE = 10_000;
 
-  /// Target size of a page. The number of keys per page adapts to it.
+  /// Limit of a page with more than one key.
   private static final int PAGE_BYTES = 1 << 20;
 
   private final EtcdStore store;
@@ -112,7 +112,8 @@ final class RangeStreamCall extends LongCall<RangeRequest, RangeStreamResponse>
   }
 
   private void readPage() {
-    store.range(query.limit(Math.min(left, pageSize)), serializable, this);
+    var page = query.target() == RangeQuery.SortTarget.KEY ? query.page(PAGE_BYTES) : query;
+    store.range(page.limit(Math.min(left, pageSize)), serializable, this);
   }
 
   @Override
@@ -191,15 +192,7 @@ final class RangeStreamCall extends LongCall<RangeRequest, RangeStreamResponse>
 
   private void continueBehind(Result.Ranged page) {
     var largest = page.pairs().getLast().key();
-    long bytes = 0;
-    for (var pair : page.pairs()) {
-      bytes += pair.key().length() + pair.value().length();
-    }
-    if (bytes > PAGE_BYTES) {
-      pageSize = Math.max(1, pageSize / 2);
-    } else if (bytes * 2 <= PAGE_BYTES) {
-      pageSize = Math.min(LARGEST_PAGE, pageSize * 2);
-    }
+    pageSize = Math.min(LARGEST_PAGE, 2L * page.pairs().size());
     long revision = query.revision() > 0 ? query.revision() : page.revision();
     query = rest(largest.successor()).at(revision);
     serializable = true;

@@ -97,10 +97,14 @@ public final class KeyspaceReads implements ShardComponent {
   }
 
   /// @param serializable whether the read may miss the pending writes of committed transactions
-  public void range(RangeQuery query, boolean serializable, Reply<Result.Ranged> reply) {
+  public void range(RangeQuery wanted, boolean serializable, Reply<Result.Ranged> reply) {
     if (needsPrimary(serializable, reply) && refuses(reply)) {
       return;
     }
+    var query =
+        wanted.pageBytes() == 0
+            ? wanted
+            : wanted.page(Math.min(wanted.pageBytes(), memory.limitBytes()));
     reserve(
         store.footprint(query).answerBytes(),
         ReadMeasures.ofRange(env, reply),

@@ -27,7 +27,7 @@ public final class RemainingCounts {
     for (var each : entries) {
       if (each.revision == revision
           && each.span.end().equals(span.end())
-          && each.span.key().compareTo(span.key()) <= 0
+          && each.span.contains(span.key())
           && (best == null || each.span.key().compareTo(best.span.key()) > 0)) {
         best = each;
       }

@@ -134,7 +134,7 @@ final class BatchEvaluation {
     var stored = write(key, new Version(false, created, version, lease, value));
     // The value as a slice of the stored row, so that the request buffer can be released.
     var pair = entry.pair(stored.slice(stored.length() - value.length()));
-    events.add(new Event(Event.Kind.PUT, pair, previous == null ? cached(before) : previous));
+    events.add(new Event(Event.Kind.PUT, pair, previous(before, previous)));
     keyspace.recent.add(pair);
     keyspace.leases.move(put.key(), before == null ? 0 : before.lease(), lease);
     if (before != null) {
@@ -196,15 +196,19 @@ final class BatchEvaluation {
     long revision = draw();
     var _ = write(entry.key(), Version.TOMBSTONE);
     var gone = new KeyValue(entry.key(), 0, revision, 0, 0, Bytes.EMPTY);
-    events.add(new Event(Event.Kind.DELETE, gone, previous == null ? cached(entry) : previous));
+    events.add(new Event(Event.Kind.DELETE, gone, previous(entry, previous)));
     keyspace.leases.move(entry.key(), entry.lease(), 0);
     keyspace.supersede(entry, revision, true);
   }
 
-  private @Nullable KeyValue cached(@Nullable LiveEntry entry) {
-    return offersPrevious && entry != null && entry.main() < main
-        ? keyspace.recent.find(entry)
-        : null;
+  /// The previous pair of an event is that before its revision; null if it is not in memory.
+  ///
+  /// @param read the pair of `entry`, if the result needed it
+  private @Nullable KeyValue previous(@Nullable LiveEntry entry, @Nullable KeyValue read) {
+    if (entry == null || entry.main() == main) {
+      return null;
+    }
+    return read == null && offersPrevious ? keyspace.recent.find(entry) : read;
   }
 
   private Outcome commit(Operation.GuardedCommit commit) {

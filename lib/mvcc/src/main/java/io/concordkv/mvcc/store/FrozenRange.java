@@ -82,7 +82,7 @@ final class FrozenRange implements RangeRead {
       var entry = live.find(query.span().key());
       past = entry == null || entry.main() > query.revision();
     }
-    if (past || RangeArrangement.visits(query, count) > copiedKeys) {
+    if (past || query.pageBytes() > 0 || RangeArrangement.visits(query, count) > copiedKeys) {
       var versions = new VersionReader(store.engine.view(), store.format, mostBytes);
       return new FrozenRange(
           query,

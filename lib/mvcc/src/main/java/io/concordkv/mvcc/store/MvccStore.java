@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
 /// All methods are called on the loop. The returned suppliers and readings run once, on any thread.
 public final class MvccStore {
   final Engine engine;
-  private final MvccOptions options;
+  final MvccOptions options;
   final KeyspaceFormat format;
   ResidentKeyspace keyspace;
 
@@ -65,7 +65,7 @@ public final class MvccStore {
   // Whether the content of the engine was replaced and is not in memory yet.
   private boolean reloading;
 
-  private final PurgeProgress purge = new PurgeProgress();
+  final PurgeProgress purge = new PurgeProgress();
   private boolean offersPrevious;
 
   /// @param withKeys false: the rows are unchecked, and the caller will [#suspend] the store

@@ -110,6 +110,8 @@ final class RangeArrangement {
     private final @Nullable VersionReader versions;
     private final List<LiveEntry> first = new ArrayList<>();
 
+    private long pageBytes;
+
     /// Null: the first entries are kept.
     private final @Nullable PriorityQueue<Ranked> best;
 
@@ -133,6 +135,10 @@ final class RangeArrangement {
       if (limit == 0 || !passes(query, entry.keyOnly())) {
         return limit > 0;
       } else if (best == null) {
+        pageBytes += RequestFootprint.bytes(entry, needsValues(query));
+        if (query.pageBytes() > 0 && pageBytes > query.pageBytes() && !first.isEmpty()) {
+          return false;
+        }
         count(entry, 1);
         first.add(entry);
         return first.size() < limit;
@@ -202,6 +208,7 @@ final class RangeArrangement {
     if (more) {
       pairs = pairs.subList(0, (int) query.limit());
     }
+    more |= query.pageBytes() > 0 && !query.countOnly() && count > pairs.size();
     if (query.keysOnly() && needsValues(query)) {
       pairs = pairs.stream().map(RangeArrangement::withoutValue).toList();
     }

@@ -112,6 +112,11 @@ public record RequestFootprint(long answerBytes, long changeBytes, long keys) {
                 query.filters() ? FILTERED_PAIRS : RangeArrangement.ALL);
         stored = bytes(live.extent(query.span(), kept), values);
       }
+      if (query.pageBytes() > 0) {
+        // The current keys do not tell the size of a page at an old revision.
+        long page = past ? query.pageBytes() : Math.min(stored, query.pageBytes());
+        stored = Math.max(page, bytes(live.extent(query.span(), 1), values));
+      }
       return new RequestFootprint(stored + written(query.span(), values), 0, keys);
     }
 

@@ -51,7 +51,7 @@ final class LaggingWatches {
   /// The next lagging watches in turn that need about the same part of the history.
   ///
   /// @param compacted gets those on the way that need compacted revisions
-  List<RegisteredWatch> group(long compactRevision, Consumer<RegisteredWatch> compacted) {
+  List<RegisteredWatch> group(CompactionGrace grace, Consumer<RegisteredWatch> compacted) {
     var group = new ArrayList<RegisteredWatch>();
     var tooLate = new ArrayList<RegisteredWatch>();
     var served = new ArrayList<WatchStream>();
@@ -67,7 +67,7 @@ final class LaggingWatches {
         if (room <= 0) {
           break;
         }
-        if (watch.next < compactRevision) {
+        if (grace.isCompacted(watch)) {
           tooLate.add(watch);
           continue;
         }

@@ -48,6 +48,9 @@ final class RegisteredWatch {
   /// live.
   boolean overrun;
 
+  /// Whether it lags for another reason than a slow client. See [CompactionGrace].
+  boolean keptUp;
+
   /// The watch's events in the revision that is being published.
   final List<Event> pending = new ArrayList<>(1);
 

@@ -7,9 +7,7 @@ import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Measure;
 import io.concordkv.base.env.Timer;
 import io.concordkv.base.env.Workers;
-import io.concordkv.mvcc.DeletedEvents;
 import io.concordkv.mvcc.Event;
-import io.concordkv.mvcc.EventParts;
 import io.concordkv.mvcc.Revision;
 import io.concordkv.mvcc.store.MvccStore;
 import java.util.ArrayList;
@@ -33,7 +31,7 @@ import java.util.random.RandomGenerator;
 /// 4. A watch is synced again once it has the history up to the start of that read and all
 ///    revisions published since then ([RecentRevisions]).
 /// 5. [#restored] cancels watches that need compacted revisions. The others continue at their next
-///    revision.
+///    revision. A compaction spares watches that have kept up ([CompactionGrace]).
 /// 6. A watch is cancelled if its events of one revision exceed its limit of memory.
 ///
 /// Invariants:
@@ -64,8 +62,8 @@ public final class WatchHub {
   private final TreeMap<Long, RegisteredWatch> syncedByTurn = new TreeMap<>();
 
   private final RecentRevisions recent;
-  private final List<RegisteredWatch> found = new ArrayList<>();
-  private final List<RegisteredWatch> touched = new ArrayList<>();
+  private final TouchedWatches touchedWatches;
+  private final CompactionGrace grace;
   private final Consumer<CorruptionError> damaged;
   private boolean reading;
   private int streams;
@@ -86,6 +84,8 @@ public final class WatchHub {
     lagging = new LaggingWatches(options);
     previousPairs = new PreviousPairs(store, env, options, this::send);
     recent = new RecentRevisions(options.recentBytes());
+    touchedWatches = new TouchedWatches(synced, syncedByTurn.values(), options.catchUpRevisions());
+    grace = new CompactionGrace(store, env.loop());
     jitter = env.random("watch-progress");
     published = store.revision();
   }
@@ -97,7 +97,9 @@ public final class WatchHub {
 
   void streamClosed(WatchStream stream) {
     awaitingProgress.remove(stream);
-    streams--;
+    if (--streams == 0) {
+      grace.release();
+    }
   }
 
   void sent(int events) {
@@ -120,7 +122,11 @@ public final class WatchHub {
 
   /// Sends new revisions to the watches. Call it after they were written to the engine.
   public void publish(List<Revision> revisions) {
+    boolean compacted = grace.noticeCompaction();
     previousPairs.publish(revisions);
+    if (compacted) {
+      grace.releaseIfUnused(lagging, published);
+    }
   }
 
   private void send(List<Revision> revisions) {
@@ -133,7 +139,7 @@ public final class WatchHub {
       if (syncedByTurn.isEmpty()) {
         continue;
       }
-      touch(revision);
+      var touched = touchedWatches.find(revision);
       for (var watch : touched) {
         boolean late = env.fault("watch/lag") || watch.overrun;
         watch.overrun = false;
@@ -144,6 +150,8 @@ public final class WatchHub {
           lag(watch, revision.number());
           behind = true;
           env.reached("watch/fell-behind");
+          // Another watch of the stream may have filled the sink with this revision.
+          watch.keptUp = late || watch.stream.liveRevision == published || watch.stream.ready();
         }
         watch.pending.clear();
       }
@@ -170,6 +178,7 @@ public final class WatchHub {
   /// Call it after the store was compacted or its content was replaced by a snapshot. Cancels every
   /// watch that needs compacted revisions; the others continue at their next revision.
   public void restored() {
+    grace.release();
     previousPairs.flush();
     if (store.revision() != published) {
       for (var watch : new ArrayList<>(syncedByTurn.values())) {
@@ -246,32 +255,25 @@ public final class WatchHub {
     if (reading || lagging.size() == 0 || store.reloading() || unreadableEra == store.era()) {
       return;
     }
-    var group = lagging.group(store.compactRevision(), this::cancelIfCompacted);
+    var group = lagging.group(grace, this::cancelIfCompacted);
     if (group.isEmpty()) {
       return;
     }
     reading = true;
     recent.clear();
-    boolean previous = false;
-    for (var watch : group) {
-      previous |= watch.previous;
-    }
     long frozen = store.revision();
     long era = store.era();
-    var history =
-        store.history(
-            group.getFirst().next,
-            options.catchUpRevisions(),
-            new WatchedKeys(group),
-            previous,
-            revisionBytes());
+    var history = grace.history(group, options.catchUpRevisions(), revisionBytes());
     var events = new CatchUpEvents(group);
     env.workers()
         .run(
             Workers.Lane.READ,
             () -> events.read(history),
             env.loop(),
-            read -> feed(group, 0, read, frozen, era));
+            read -> {
+              grace.readEnded();
+              feed(group, 0, read, frozen, era);
+            });
   }
 
   /// Limit of the events of one revision. A deletion of a range can have any size.
@@ -322,6 +324,7 @@ public final class WatchHub {
       }
     }
     reading = false;
+    grace.releaseIfUnused(lagging, published);
     catchUp();
     answerProgress();
   }
@@ -349,51 +352,6 @@ public final class WatchHub {
         .after(options.progressInterval().plusNanos(jitter.nextLong(nanos / 10 + 1)), task);
   }
 
-  private void touch(Revision revision) {
-    if (!(revision.events() instanceof EventParts events)) {
-      revision.events().forEach(event -> touch(event, revision.number()));
-      return;
-    }
-    for (var part : events.parts()) {
-      if (part instanceof DeletedEvents deleted && deleted.size() > syncedByTurn.size()) {
-        touch(deleted, revision.number());
-      } else {
-        part.forEach(event -> touch(event, revision.number()));
-      }
-    }
-  }
-
-  /// As [#touch(Event, long)] for each event, with a search for each watch instead. A watch with
-  /// many events reads them from the history, with the help of a worker.
-  private void touch(DeletedEvents deleted, long revision) {
-    for (var watch : syncedByTurn.values()) {
-      var events = deleted.within(watch.span);
-      if (watch.next <= revision && !events.isEmpty() && watch.passes(events.getFirst())) {
-        if (watch.pending.isEmpty() && !watch.overrun) {
-          touched.add(watch);
-        }
-        if (events.size() > options.catchUpRevisions()) {
-          watch.overrun = true;
-        } else {
-          watch.pending.addAll(events);
-        }
-      }
-    }
-  }
-
-  private void touch(Event event, long revision) {
-    found.clear();
-    synced.find(event.pair().key(), found);
-    for (var watch : found) {
-      if (watch.next <= revision && watch.passes(event)) {
-        if (watch.pending.isEmpty()) {
-          touched.add(watch);
-        }
-        watch.pending.add(event);
-      }
-    }
-  }
-
   /// Sends a watch its events of one revision; false if they cannot be sent now.
   private static boolean sendLive(RegisteredWatch watch, Revision revision, List<Event> events) {
     if (!watch.stream.ready()) {
@@ -406,6 +364,7 @@ public final class WatchHub {
       }
       seen.add(watch.seen(event));
     }
+    watch.stream.liveRevision = revision.number();
     watch.stream.send(watch, revision.number(), seen);
     return true;
   }
@@ -452,7 +411,7 @@ public final class WatchHub {
   }
 
   private boolean cancelIfCompacted(RegisteredWatch watch) {
-    if (watch.next >= store.compactRevision()) {
+    if (!grace.isCompacted(watch)) {
       return false;
     }
     lagging.remove(watch);
@@ -466,6 +425,7 @@ public final class WatchHub {
 
   private void sync(RegisteredWatch watch) {
     watch.state = RegisteredWatch.State.SYNCED;
+    watch.keptUp = false;
     watch.turn = turns++;
     synced.add(watch);
     syncedByTurn.put(watch.turn, watch);

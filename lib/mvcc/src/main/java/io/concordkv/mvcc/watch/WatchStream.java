@@ -46,6 +46,9 @@ public final class WatchStream implements AutoCloseable {
 
   private boolean closed;
 
+  /// The latest revision of which a synced watch has sent events.
+  long liveRevision;
+
   WatchStream(WatchHub hub, WatchSink sink) {
     this.hub = hub;
     this.sink = sink;

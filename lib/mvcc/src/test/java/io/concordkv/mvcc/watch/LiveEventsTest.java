@@ -1,0 +1,189 @@
+package io.concordkv.mvcc.watch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.mvcc.Event;
+import io.concordkv.mvcc.MapEngine;
+import io.concordkv.mvcc.Mutation;
+import io.concordkv.mvcc.MvccOptions;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.mvcc.Span;
+import io.concordkv.mvcc.store.MvccStore;
+import io.concordkv.storage.engine.WriteBatch;
+import io.concordkv.testkit.Simulation;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// The events of watches that have kept up, around long deletions and compactions.
+final class LiveEventsTest {
+  private static final int KEYS = 20;
+  private static final Span WATCHED = Span.prefix(Bytes.of("k"));
+
+  private final Simulation simulation = new Simulation(1).withoutFaultSites();
+  private final MapEngine engine = new MapEngine();
+  private final MvccStore store = MvccStore.open(engine, MvccOptions.DEFAULT.withLongDeletion(10));
+  private final WatchHub hub =
+      new WatchHub(
+          store,
+          simulation.env("node"),
+          new WatchOptions(Duration.ofMinutes(10), 2 << 20, 5),
+          damage -> {
+            throw damage;
+          });
+
+  private final class Client {
+    final List<WatchAnswer> answers = new ArrayList<>();
+    final BoundedSink sink;
+    final WatchStream stream;
+
+    Client(int capacity) {
+      sink = new BoundedSink(capacity, answers::add);
+      stream = hub.open(sink);
+      sink.serve(stream);
+    }
+
+    Client watch(long from, boolean previous) {
+      stream.create(new WatchRequest(WATCHED, from, 0, previous, false, false, false, false));
+      sink.drain(1);
+      return this;
+    }
+
+    List<Event> read() {
+      for (int i = 0; i < 10; i++) {
+        simulation.runFor(Duration.ofMillis(100));
+        sink.drain(100);
+      }
+      return answers.stream().flatMap(answer -> answer.events().stream()).toList();
+    }
+  }
+
+  private void apply(Mutation... mutations) {
+    var all = List.of(mutations);
+    var loaded =
+        switch (store.prepare(all)) {
+          case MvccStore.Prepared.Ready(var ready) -> ready;
+          case MvccStore.Prepared.ToLoad(var load) -> load.get();
+        };
+    var batch = new WriteBatch();
+    var applied = store.apply(all, loaded, batch);
+    engine.write(batch);
+    hub.publish(applied.revisions());
+  }
+
+  private void purge() {
+    for (var step = store.purgeStep(); step != null; step = store.purgeStep()) {
+      var batch = new WriteBatch();
+      store.purged(Objects.requireNonNull(store.purge(step)).get(), batch);
+      engine.write(batch);
+      hub.publish(List.of());
+    }
+  }
+
+  private static Operation.Put put(String key, String value) {
+    return new Operation.Put(Bytes.of(key), Bytes.of(value), 0, true, false, false);
+  }
+
+  private static Operation.Put put(String key) {
+    return new Operation.Put(Bytes.of(key), Bytes.EMPTY, 0, false, false, false);
+  }
+
+  private void fill(int keys) {
+    for (int i = 0; i < keys; i++) {
+      apply(put("k" + i, "old"));
+    }
+  }
+
+  private void deleteAndCompact() {
+    apply(
+        new Operation.DeleteRange(WATCHED, false),
+        put("other"),
+        put("k"),
+        new Mutation.Compact(store.revision() + 3));
+    purge();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_compaction_right_after_a_long_deletion_cancels_no_watch(boolean previous) {
+    fill(KEYS);
+    // The events of one watch fill the sink, so the other one has to wait.
+    var client = new Client(1).watch(0, previous).watch(0, previous);
+    deleteAndCompact();
+
+    var events = client.read();
+    assertThat(client.answers).noneMatch(WatchAnswer::canceled);
+    assertThat(events).hasSize(2 * (KEYS + 1));
+    assertThat(events).filteredOn(each -> each.previous() != null).hasSize(previous ? 2 * KEYS : 0);
+    assertThat(hub.laggingWatchers()).isZero();
+    assertThat(engine.openViews()).isZero();
+  }
+
+  @Test
+  void a_watch_may_wait_for_the_events_of_another_one_on_its_stream() {
+    fill(2);
+    var client = new Client(1).watch(0, false).watch(0, false);
+    apply(new Operation.DeleteRange(WATCHED, false), put("a"), put("b"));
+    apply(new Mutation.Compact(store.revision()));
+    purge();
+
+    assertThat(client.read()).hasSize(4);
+  }
+
+  @Test
+  void a_new_watch_cannot_start_in_the_retained_history() {
+    fill(KEYS);
+    var _ = new Client(1).watch(0, false).watch(0, false);
+    deleteAndCompact();
+
+    var late = new Client(10).watch(store.compactRevision() - 1, false);
+    assertThat(late.read()).isEmpty();
+    assertThat(late.answers.getLast().canceled()).isTrue();
+  }
+
+  @Test
+  void the_history_is_retained_only_for_a_moment() {
+    fill(KEYS);
+    var client = new Client(1).watch(0, false).watch(0, false);
+    deleteAndCompact();
+
+    simulation.runFor(CompactionGrace.PERIOD.plusSeconds(1));
+    assertThat(engine.openViews()).isZero();
+    assertThat(client.read()).hasSize(KEYS + 1);
+    assertThat(client.answers).filteredOn(WatchAnswer::canceled).hasSize(1);
+  }
+
+  @Test
+  void the_retained_history_ends_with_the_last_stream() {
+    fill(KEYS);
+    var client = new Client(1).watch(0, false).watch(0, false);
+    deleteAndCompact();
+
+    client.stream.close();
+    simulation.runFor(Duration.ofMillis(500));
+    assertThat(engine.openViews()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, KEYS})
+  void the_previous_pair_is_that_before_the_revision(int keys) {
+    fill(keys);
+    var live = new Client(100);
+    live.stream.create(
+        new WatchRequest(Span.of(Bytes.of("k0")), 0, 0, true, false, false, false, false));
+    apply(
+        new Operation.GuardedCommit(
+            List.of(),
+            List.of(put("k0", "new"), put("k0", "newer"), new Operation.DeleteRange(WATCHED, true)),
+            List.of()));
+
+    assertThat(live.read())
+        .extracting(event -> Objects.requireNonNull(event.previous()).value())
+        .containsExactly(Bytes.of("old"), Bytes.of("old"), Bytes.of("old"));
+  }
+}
