@@ -2,6 +2,8 @@ package io.concordkv.server;
 
 import io.concordkv.server.arrival.ConnectionGate;
 import io.concordkv.server.clients.ClientConnection;
+import io.concordkv.server.http.DrainingHandler;
+import io.concordkv.server.wire.NetworkLimits;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
@@ -20,27 +22,38 @@ import java.util.function.Supplier;
 
 /// Listen addresses of a server, and their connections.
 final class ClientPorts {
-  private record Port(Channel listener, SocketAddress address, String keyspace) {}
+  /// The requests of a port.
+  enum Kind {
+    /// gRPC and HTTP.
+    CLIENTS,
+    /// HTTP, with the gateway.
+    GATEWAY,
+    /// Probes and metrics, which are served until the node has stopped.
+    PROBES
+  }
+
+  private record Port(Channel listener, SocketAddress address, String keyspace, Kind kind) {}
 
   private final List<Port> ports = new ArrayList<>();
   private final IoLoop loop;
   private final ConnectionGate gate;
   private final ChannelGroup connections;
-  private volatile boolean closed;
+  private final ChannelGroup probeConnections;
 
   ClientPorts(IoLoop loop, ConnectionGate gate) {
     this.loop = loop;
     this.gate = gate;
     connections = new DefaultChannelGroup(loop.thread());
+    probeConnections = new DefaultChannelGroup(loop.thread());
   }
 
   /// Binds an address. Throws [IOException] if that fails.
   ///
-  /// @param probes whether it is for probes and metrics only
   /// @param handlers makes the first handler of a connection
-  void add(ListenAddress listen, boolean probes, Supplier<ChannelHandler> handlers)
+  void add(ListenAddress listen, Kind kind, Supplier<ChannelHandler> handlers)
       throws IOException {
     SocketFile.prepare(listen.address());
+    boolean probes = kind == Kind.PROBES;
     var server =
         new ServerBootstrap()
             .group(loop.group())
@@ -49,9 +62,9 @@ final class ClientPorts {
                 new ChannelInitializer<>() {
                   @Override
                   protected void initChannel(Channel channel) {
-                    connections.add(channel);
+                    (probes ? probeConnections : connections).add(channel);
                     channel.pipeline().addLast(handlers.get());
-                    if (closed) {
+                    if (!channel.parent().isOpen()) {
                       var _ = channel.close();
                     }
                   }
@@ -61,32 +74,53 @@ final class ClientPorts {
           .option(ChannelOption.SO_REUSEADDR, true)
           .childOption(ChannelOption.TCP_NODELAY, true)
           .childOption(ChannelOption.SO_KEEPALIVE, true);
+      for (var option : loop.keepAliveSeconds()) {
+        server.childOption(option, NetworkLimits.TCP_KEEP_ALIVE_SECONDS);
+      }
     }
     var bound = server.bind(loop.bindable(listen)).awaitUninterruptibly();
     if (!bound.isSuccess()) {
       throw new IOException("Failed to bind to address " + listen.address(), bound.cause());
     }
-    ports.add(new Port(bound.channel(), bound.channel().localAddress(), listen.keyspace()));
+    ports.add(new Port(bound.channel(), bound.channel().localAddress(), listen.keyspace(), kind));
   }
 
-  List<SocketAddress> addresses() {
-    return ports.stream().map(Port::address).toList();
+  /// The addresses with gRPC, or the others.
+  List<SocketAddress> addresses(boolean grpc) {
+    return ports.stream().filter(port -> (port.kind == Kind.CLIENTS) == grpc).map(Port::address).toList();
   }
 
   /// The port of the first address that has one, and whose keyspace is chosen.
   int port(Predicate<String> keyspace) {
     return ports.stream()
+        .filter(port -> port.kind == Kind.CLIENTS)
         .filter(port -> keyspace.test(port.keyspace) && port.address instanceof InetSocketAddress)
         .mapToInt(port -> ((InetSocketAddress) port.address).getPort())
         .findFirst()
         .orElseThrow();
   }
 
-  /// Closes the ports and the connections. One with gRPC ends after its pending calls.
-  void shutdown() {
-    closed = true;
+  /// Closes the ports of clients. Their connections end after their pending requests.
+  void drain() {
+    ports.stream()
+        .filter(port -> port.kind != Kind.PROBES)
+        .forEach(port -> port.listener.close().awaitUninterruptibly());
+    connections.forEach(channel -> channel.eventLoop().execute(() -> drain(channel)));
+  }
+
+  private static void drain(Channel channel) {
+    var handler = channel.pipeline().get(DrainingHandler.class);
+    if (handler == null) {
+      var _ = channel.close();
+    } else {
+      handler.drain(channel.pipeline().context(handler));
+    }
+  }
+
+  /// Closes all ports, and the connections of probes.
+  void close() {
     ports.forEach(port -> port.listener.close().awaitUninterruptibly());
-    var _ = connections.close();
+    var _ = probeConnections.close();
   }
 
   /// Cancels all calls.
@@ -94,7 +128,7 @@ final class ClientPorts {
     connections.forEach(ClientConnection::abort);
   }
 
-  /// Waits until all connections have ended. Returns false after `limit`.
+  /// Waits until the connections of clients have ended. Returns false after `limit`.
   boolean await(Duration limit) throws InterruptedException {
     return connections.newCloseFuture().await(limit.toMillis());
   }

@@ -4,6 +4,7 @@ import io.concordkv.base.Check;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.node.Node;
+import io.concordkv.server.ClientPorts.Kind;
 import io.concordkv.server.arrival.ArrivalMemory;
 import io.concordkv.server.arrival.ConnectionGate;
 import io.concordkv.server.audit.AuditLog;
@@ -55,7 +56,6 @@ public final class ConcordServer implements AutoCloseable {
   private final KeyspaceRoutes routes;
   private final MemberConnections others;
   private final ClientPorts ports;
-  private final ClientPorts httpPorts;
   private final Future<?> ticks;
   private final AtomicBoolean stopped = new AtomicBoolean();
 
@@ -66,7 +66,6 @@ public final class ConcordServer implements AutoCloseable {
       KeyspaceRoutes routes,
       MemberConnections others,
       ClientPorts ports,
-      ClientPorts httpPorts,
       Future<?> ticks) {
     this.config = config;
     this.services = services;
@@ -74,7 +73,6 @@ public final class ConcordServer implements AutoCloseable {
     this.routes = routes;
     this.others = others;
     this.ports = ports;
-    this.httpPorts = httpPorts;
     this.ticks = ticks;
   }
 
@@ -144,7 +142,6 @@ public final class ConcordServer implements AutoCloseable {
     methods.searchWith(routes);
     var gate = new ConnectionGate(node.fileBudget(), node.memory(), clients.connections());
     var ports = new ClientPorts(loop, gate);
-    var httpPorts = new ClientPorts(loop, gate);
     var interceptors = new ArrayList<ServerInterceptor>(List.of(others.clients()));
     features.reversed().forEach(feature -> interceptors.addAll(feature.interceptors().reversed()));
     var limits = limits(config, node.memory());
@@ -152,22 +149,22 @@ public final class ConcordServer implements AutoCloseable {
     try {
       for (var listen : config.http()) {
         var http = new HttpService(probes, probes.front()::serve);
-        httpPorts.add(listen, true, () -> OnePort.open(http, null, listen, tls));
+        ports.add(listen, Kind.PROBES, () -> OnePort.open(http, null, listen, tls));
       }
       for (var listen : rules.listen()) {
         var http = new HttpService(paths, exchange -> routes.serve(exchange, ""));
-        httpPorts.add(listen, false, () -> OnePort.open(http, null, listen, tls));
+        ports.add(listen, Kind.GATEWAY, () -> OnePort.open(http, null, listen, tls));
       }
       for (var listen : config.listen()) {
         var http = new HttpService(paths, exchange -> routes.serve(exchange, listen.keyspace()));
         GrpcService.Routes selected =
             (method, host, headers) -> routes.method(method, host, headers, listen.keyspace());
         var grpc = new GrpcService(selected, interceptors, calls, limits);
-        ports.add(listen, false, () -> OnePort.open(http, grpc, listen, tls));
+        ports.add(listen, Kind.CLIENTS, () -> OnePort.open(http, grpc, listen, tls));
       }
     } catch (IOException e) {
-      ports.shutdown();
-      httpPorts.shutdown();
+      ports.drain();
+      ports.close();
       throw new UncheckedIOException(e);
     }
     long tickNanos = config.electionTimeout().toNanos();
@@ -184,9 +181,9 @@ public final class ConcordServer implements AutoCloseable {
                 tickNanos,
                 tickNanos,
                 TimeUnit.NANOSECONDS);
-    LOG.info("listening addresses={} http={}", ports.addresses(), httpPorts.addresses());
+    LOG.info("listening addresses={} http={}", ports.addresses(true), ports.addresses(false));
     features.forEach(ServerFeature::start);
-    return new ConcordServer(config, services, features, routes, others, ports, httpPorts, ticks);
+    return new ConcordServer(config, services, features, routes, others, ports, ticks);
   }
 
   /// Headers are decoded before they are admitted, and then take up to four times their size.
@@ -221,14 +218,14 @@ public final class ConcordServer implements AutoCloseable {
 
   /// The addresses that accept plain HTTP only.
   public List<SocketAddress> httpAddresses() {
-    return httpPorts.addresses();
+    return ports.addresses(false);
   }
 
   /// Closes the ports, ends all streams, and waits a bounded time for pending calls. The node must
   /// still run.
   public void drain() {
-    LOG.info("stopping addresses={}", ports.addresses());
-    ports.shutdown();
+    LOG.info("stopping addresses={}", ports.addresses(true));
+    ports.drain();
     services.stop();
     routes.stop();
     await();
@@ -246,12 +243,12 @@ public final class ConcordServer implements AutoCloseable {
   @Override
   public void close() {
     config.auth().external().values().forEach(ExternalLogins::close);
-    ports.shutdown();
+    ports.drain();
     if (!await()) {
       ports.abort();
       await();
     }
-    httpPorts.shutdown();
+    ports.close();
     others.close();
     config.listen().forEach(SocketFile::remove);
     config.http().forEach(SocketFile::remove);

@@ -4,6 +4,7 @@ import io.concordkv.base.Check;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.Timer;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;
@@ -11,11 +12,13 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerDomainSocketChannel;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioServerDomainSocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
@@ -26,9 +29,11 @@ import io.netty.util.concurrent.RejectedExecutionHandlers;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import jdk.net.ExtendedSocketOptions;
 
 /// The threads that read and write client connections. Each connection stays on one of them, and
 /// the first one also runs the posted tasks. They use epoll where the platform has it.
@@ -125,6 +130,15 @@ public final class IoLoop implements Scheduler, AutoCloseable {
       return epoll ? EpollServerDomainSocketChannel.class : NioServerDomainSocketChannel.class;
     }
     return epoll ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
+  }
+
+  /// The options for the silence before the first keep-alive probe of TCP, and between probes.
+  List<ChannelOption<Integer>> keepAliveSeconds() {
+    return epoll
+        ? List.of(EpollChannelOption.TCP_KEEPIDLE, EpollChannelOption.TCP_KEEPINTVL)
+        : List.of(
+            NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE),
+            NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPINTERVAL));
   }
 
   /// The type of the channel that connects to another node.

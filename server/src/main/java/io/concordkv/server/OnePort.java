@@ -20,6 +20,7 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.timeout.ReadTimeoutHandler;
 import io.netty.util.concurrent.Future;
 import java.nio.charset.StandardCharsets;
@@ -147,7 +148,7 @@ final class OnePort {
               .handshakeFuture()
               .addListener(done -> {
                 if (!done.isSuccess()) {
-                  RefusedConnections.report(context.channel(), TlsFailure.reason(done.cause()));
+                  RefusedConnections.reportHandshake(context.channel(), done.cause());
                 }
               });
       context.pipeline().addAfter(context.name(), "tls", handler);
@@ -180,16 +181,20 @@ final class OnePort {
 
     private void serveHttp2(ChannelPipeline pipeline) {
       var arrivals = http.paths().arrivals().open(pipeline.channel());
-      pipeline.addLast("headers", new HeaderBlocks(arrivals));
-      pipeline.addLast("turns", new WriteTurns());
+      Http2ConnectionHandler handler;
       if (grpc == null) {
-        var handler = Http2Requests.alone(http, arrivals);
-        pipeline.addLast(handler, Http2Requests.closing(handler));
+        handler = Http2Requests.alone(http, arrivals);
       } else {
         var attributes = ClientConnection.addTo(Attributes.EMPTY, pipeline.channel());
-        var handler = GrpcConnection.open(grpc, arrivals, identify.apply(attributes));
+        handler = GrpcConnection.open(grpc, arrivals, identify.apply(attributes));
         Http2Requests.beside(handler, http, arrivals);
-        pipeline.addLast(handler);
+      }
+      var streams = handler.connection().remote();
+      pipeline.addLast("headers", new HeaderBlocks(arrivals, streams::lastStreamCreated));
+      pipeline.addLast("turns", new WriteTurns());
+      pipeline.addLast(handler);
+      if (grpc == null) {
+        pipeline.addLast(Http2Requests.closing(handler));
       }
       pipeline.remove(this);
     }

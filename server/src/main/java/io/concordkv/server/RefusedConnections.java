@@ -1,7 +1,9 @@
 package io.concordkv.server;
 
 import io.concordkv.tls.RefusalLog;
+import io.concordkv.tls.TlsFailure;
 import io.netty.channel.Channel;
+import java.nio.channels.ClosedChannelException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -11,6 +13,16 @@ final class RefusedConnections {
   private static final RefusalLog LIMITED = new RefusalLog(LOG::warn);
 
   private RefusedConnections() {}
+
+  /// A closed connection is no cause for a warning: clients dial all endpoints, and exit after the
+  /// first response.
+  static void reportHandshake(Channel channel, Throwable failure) {
+    if (failure instanceof ClosedChannelException) {
+      LOG.debug("closed during the TLS handshake client={}", channel.remoteAddress());
+    } else {
+      report(channel, TlsFailure.reason(failure));
+    }
+  }
 
   static void report(Channel channel, String reason) {
     var client = String.valueOf(channel.remoteAddress());

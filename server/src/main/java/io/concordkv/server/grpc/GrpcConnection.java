@@ -3,6 +3,7 @@ package io.concordkv.server.grpc;
 import io.concordkv.server.arrival.ArrivingRequest;
 import io.concordkv.server.arrival.ConnectionArrivals;
 import io.concordkv.server.clients.ClientConnection;
+import io.concordkv.server.http.ClientHttp2Handler;
 import io.concordkv.server.wire.NetworkLimits;
 import io.grpc.Attributes;
 import io.netty.buffer.ByteBuf;
@@ -45,7 +46,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Closing the channel is graceful: the client is told to start no more calls, and the connection
 /// ends after the last one. [ClientConnection#abort] ends it at once.
-public final class GrpcConnection extends Http2ConnectionHandler {
+public final class GrpcConnection extends ClientHttp2Handler {
   private static final Logger LOG = LoggerFactory.getLogger(GrpcConnection.class);
 
   /// Calls with large answers take turns in steps of one frame.
@@ -200,7 +201,7 @@ public final class GrpcConnection extends Http2ConnectionHandler {
         int padding,
         boolean last) {
       if (++callsOfRead > MAX_CALLS_OF_READ) {
-        ClientConnection.abort(context().channel());
+        ClientConnection.disconnect(context().channel(), "too many calls at once");
         return;
       }
       // Further headers of a stream are its trailers, which only end it.
@@ -343,7 +344,7 @@ public final class GrpcConnection extends Http2ConnectionHandler {
     var channel = context().channel();
     long excess = channel.isActive() ? channel.bytesBeforeWritable() - FREE_BACKLOG_BYTES : 0;
     if (!backlog.resize(BACKLOG_FACTOR * Math.max(0, excess))) {
-      ClientConnection.abort(channel);
+      ClientConnection.disconnect(channel, "no memory for the responses that it has not read");
     }
   }
 
@@ -366,6 +367,7 @@ public final class GrpcConnection extends Http2ConnectionHandler {
     var _ = closing.channel().closeFuture().addListener(new PromiseNotifier<>(promise.unvoid()));
     if (!leaving) {
       leaving = true;
+      ClientConnection.lingerAtClose(closing.channel());
       if (!connection().goAwaySent()) {
         goAway(Integer.MAX_VALUE);
       }

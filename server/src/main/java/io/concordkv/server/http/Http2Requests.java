@@ -1,14 +1,18 @@
 package io.concordkv.server.http;
 
 import io.concordkv.server.arrival.ConnectionArrivals;
+import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.wire.NetworkLimits;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http2.AbstractHttp2ConnectionHandlerBuilder;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2ConnectionDecoder;
+import io.netty.handler.codec.http2.Http2ConnectionEncoder;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
-import io.netty.handler.codec.http2.Http2ConnectionHandlerBuilder;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameAdapter;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
@@ -26,6 +30,9 @@ import java.util.Map;
 /// the listener of gRPC. Only the thread of the connection uses it.
 public final class Http2Requests extends Http2FrameListenerDecorator {
   private static final AsciiString GRPC = AsciiString.of("application/grpc");
+
+  /// Time limit for the requests of a closing connection without gRPC.
+  private static final long CLOSE_LIMIT_MILLIS = 10_000;
 
   private final Http2ConnectionHandler handler;
   private final HttpService http;
@@ -51,18 +58,29 @@ public final class Http2Requests extends Http2FrameListenerDecorator {
 
   /// Returns the handler of a connection without gRPC.
   public static Http2ConnectionHandler alone(HttpService http, ConnectionArrivals arrivals) {
-    var handler =
-        new Http2ConnectionHandlerBuilder()
-            .server(true)
-            .initialSettings(
-                new Http2Settings()
-                    .maxHeaderListSize(NetworkLimits.HTTP_HEADER_BYTES)
-                    .initialWindowSize(NetworkLimits.GRPC_WINDOW_BYTES))
-            .gracefulShutdownTimeoutMillis(0)
-            .frameListener(new Http2FrameAdapter())
-            .build();
+    var handler = new WithoutGrpc().handler();
     new Http2Requests(handler, http, arrivals, false).listen();
     return handler;
+  }
+
+  private static final class WithoutGrpc
+      extends AbstractHttp2ConnectionHandlerBuilder<ClientHttp2Handler, WithoutGrpc> {
+    ClientHttp2Handler handler() {
+      return server(true)
+          .initialSettings(
+              new Http2Settings()
+                  .maxHeaderListSize(NetworkLimits.HTTP_HEADER_BYTES)
+                  .initialWindowSize(NetworkLimits.GRPC_WINDOW_BYTES))
+          .gracefulShutdownTimeoutMillis(CLOSE_LIMIT_MILLIS)
+          .frameListener(new Http2FrameAdapter())
+          .build();
+    }
+
+    @Override
+    protected ClientHttp2Handler build(
+        Http2ConnectionDecoder decoder, Http2ConnectionEncoder encoder, Http2Settings settings) {
+      return new ClientHttp2Handler(decoder, encoder, settings);
+    }
   }
 
   /// Returns a handler that closes the connection of `handler` when it is broken or has no request
@@ -77,8 +95,14 @@ public final class Http2Requests extends Http2FrameListenerDecorator {
       }
 
       @Override
+      public void close(ChannelHandlerContext context, ChannelPromise promise) {
+        ClientConnection.lingerAtClose(context.channel());
+        var _ = context.close(promise);
+      }
+
+      @Override
       public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        var _ = context.close();
+        ClientConnection.abort(context.channel());
       }
     };
   }

@@ -2,6 +2,7 @@ package io.concordkv.server.http;
 
 import io.concordkv.server.arrival.ConnectionArrivals;
 import io.concordkv.server.arrival.HttpHeaderBytes;
+import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.wire.NetworkLimits;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -9,7 +10,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
-import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -22,21 +22,16 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
-import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.timeout.ReadTimeoutHandler;
 import java.util.ArrayDeque;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Serves one HTTP/1.1 connection. It passes the requests to [HttpPaths] one at a time, in order.
 /// It stops reading while a request is pending. Request bodies are skipped, except for the gateway.
-public final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
+public final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> implements DrainingHandler {
   /// The name of the handler that decodes the protocol of a connection.
   public static final String DECODER = "protocol";
-
-  /// Time limit for reading the rest of a request after the last response.
-  private static final long LINGER_MILLIS = 500;
 
   /// The decoder keeps a buffer for the longest line. So larger headers count as a body does, and
   /// their connection ends with the response.
@@ -62,6 +57,12 @@ public final class HttpConnection extends SimpleChannelInboundHandler<HttpObject
 
   /// Whether the connection is closing. Further input is discarded.
   private boolean ending;
+
+  /// Whether the server is stopping.
+  private boolean draining;
+
+  /// The exchange of the first open request.
+  private @Nullable HttpExchange serving;
 
   private record Arriving(HttpRequest request, RequestBody body, boolean keepAlive) {}
 
@@ -210,6 +211,10 @@ public final class HttpConnection extends SimpleChannelInboundHandler<HttpObject
             request.message,
             request.body,
             keepAlive -> answered(context, request, keepAlive));
+    serving = exchange;
+    if (draining) {
+      exchange.endConnection();
+    }
     if (request.refusal != null) {
       exchange.answer(request.refusal);
       return;
@@ -241,6 +246,7 @@ public final class HttpConnection extends SimpleChannelInboundHandler<HttpObject
 
   private void answered(ChannelHandlerContext context, Received request, boolean keepAlive) {
     request.body.release();
+    serving = null;
     if (open.poll() == null) {
       // The client has left.
       return;
@@ -255,29 +261,19 @@ public final class HttpConnection extends SimpleChannelInboundHandler<HttpObject
       next(context);
     } else {
       ending = true;
-      context.channel().config().setAutoRead(true);
-      end(context);
+      ClientConnection.lingerAtClose(context.channel());
+      var _ = context.close();
     }
   }
 
-  /// Closes the connection after the last response. Closing it with unread input would send a
-  /// reset, and the client might lose the response.
-  private static void end(ChannelHandlerContext context) {
-    var tls = context.pipeline().get(SslHandler.class);
-    if (tls != null) {
-      var _ = tls.closeOutbound();
-    }
-    if (context.channel() instanceof DuplexChannel channel && channel.isActive()) {
-      var _ = channel.shutdownOutput();
-      var _ =
-          context
-              .executor()
-              .schedule(
-                  () -> {
-                    var _ = context.close();
-                  },
-                  LINGER_MILLIS,
-                  TimeUnit.MILLISECONDS);
+  /// Requests that the client has sent ahead are not executed.
+  @Override
+  public void drain(ChannelHandlerContext context) {
+    draining = true;
+    if (serving != null) {
+      serving.endConnection();
+    } else if (arriving == null) {
+      var _ = context.close();
     }
   }
 

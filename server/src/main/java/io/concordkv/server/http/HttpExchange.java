@@ -63,7 +63,7 @@ public final class HttpExchange implements GatewayResponse {
   private final Consumer<Boolean> ended;
   private final Map<String, String> headers = new TreeMap<>();
   private @Nullable ChannelFutureListener gone;
-  private boolean keepAlive;
+  private volatile boolean keepAlive;
 
   /// @param memory counts large parts of the response until the client has them
   /// @param ended runs on the thread of the connection when the response is written. It learns
@@ -101,6 +101,11 @@ public final class HttpExchange implements GatewayResponse {
   /// Whether the connection has TLS.
   boolean secure() {
     return context.pipeline().get(io.netty.handler.ssl.SslHandler.class) != null;
+  }
+
+  /// Makes this the last response of its HTTP/1.1 connection.
+  void endConnection() {
+    keepAlive = false;
   }
 
   /// Adds `header` to the response.
@@ -162,7 +167,9 @@ public final class HttpExchange implements GatewayResponse {
   @Override
   public void start(int status, Map<String, String> more) {
     // Without chunks, only the end of the connection can end the body.
-    keepAlive &= request.chunked();
+    if (!request.chunked()) {
+      endConnection();
+    }
     var response =
         new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status));
     addHeaders(response, more);

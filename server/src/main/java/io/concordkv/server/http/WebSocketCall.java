@@ -1,6 +1,7 @@
 package io.concordkv.server.http;
 
 import io.concordkv.server.arrival.HttpHeaderBytes;
+import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.gateway.GatewayRequest;
 import io.concordkv.server.gateway.GatewayResponse;
 import io.concordkv.server.gateway.JsonGateway;
@@ -8,7 +9,6 @@ import io.concordkv.server.gateway.MessageRequests;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
@@ -37,7 +37,7 @@ import java.util.Map;
 ///
 /// A page cannot set the header `Authorization`. Its token comes as a protocol, after `Bearer`.
 final class WebSocketCall extends SimpleChannelInboundHandler<WebSocketFrame>
-    implements GatewayResponse {
+    implements GatewayResponse, DrainingHandler {
   private static final String BEARER = "Bearer";
   private static final String VERSION = "13";
 
@@ -48,6 +48,9 @@ final class WebSocketCall extends SimpleChannelInboundHandler<WebSocketFrame>
 
   /// Whether the line that is being sent has begun.
   private boolean inLine;
+
+  /// Whether a request has arrived. Only the thread of the connection uses it.
+  private boolean requested;
 
   /// @param place the handler in front of this one
   private WebSocketCall(ChannelHandlerContext place) {
@@ -139,8 +142,17 @@ final class WebSocketCall extends SimpleChannelInboundHandler<WebSocketFrame>
       default -> {
         // The next message arrives when the method has taken this one.
         place.channel().config().setAutoRead(false);
+        requested = true;
         requests.add(ByteBufUtil.getBytes(frame.content()));
       }
+    }
+  }
+
+  /// A call with a request ends by itself when the server stops.
+  @Override
+  public void drain(ChannelHandlerContext context) {
+    if (!requested) {
+      close(WebSocketCloseStatus.ENDPOINT_UNAVAILABLE);
     }
   }
 
@@ -202,7 +214,10 @@ final class WebSocketCall extends SimpleChannelInboundHandler<WebSocketFrame>
     var _ =
         place
             .writeAndFlush(new CloseWebSocketFrame(status))
-            .addListener(ChannelFutureListener.CLOSE);
+            .addListener(_ -> {
+              ClientConnection.lingerAtClose(place.channel());
+              var _ = place.close();
+            });
   }
 
   @Override

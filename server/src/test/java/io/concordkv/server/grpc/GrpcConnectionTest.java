@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.base.budget.MemoryUse;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -110,13 +111,80 @@ class GrpcConnectionTest {
 
     served.call.close(Status.OK, new Metadata());
     assertThat(client.frames()).first().asString().contains("grpc-status=0");
+    client.pass(Duration.ofSeconds(1));
     assertThat(closed.isSuccess()).isTrue();
+  }
+
+  @Test
+  void a_closing_connection_reads_on_for_a_while_so_that_no_reset_destroys_responses() {
+    var closed = client.server.pipeline().close();
+    client.ping(true, Long.parseLong(client.frames().getLast().substring("ping ".length())));
+    int updates = 0;
+    for (; !closed.isDone() && updates < 100; updates++) {
+      client.window(1, 1000);
+      client.pass(Duration.ofMillis(500));
+    }
+    assertThat(updates).isEqualTo(20);
+  }
+
+  @Test
+  void headers_without_memory_do_not_make_executed_calls_unprocessed() {
+    var running = client.start(1, headers("Stream"), 1);
+    var _ = client.start(3, headers("Stream"), 1);
+    client.reset(3);
+    sendHeadersWithoutMemory(5);
+    assertThat(client.frames()).containsExactly("goaway 3 ENHANCE_YOUR_CALM");
+
+    client.headers(7, headers("Stream"), false);
+    running.call.close(Status.OK, new Metadata());
+    assertThat(client.frames()).first().asString().contains("grpc-status=0");
+    client.pass(Duration.ofSeconds(1));
+    assertThat(client.frames()).isEmpty();
+    assertThat(client.calls).hasSize(2);
+    assertThat(client.server.isOpen()).isFalse();
+  }
+
+  @Test
+  void no_goaway_names_a_higher_stream_than_an_earlier_one() {
+    var _ = client.start(1, headers("Stream"), 1);
+    var _ = client.server.pipeline().close();
+    client.pass(Duration.ofSeconds(5));
+    assertThat(client.frames()).endsWith("goaway 1 NO_ERROR");
+    client.headers(3, headers("Stream"), false);
+    sendHeadersWithoutMemory(5);
+    assertThat(client.frames()).endsWith("goaway 1 ENHANCE_YOUR_CALM");
+  }
+
+  private void sendHeadersWithoutMemory(int stream) {
+    long free = client.budget.freeBytes(MemoryUse.REQUESTS);
+    client.budget.charge(MemoryUse.REQUESTS, free);
+    client.headers(stream, headers("Stream").set("large", "~".repeat(24_000)), false);
+    client.budget.release(MemoryUse.REQUESTS, free);
+  }
+
+  @Test
+  void frames_that_were_in_flight_at_our_reset_are_discarded() {
+    client.headers(1, headers("Unary").set("grpc-timeout", "?"), false);
+    assertThat(client.frames()).endsWith("1 reset NO_ERROR");
+    client.data(1, new byte[100], false);
+    client.headers(1, new DefaultHttp2Headers().set("trailer", "1"), true);
+    assertThat(client.frames()).isEmpty();
+  }
+
+  @Test
+  void a_frame_after_the_reset_of_the_client_is_an_error() {
+    var _ = client.start(1, headers("Stream"), 1);
+    client.reset(1);
+    client.data(1, new byte[100], false);
+    client.data(1, new byte[100], false);
+    assertThat(client.frames()).containsExactly("1 reset STREAM_CLOSED");
   }
 
   @Test
   void a_closing_connection_does_not_wait_long_for_a_silent_client() {
     var closed = client.server.pipeline().close();
     client.pass(Duration.ofSeconds(5));
+    client.pass(Duration.ofSeconds(1));
     assertThat(closed.isSuccess()).isTrue();
   }
 

@@ -4,11 +4,12 @@ import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Status;
 import io.netty.channel.Channel;
+import java.util.function.Consumer;
 
 /// The memory of the incomplete requests of one connection.
 public final class ConnectionArrivals {
   private final ArrivalMemory memory;
-  private Runnable disconnect = () -> {};
+  private Consumer<String> disconnect = _ -> {};
   private long bytes;
 
   /// The part of `bytes` that belongs to requests from earlier periods.
@@ -20,12 +21,12 @@ public final class ConnectionArrivals {
 
   /// Registers the connection until `channel` is closed.
   public void attach(Channel channel) {
-    attach(() -> ClientConnection.abort(channel));
+    attach(reason -> ClientConnection.disconnect(channel, reason));
     var _ = channel.closeFuture().addListener(_ -> memory.remove(this));
   }
 
-  /// @param disconnect closes the connection
-  void attach(Runnable disconnect) {
+  /// @param disconnect closes the connection, and logs the reason
+  void attach(Consumer<String> disconnect) {
     this.disconnect = disconnect;
     memory.add(this);
   }
@@ -77,6 +78,8 @@ public final class ConnectionArrivals {
   }
 
   void disconnect() {
-    disconnect.run();
+    disconnect.accept(
+        "%d bytes of requests have been incomplete for over 5 s, and the memory for requests is short"
+            .formatted(earlierBytes));
   }
 }

@@ -1,15 +1,21 @@
 package io.concordkv.server.arrival;
 
 import io.concordkv.base.ErrorCode;
+import io.concordkv.server.clients.ClientConnection;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 
 /// Measures the headers of a call on an HTTP/2 connection while they arrive. They may consist of
 /// many frames (RFC 9113, section 4.3), and the call begins after the last one.
+///
+/// Headers that find no memory cannot be skipped, because later ones depend on them. So the
+/// connection discards all further input, sends a GOAWAY and the responses of the next second, and
+/// ends.
 public final class HeaderBlocks extends ChannelInboundHandlerAdapter {
   /// The text that each client sends before its first frame.
   private static final int PREFACE_BYTES = 24;
@@ -21,7 +27,10 @@ public final class HeaderBlocks extends ChannelInboundHandlerAdapter {
   private static final int END_HEADERS = 4;
   private static final int ENHANCE_YOUR_CALM = 11;
 
+  private static final long CLOSE_DELAY_SECONDS = 1;
+
   private final ArrivingRequest block;
+  private final IntSupplier lastStream;
   private int skipBytes = PREFACE_BYTES;
 
   /// The frame header that is arriving: length (3 bytes), type, flags, and the stream.
@@ -30,8 +39,18 @@ public final class HeaderBlocks extends ChannelInboundHandlerAdapter {
   private int headerBytes;
   private boolean refused;
 
+  /// @deprecated use the overload with the last stream, so that clients can retry later calls
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public HeaderBlocks(ConnectionArrivals connection) {
+    this(connection, () -> Integer.MAX_VALUE);
+  }
+
+  /// @param lastStream the highest stream that the next handlers have started. A client sends the
+  ///   calls of higher streams again, even writes
+  public HeaderBlocks(ConnectionArrivals connection, IntSupplier lastStream) {
     block = connection.begin();
+    this.lastStream = lastStream;
   }
 
   @Override
@@ -40,7 +59,10 @@ public final class HeaderBlocks extends ChannelInboundHandlerAdapter {
       in.release();
       if (!refused) {
         refused = true;
-        var _ = context.writeAndFlush(goAway()).addListener(ChannelFutureListener.CLOSE);
+        var _ = context.writeAndFlush(goAway());
+        Runnable end =
+            () -> ClientConnection.disconnect(context.channel(), "no memory for its headers");
+        var _ = context.executor().schedule(end, CLOSE_DELAY_SECONDS, TimeUnit.SECONDS);
       }
       return;
     }
@@ -78,7 +100,7 @@ public final class HeaderBlocks extends ChannelInboundHandlerAdapter {
     return true;
   }
 
-  private static ByteBuf goAway() {
+  private ByteBuf goAway() {
     var text = ErrorCode.TOO_MANY_REQUESTS.message().getBytes(StandardCharsets.US_ASCII);
     int length = 2 * Integer.BYTES + text.length;
     return Unpooled.buffer(FRAME_HEADER_BYTES + length)
@@ -86,7 +108,7 @@ public final class HeaderBlocks extends ChannelInboundHandlerAdapter {
         .writeByte(GO_AWAY)
         .writeByte(0)
         .writeInt(0)
-        .writeInt(0)
+        .writeInt(lastStream.getAsInt())
         .writeInt(ENHANCE_YOUR_CALM)
         .writeBytes(text);
   }

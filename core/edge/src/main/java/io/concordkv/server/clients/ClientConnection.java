@@ -1,5 +1,6 @@
 package io.concordkv.server.clients;
 
+import io.concordkv.tls.RefusalLog;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.netty.channel.Channel;
@@ -11,6 +12,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// One connection of a client, and its use so far. Any thread may call it.
 public final class ClientConnection {
@@ -18,6 +21,9 @@ public final class ClientConnection {
   public static final int MAX_TEXT_CHARS = 200;
 
   private static final long RETIRE_SECONDS = 5;
+
+  private static final Logger LOG = LoggerFactory.getLogger(ClientConnection.class);
+  private static final RefusalLog DISCONNECTIONS = new RefusalLog(LOG::warn);
 
   private static final AttributeKey<ClientConnection> OF_CHANNEL =
       AttributeKey.valueOf("io.concordkv.client-connection");
@@ -108,6 +114,23 @@ public final class ClientConnection {
             });
       }
       var _ = channel.eventLoop().schedule(this::close, RETIRE_SECONDS, TimeUnit.SECONDS);
+    }
+  }
+
+  /// As [#abort], with a warning that names the client and the limit that it has exceeded.
+  public static void disconnect(Channel channel, String reason) {
+    if (channel.isActive()) {
+      DISCONNECTIONS.report(
+          "disconnected client=%s reason=\"%s\"".formatted(channel.remoteAddress(), reason));
+    }
+    abort(channel);
+  }
+
+  /// Makes the next close of `channel` wait for the client, which would otherwise lose responses
+  /// that the kernel has not sent yet. [#abort] does not wait. On the thread of the channel.
+  public static void lingerAtClose(Channel channel) {
+    if (channel.isActive() && channel.pipeline().get(LingeringClose.class) == null) {
+      channel.pipeline().addFirst(new LingeringClose());
     }
   }
 

@@ -21,6 +21,7 @@ package io.concordkv.server.wire;
 /// | window of a gRPC call | 1 MiB | 64 KiB, grows | 1 MiB |
 /// | time between pings of a client | 5 s | 5 s | 5 min |
 /// | pings to a silent client | after 2 h, 20 s for the answer | the same | the same |
+/// | TCP keep-alive: silence before a probe, and between probes | 30 s | 30 s | 2 h, 75 s |
 /// | connections that wait to be accepted | `somaxconn` of the kernel | the same | 128 |
 ///
 /// The limits of the Java client stand beside its channels.
@@ -49,6 +50,9 @@ public final class NetworkLimits {
 
   /// Minimum interval between pings of a client. Clients that ping more often are disconnected.
   public static final int CLIENT_PING_SECONDS = 5;
+
+  /// Silence before the first keep-alive probe of TCP, and between probes.
+  public static final int TCP_KEEP_ALIVE_SECONDS = 30;
 
   public static final int PING_HOURS = 2;
   public static final int PING_TIMEOUT_SECONDS = 20;

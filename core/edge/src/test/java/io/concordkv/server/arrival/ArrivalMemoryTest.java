@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 final class ArrivalMemoryTest {
@@ -32,7 +33,10 @@ final class ArrivalMemoryTest {
 
   private ConnectionArrivals connection(String name) {
     var connection = new ConnectionArrivals(memory);
-    connection.attach(() -> disconnected.add(name));
+    connection.attach(reason -> {
+      assertThat(reason).contains("400 bytes of requests have been incomplete");
+      disconnected.add(name);
+    });
     return connection;
   }
 
@@ -100,7 +104,8 @@ final class ArrivalMemoryTest {
   @Test
   void headers_of_many_frames_have_a_limit() {
     var connection = connection("http2");
-    var channel = new EmbeddedChannel(new HeaderBlocks(connection));
+    var channel = new EmbeddedChannel(new HeaderBlocks(connection, () -> 1));
+    channel.freezeTime();
     send(
         channel, Unpooled.copiedBuffer("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", StandardCharsets.UTF_8));
     for (int call = 0; call < 10; call++) {
@@ -114,6 +119,8 @@ final class ArrivalMemoryTest {
     assertThat(channel.isOpen()).isTrue();
     send(channel, frame(CONTINUATION, 0, 200));
     assertThat(written(channel)).endsWith("etcdserver: too many requests");
+    channel.advanceTimeBy(1, TimeUnit.SECONDS);
+    channel.runPendingTasks();
     assertThat(channel.isOpen()).isFalse();
     assertThat(connection.bytes()).isZero();
   }
