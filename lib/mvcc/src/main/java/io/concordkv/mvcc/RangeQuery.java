@@ -43,7 +43,19 @@ public record RangeQuery(
       long maxModRevision,
       long minCreateRevision,
       long maxCreateRevision) {
-    this(span, limit, revision, order, target, keysOnly, countOnly, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision, 0);
+    this(
+        span,
+        limit,
+        revision,
+        order,
+        target,
+        keysOnly,
+        countOnly,
+        minModRevision,
+        maxModRevision,
+        minCreateRevision,
+        maxCreateRevision,
+        0);
   }
 
   /// In the order of the numbers on the wire.

@@ -4,7 +4,6 @@ import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.Timer;
 import io.concordkv.mvcc.store.HistoryPage;
 import io.concordkv.mvcc.store.MvccStore;
-import io.concordkv.mvcc.store.RetainedHistory;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
@@ -20,11 +19,11 @@ final class CompactionGrace {
   private final MvccStore store;
   private final Scheduler loop;
   private long compactRevision;
-  private @Nullable RetainedHistory retained;
+  private HistoryPage.@Nullable Retained retained;
   private @Nullable Timer expiry;
 
   /// The history that a worker is reading. It is closed only after that read.
-  private @Nullable RetainedHistory inUse;
+  private HistoryPage.@Nullable Retained inUse;
 
   CompactionGrace(MvccStore store, Scheduler loop) {
     this.store = store;
@@ -39,7 +38,7 @@ final class CompactionGrace {
     }
     compactRevision = store.compactRevision();
     release();
-    retained = RetainedHistory.of(store);
+    retained = HistoryPage.Retained.of(store);
     expiry = loop.after(PERIOD, this::release);
     return true;
   }

@@ -164,8 +164,9 @@ final class LiveEventsTest {
     var client = new Client(1).watch(0, false).watch(0, false);
     deleteAndCompact();
 
-    client.stream.close();
     simulation.runFor(Duration.ofMillis(500));
+    assertThat(engine.openViews()).isOne();
+    client.stream.close();
     assertThat(engine.openViews()).isZero();
   }
 
