@@ -50,8 +50,7 @@ final class ClientPorts {
   /// Binds an address. Throws [IOException] if that fails.
   ///
   /// @param handlers makes the first handler of a connection
-  void add(ListenAddress listen, Kind kind, Supplier<ChannelHandler> handlers)
-      throws IOException {
+  void add(ListenAddress listen, Kind kind, Supplier<ChannelHandler> handlers) throws IOException {
     SocketFile.prepare(listen.address());
     boolean probes = kind == Kind.PROBES;
     var server =
@@ -87,7 +86,10 @@ final class ClientPorts {
 
   /// The addresses with gRPC, or the others.
   List<SocketAddress> addresses(boolean grpc) {
-    return ports.stream().filter(port -> (port.kind == Kind.CLIENTS) == grpc).map(Port::address).toList();
+    return ports.stream()
+        .filter(port -> (port.kind == Kind.CLIENTS) == grpc)
+        .map(Port::address)
+        .toList();
   }
 
   /// The port of the first address that has one, and whose keyspace is chosen.

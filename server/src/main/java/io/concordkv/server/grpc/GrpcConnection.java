@@ -342,7 +342,9 @@ public final class GrpcConnection extends ClientHttp2Handler {
   /// reads nothing could fill the memory with their responses.
   private void reserveBacklog() {
     var channel = context().channel();
-    long excess = channel.isActive() ? channel.bytesBeforeWritable() - FREE_BACKLOG_BYTES : 0;
+    long unsent = channel.bytesBeforeWritable();
+    // A closed or half-closed channel reports the maximum.
+    long excess = channel.isActive() && unsent < Long.MAX_VALUE ? unsent - FREE_BACKLOG_BYTES : 0;
     if (!backlog.resize(BACKLOG_FACTOR * Math.max(0, excess))) {
       ClientConnection.disconnect(channel, "no memory for the responses that it has not read");
     }

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves one HTTP/1.1 connection. It passes the requests to [HttpPaths] one at a time, in order.
 /// It stops reading while a request is pending. Request bodies are skipped, except for the gateway.
-public final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> implements DrainingHandler {
+public final class HttpConnection extends SimpleChannelInboundHandler<HttpObject>
+    implements DrainingHandler {
   /// The name of the handler that decodes the protocol of a connection.
   public static final String DECODER = "protocol";
 

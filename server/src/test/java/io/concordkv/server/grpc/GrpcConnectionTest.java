@@ -119,6 +119,7 @@ class GrpcConnectionTest {
   void a_closing_connection_reads_on_for_a_while_so_that_no_reset_destroys_responses() {
     var closed = client.server.pipeline().close();
     client.ping(true, Long.parseLong(client.frames().getLast().substring("ping ".length())));
+    client.outputShut = true;
     int updates = 0;
     for (; !closed.isDone() && updates < 100; updates++) {
       client.window(1, 1000);

@@ -66,7 +66,16 @@ final class WiredClient implements AutoCloseable {
   /// The content of all DATA frames from the server.
   final ByteArrayOutputStream data = new ByteArrayOutputStream();
 
-  final EmbeddedChannel server = new EmbeddedChannel();
+  /// Whether the socket of the server behaves as after a half close.
+  boolean outputShut;
+
+  final EmbeddedChannel server =
+      new EmbeddedChannel() {
+        @Override
+        public long bytesBeforeWritable() {
+          return outputShut ? Long.MAX_VALUE : super.bytesBeforeWritable();
+        }
+      };
   final Http2ConnectionHandler handler;
 
   /// Whether the socket of the server accepts bytes.

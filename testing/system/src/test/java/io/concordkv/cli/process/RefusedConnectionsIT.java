@@ -178,6 +178,22 @@ final class RefusedConnectionsIT {
     check(new Socket(loopback, port), TLS_1_1, "TLSv1.1");
   }
 
+  @Test
+  void a_client_that_leaves_during_the_handshake_causes_no_warning() throws IOException {
+    var _ = start(0, "tcp");
+    var loopback = InetAddress.getLoopbackAddress();
+    String address;
+    try (var socket = new Socket(loopback, cluster.clientPort(0))) {
+      address = "127.0.0.1:" + socket.getLocalPort() + " ";
+      socket.setSoTimeout(PATIENCE_MILLIS);
+      socket.getOutputStream().write(TLS_1_1, 0, TLS_1_1.length / 2);
+      socket.shutdownOutput();
+      var _ = socket.getInputStream().readAllBytes();
+    }
+    check(new Socket(loopback, cluster.clientPort(0)), TLS_1_1, "TLSv1.1");
+    assertThat(log.lines).noneMatch(line -> line.contains(address));
+  }
+
   private ConcordClient client(int index) {
     return ConcordClient.open(
         ClientOptions.of(cluster.url(index)).withCallTimeout(LIMIT).withTls(files.client("good")));
