@@ -13,6 +13,7 @@ import io.concordkv.node.SnapshotRestoration;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
+import io.concordkv.node.members.MemberIdentity;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -86,11 +87,20 @@ final class EtcdFileCommands {
     return ServerSettings.isOn("--" + name, flags.getOrDefault(name, "false"));
   }
 
-  /// A warning if `file` is the database of a data directory whose log is ahead of it.
+  /// A warning if `file` is the database in a data directory, and lacks later writes: those of a
+  /// node that has imported it, or those in the log of etcd.
   static Optional<String> missingWrites(Path file) {
+    if (!file.resolveSibling("db").endsWith(EtcdDirectoryImport.DATABASE)) {
+      return Optional.empty();
+    }
+    var files = RealEnv.filesUnder(file.resolve("../../..").normalize());
+    if (MemberIdentity.isSettled(files)) {
+      return Optional.of(
+          "%s is in the data directory of a ConcordKV member, which never writes to it. It lacks all writes since the import. For the current data, use: etcdctl snapshot save FILE"
+              .formatted(file));
+    }
     return file.endsWith(EtcdDirectoryImport.DATABASE)
-        ? EtcdDirectoryImport.missingWrites(
-            RealEnv.filesUnder(file.resolve("../../..").normalize()))
+        ? EtcdDirectoryImport.missingWrites(files)
         : Optional.empty();
   }
 }

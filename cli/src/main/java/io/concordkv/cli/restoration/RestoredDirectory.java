@@ -19,7 +19,7 @@ public final class RestoredDirectory {
   /// Call it before the node opens.
   public static void prepare(Path directory) {
     var files = RealEnv.filesUnder(directory);
-    if (files.exists(EtcdDirectoryImport.DATABASE)) {
+    if (EtcdDirectoryImport.needsCheck(files)) {
       try (var _ = DataDirectoryLock.of(files)) {
         if (EtcdDirectoryImport.isDue(files)) {
           OmissionWarnings.keep(imported(directory).omitted().warnings(), files);

@@ -26,12 +26,18 @@ import java.util.stream.Stream;
 /// 2. An [EtcdRestoration] writes them, and the identity last.
 /// 3. The marker gets a name with a checksum of the database. Later starts use it to notice another
 ///    restoration into the same directory.
+/// 4. [#check] renames the database. Scripts for etcd then fail, instead of copying outdated data.
 ///
 /// A directory on which etcd has run is refused. Its log may have writes that the database lacks,
 /// and the databases of its members differ.
 public final class EtcdDirectoryImport {
   /// The database in a data directory of etcd.
   public static final String DATABASE = "member/snap/db";
+
+  private static final String RENAMED = DATABASE + ".imported";
+
+  /// Exists while an imported `member` does, so that the start after its removal can warn.
+  private static final String HAS_MEMBER = "imported";
 
   private static final String MARKERS = "member/snap";
   private static final String IMPORTING = MARKERS + "/importing";
@@ -144,15 +150,21 @@ public final class EtcdDirectoryImport {
 
   /// Checks the directory of a node before a start. Returns a warning if it has data of etcd that
   /// was not imported. Fails with a [ConcordException] if that data is a new restoration, which the
-  /// operator expects the node to serve.
+  /// operator expects the node to serve. Also warns once if imported data of etcd was removed.
   public static Optional<String> check(FileSystem files) {
     if (!files.exists(DATABASE)) {
-      return Optional.empty();
+      return noticeRemoval(files);
     }
     if (files.exists(IMPORTING)) {
       finish(files);
     }
     if (files.exists(imported(files))) {
+      if (!files.exists(HAS_MEMBER)) {
+        files.open(HAS_MEMBER, FileSystem.Mode.CREATE).close();
+      }
+      files.syncDirectory("");
+      files.rename(DATABASE, RENAMED);
+      files.syncDirectory(MARKERS);
       return Optional.empty();
     }
     if (log(files).restoredCluster() != null) {
@@ -162,6 +174,23 @@ public final class EtcdDirectoryImport {
     }
     return Optional.of(
         files.describe("member") + " has data of etcd that this member neither has nor reads");
+  }
+
+  /// Whether [#check] may have something to do or to report.
+  public static boolean needsCheck(FileSystem files) {
+    return files.exists(DATABASE) || files.exists(HAS_MEMBER);
+  }
+
+  private static Optional<String> noticeRemoval(FileSystem files) {
+    if (!files.exists(HAS_MEMBER) || files.exists(MARKERS)) {
+      return Optional.empty();
+    }
+    files.delete(HAS_MEMBER);
+    return MemberIdentity.isSettled(files)
+        ? Optional.of(
+            "%s was removed, but this member keeps all its keys: they are not stored there. To start empty, stop it first. %s"
+                .formatted(files.describe("member"), MemberIdentity.howToEmpty(files.describe(""))))
+        : Optional.empty();
   }
 
   private static ConcordException refused(String why) {

@@ -187,7 +187,14 @@ public record MemberIdentity(
         ErrorCode.MEMBER_NOT_FOUND,
         "this member, %x, was removed from cluster %x and cannot come back: "
                 .formatted(member, cluster)
-            + "add it again, which gives it a new id, and start it with an empty data directory");
+            + "add it again, which gives it a new id, and start it with an empty data directory. "
+            + howToEmpty("that directory"));
+  }
+
+  /// Advice for operators, whose scripts for etcd delete only `member`.
+  public static String howToEmpty(String directory) {
+    return "Delete all files in %s, among them \"%s\", \"%s\" and \"state\", and in its --wal-dir. Deleting \"member\" is not enough"
+        .formatted(directory, FILE, LOG);
   }
 
   /// Refuses a directory with files of another program or store. The directory of the log may be a

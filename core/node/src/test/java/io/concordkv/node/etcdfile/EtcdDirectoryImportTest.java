@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 /// Data directories that `etcdutl snapshot restore` has written.
 final class EtcdDirectoryImportTest {
   private static final String SEGMENT = "/0000000000000000-0000000000000000.wal";
+  private static final String RENAMED = "member/snap/db.imported";
   private static final Bytes DATABASE = EtcdSnapshotTest.written();
 
   private final TestNodes nodes = TestNodes.found(1, NodeConfig.DEFAULT);
@@ -100,7 +101,8 @@ final class EtcdDirectoryImportTest {
         .containsExactlyInAnyOrder("a=http://n0:2380", "b=http://n1:2380", "c=http://n2:2380");
     assertThat(nodes.one("c").node().cluster()).isEqualTo(0x78E6705E9B40805AL);
     var third = files("c");
-    assertThat(third.size(EtcdDirectoryImport.DATABASE)).isEqualTo(DATABASE.length());
+    assertThat(third.exists(EtcdDirectoryImport.DATABASE)).isFalse();
+    assertThat(third.size(RENAMED)).isEqualTo(DATABASE.length());
     assertThat(third.exists("wal" + SEGMENT)).isTrue();
   }
 
@@ -118,6 +120,8 @@ final class EtcdDirectoryImportTest {
       nodes.simulation.powerCut(name);
 
       assertThat(imports(name)).isTrue();
+      assertThat(files(name).list("member/snap")).contains("db.imported").doesNotContain("db");
+      assertThat(files(name).exists("imported")).isTrue();
       var store = nodes.start(name).node().defaultShard().stateMachine().store();
       assertThat(store.revision()).as(name).isEqualTo(44);
       nodes.kill(name);
@@ -163,7 +167,20 @@ final class EtcdDirectoryImportTest {
     assertThat(imports("a")).isTrue();
     files("a").delete(MemberIdentity.FILE);
 
+    assertThatThrownBy(() -> nodes.start("a")).hasMessageContaining("is not empty");
+    files("a").rename(RENAMED, EtcdDirectoryImport.DATABASE);
     assertThatThrownBy(() -> imports("a")).hasMessageContaining("without its identity");
     assertThat(files("a").list("state")).isNotEmpty();
+  }
+
+  @Test
+  void the_database_that_an_earlier_release_has_imported_is_renamed() {
+    restored("a", "wal", log("a"));
+    assertThat(imports("a")).isTrue();
+    files("a").rename(RENAMED, EtcdDirectoryImport.DATABASE);
+    files("a").delete("imported");
+
+    assertThat(imports("a")).isTrue();
+    assertThat(files("a").list("member/snap")).contains("db.imported").doesNotContain("db");
   }
 }

@@ -126,7 +126,17 @@ final class RestorationIT {
         Base64.getMimeDecoder().decode(RESTORED_LOG));
 
     assertThat(served(data)).contains(LEFT_OUT, "\"member\":\"8e9e05c52164694d\"");
-    assertThat(database).hasSameBinaryContentAs(Path.of(file()));
+    assertThat(database).doesNotExist();
+    var renamed = database.resolveSibling("db.imported");
+    assertThat(renamed).hasSameBinaryContentAs(Path.of(file()));
+
+    var target = "--data-dir=" + directory.resolve("outdated");
+    assertThat(ServerUnderTest.run("snapshot", "restore", renamed.toString(), target).err())
+        .contains("It lacks all writes since the import");
+
+    Files.move(data.resolve("member"), directory.resolve("member"));
+    assertThat(served(data)).contains("member was removed, but this member keeps all its keys");
+    assertThat(data.resolve("imported")).doesNotExist();
   }
 
   @Tag("long")
