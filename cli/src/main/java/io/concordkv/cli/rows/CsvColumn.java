@@ -129,11 +129,16 @@ final class CsvColumn {
     return exact || (quoted && type == Type.TEXT) ? raw : RowFields.trimmed(raw);
   }
 
+  /// Whether a trimmed cell is a word for a missing value, such as `-` among numbers.
+  boolean isMissingWord(String cell) {
+    return type != Type.TEXT && missingWords.contains(cell);
+  }
+
   /// Converts a result of [#text]. Returns null for a missing value.
   ///
   /// @throws RefusedRow if the cell lacks the type of the column
   @Nullable JsonNode value(String cell) {
-    if ((cell.isEmpty() && !exact) || (type != Type.TEXT && missingWords.contains(cell))) {
+    if ((cell.isEmpty() && !exact) || isMissingWord(cell)) {
       return null;
     } else if (measurement && cell.endsWith("Infinity")) {
       return StringNode.valueOf(cell);

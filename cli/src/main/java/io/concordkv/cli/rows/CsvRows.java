@@ -11,6 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -88,7 +89,9 @@ final class CsvRows {
   /// Each line goes to `receiver`, is the header, or is reported.
   void read(BiConsumer<Long, Supplier<FileRow>> receiver) throws IOException {
     visit(row -> {
-      if (isData(row)) {
+      if (isData(row) && !ofPairs && hasNoValue(row)) {
+        file.skipEmpty(row.number());
+      } else if (isData(row)) {
         receiver.accept(row.number(), () -> convert(row));
       } else if (row.width() == 0) {
         file.skipEmpty(row.number());
@@ -115,6 +118,13 @@ final class CsvRows {
       return ofPairs && !row.cells().getFirst().isEmpty();
     }
     return ofPairs || columns.size() == 1 || !row.names().equals(header.names());
+  }
+
+  private boolean hasNoValue(CsvLine row) {
+    var cells = row.names();
+    return cells.size() <= columns.size()
+        && IntStream.range(0, cells.size())
+            .allMatch(i -> cells.get(i).isEmpty() || columns.get(i).isMissingWord(cells.get(i)));
   }
 
   private void visit(Consumer<CsvLine> visitor) throws IOException {

@@ -59,6 +59,7 @@ final class RowFileTest {
             CLEAN.replace("\n", "\r"),
             CLEAN.replace(",", " | "),
             CLEAN.replace("\n", ",,\n,,,\n\n"),
+            CLEAN.replace("\n2", "\n,,-,\nN/A, ,,-\n,,-\n2"),
             "Prices, 2026,,\n\n" + CLEAN,
             "sep=;\nid;name;price;day\n1;Café;1.234,5;31.01.2026\n2;Tea;-;1.2.2026",
             "id,name,price,day\n1, \"Café\",\"1,234.5\",1/31/2026\n2,Tea ,N/A,2/1/2026",
