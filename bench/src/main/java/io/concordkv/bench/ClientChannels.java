@@ -1,9 +1,13 @@
 package io.concordkv.bench;
 
+import com.google.protobuf.ByteString;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
@@ -26,6 +30,7 @@ import javax.net.ssl.SSLException;
 /// nodes, and at least one to each node. One thread serves all connections and runs the load.
 public final class ClientChannels implements AutoCloseable {
   private static final int MAX_CHANNELS = BenchVariables.number("CONNECTIONS", 100);
+  private static final int CONNECT_SECONDS = 120;
   private static final int MAX_MESSAGE_BYTES = 64 << 20;
   private static final Metadata.Key<String> KEYSPACE =
       Metadata.Key.of("concord-keyspace", Metadata.ASCII_STRING_MARSHALLER);
@@ -66,6 +71,34 @@ public final class ClientChannels implements AutoCloseable {
       return GrpcSslContexts.forClient().trustManager(InsecureTrustManagerFactory.INSTANCE).build();
     } catch (SSLException e) {
       throw new IllegalStateException(e);
+    }
+  }
+
+  /// Makes one small read on each connection, and waits for all responses.
+  void awaitResponses() {
+    var read =
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("k"))
+            .setSerializable(true)
+            .build();
+    var responses =
+        channels.stream()
+            .map(channel ->
+                KVGrpc.newFutureStub(channel)
+                    .withWaitForReady()
+                    .withDeadlineAfter(CONNECT_SECONDS, TimeUnit.SECONDS)
+                    .range(read))
+            .toList();
+    for (var response : responses) {
+      try {
+        var _ = response.get();
+      } catch (InterruptedException | ExecutionException e) {
+        // A refusal is a response, too.
+        if (e instanceof InterruptedException
+            || Status.fromThrowable(e).getCode() == Status.Code.DEADLINE_EXCEEDED) {
+          throw new IllegalStateException("a connection got no response", e);
+        }
+      }
     }
   }
 

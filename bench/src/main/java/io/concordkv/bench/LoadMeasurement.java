@@ -22,6 +22,7 @@ public final class LoadMeasurement {
     }
   }
 
+  /// The warm-up starts when every connection has had a response, so no figure has a handshake.
   static LoadFigures take(
       BenchCluster cluster,
       ClientWorkload workload,
@@ -29,6 +30,7 @@ public final class LoadMeasurement {
       long warmupMillis,
       long measureMillis) {
     try (var channels = cluster.connect(clients)) {
+      channels.awaitResponses();
       var tally = new AnswerCounter();
       var load = workload.load(channels, tally, clients);
       onLoop(channels, load::start);
