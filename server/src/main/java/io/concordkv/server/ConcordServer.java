@@ -25,6 +25,7 @@ import io.concordkv.server.keyspace.KeyspaceSelector;
 import io.concordkv.server.keyspace.RequestProxy;
 import io.concordkv.server.local.LocalMethods;
 import io.concordkv.server.metrics.CallCounts;
+import io.concordkv.server.metrics.LogMetrics;
 import io.concordkv.server.metrics.MetricsPage;
 import io.concordkv.server.rpc.EtcdServices;
 import io.concordkv.server.wire.NetworkLimits;
@@ -136,7 +137,7 @@ public final class ConcordServer implements AutoCloseable {
         new HttpPaths(
             "HTTP probes", node, checks, page, browsers, switches, null, arrivals, features);
     var assembly = new HandlerAssembly(server, services, config, calls, paths, others, loop);
-    page.register(calls, keyspaces, assembly.proxy());
+    page.register(calls, keyspaces, assembly.proxy(), new LogMetrics(audit));
     features.forEach(page::register);
     var routes = assembly.routes();
     methods.searchWith(routes);

@@ -10,6 +10,9 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
 import io.concordkv.cli.options.LogOptions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +29,7 @@ public final class LogConfigurator extends ContextAwareBase implements Configura
     }
     var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.INFO);
-    root.addAppender(console(context, "System.err", text(context)));
+    root.addAppender(standardError(context));
     context.getLogger("io.netty").setLevel(Level.WARN);
     // gRPC sets a TCP option on each connection, and Unix sockets have none: a warning for each.
     context.getLogger("io.netty.bootstrap.ServerBootstrap").setLevel(Level.ERROR);
@@ -38,25 +41,46 @@ public final class LogConfigurator extends ContextAwareBase implements Configura
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 
-  /// Applies `options` to all further log lines.
+  /// Applies `options` to all further log lines. From then on, a blocked output blocks no caller.
   public static void use(LogOptions options) {
     if (!(LoggerFactory.getILoggerFactory() instanceof LoggerContext context)) {
       return;
     }
     var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.valueOf(options.level().name()));
-    root.detachAndStopAllAppenders();
+    outputs(root).forEach(OutputAppender::stop);
+    // Stopping the first appender would flush standard error, which may be blocked.
+    root.iteratorForAppenders().forEachRemaining(root::detachAppender);
     JdkLogBridge.install();
+    Consumer<LogOutput.Target> add =
+        target ->
+            root.addAppender(new OutputAppender(context, encoder(context, options.json()), target));
     if (options.standardError()) {
-      root.addAppender(console(context, "System.err", encoder(context, options.json())));
+      add.accept(LogOutput.console(() -> System.err));
     }
     if (options.standardOutput()) {
-      root.addAppender(console(context, "System.out", encoder(context, options.json())));
+      add.accept(LogOutput.console(() -> System.out));
     }
-    for (var file : options.files()) {
-      root.addAppender(
-          LogFile.open(context, file, options.rotation(), encoder(context, options.json())));
+    options.files().forEach(file -> add.accept(LogFile.open(file, options.rotation())));
+  }
+
+  /// Waits until the outputs of [#use] have all lines, for at most 2 s each. Call it before the
+  /// process ends.
+  public static void flush() {
+    if (LoggerFactory.getILoggerFactory() instanceof LoggerContext context) {
+      outputs(context.getLogger(Logger.ROOT_LOGGER_NAME)).forEach(OutputAppender::flush);
     }
+  }
+
+  private static List<OutputAppender> outputs(Logger root) {
+    var outputs = new ArrayList<OutputAppender>();
+    root.iteratorForAppenders()
+        .forEachRemaining(appender -> {
+          if (appender instanceof OutputAppender output) {
+            outputs.add(output);
+          }
+        });
+    return outputs;
   }
 
   private static Encoder<ILoggingEvent> encoder(LoggerContext context, boolean json) {
@@ -76,12 +100,11 @@ public final class LogConfigurator extends ContextAwareBase implements Configura
     return encoder;
   }
 
-  private static ConsoleAppender<ILoggingEvent> console(
-      LoggerContext context, String target, Encoder<ILoggingEvent> encoder) {
+  private static ConsoleAppender<ILoggingEvent> standardError(LoggerContext context) {
     var appender = new ConsoleAppender<ILoggingEvent>();
     appender.setContext(context);
-    appender.setTarget(target);
-    appender.setEncoder(encoder);
+    appender.setTarget("System.err");
+    appender.setEncoder(text(context));
     appender.start();
     return appender;
   }

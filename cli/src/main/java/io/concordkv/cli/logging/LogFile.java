@@ -1,68 +1,82 @@
 package io.concordkv.cli.logging;
 
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.Context;
-import ch.qos.logback.core.FileAppender;
-import ch.qos.logback.core.encoder.Encoder;
-import ch.qos.logback.core.rolling.RollingFileAppender;
-import ch.qos.logback.core.rolling.SizeAndTimeBasedRollingPolicy;
-import ch.qos.logback.core.util.FileSize;
 import io.concordkv.cli.options.LogRotation;
+import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.util.Objects;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /// A log file to which lines are appended.
-final class LogFile {
-  private LogFile() {}
+final class LogFile implements LogOutput.Target {
+  private final Path path;
+  private final long maxBytes;
+  private final @Nullable RotatedLogs rotated;
+  private final Executor background;
+  private FileOutputStream file;
+  private long sizeBytes;
 
   /// @param rotation null: the file grows
+  /// @param background deletes and compresses rotated files
+  LogFile(Path path, @Nullable LogRotation rotation, Clock clock, Executor background)
+      throws IOException {
+    this.path = path.toAbsolutePath();
+    this.background = background;
+    var directory = Objects.requireNonNull(this.path.getParent());
+    if (!Files.isDirectory(directory)) {
+      Files.createDirectories(directory);
+    }
+    file = new FileOutputStream(path.toFile(), true);
+    sizeBytes = Files.size(path);
+    maxBytes = rotation == null ? Long.MAX_VALUE : (long) rotation.megabytes() << 20;
+    rotated = rotation == null ? null : new RotatedLogs(this.path, rotation, clock);
+    if (rotated != null) {
+      background.execute(rotated::prune);
+    }
+  }
+
   /// @throws UncheckedIOException if the file cannot be opened
-  static FileAppender<ILoggingEvent> open(
-      Context context,
-      String path,
-      @Nullable LogRotation rotation,
-      Encoder<ILoggingEvent> encoder) {
-    var appender =
-        rotation == null ? new FileAppender<ILoggingEvent>() : rotating(context, path, rotation);
-    appender.setContext(context);
-    appender.setFile(path);
-    appender.setAppend(true);
-    appender.setEncoder(encoder);
-    appender.start();
-    if (!appender.isStarted()) {
+  static LogFile open(String path, @Nullable LogRotation rotation) {
+    var threads = Thread.ofPlatform().name("log-rotation").daemon(true);
+    try {
+      return new LogFile(Path.of(path), rotation, Clock.systemDefaultZone(), threads::start);
+    } catch (IOException e) {
       var why = "cannot write the log file " + path + " of --log-outputs";
-      throw new UncheckedIOException(why, new IOException(why));
+      throw new UncheckedIOException(why, e);
     }
-    return appender;
   }
 
-  /// Replaced files get the date and a number in their names.
-  private static FileAppender<ILoggingEvent> rotating(
-      Context context, String path, LogRotation rotation) {
-    var appender = new RollingFileAppender<ILoggingEvent>();
-    var policy = new SizeAndTimeBasedRollingPolicy<ILoggingEvent>();
-    policy.setContext(context);
-    policy.setParent(appender);
-    policy.setFileNamePattern(
-        path
-            + ".%d{yyyy-MM-dd"
-            + (rotation.localTime() ? "" : ", UTC")
-            + "}.%i"
-            + (rotation.compress() ? ".gz" : ""));
-    policy.setMaxFileSize(megabytes(rotation.megabytes()));
-    policy.setMaxHistory(rotation.days());
-    if (rotation.backups() > 0) {
-      policy.setTotalSizeCap(megabytes((long) rotation.megabytes() * rotation.backups()));
+  @Override
+  public void write(byte[] line) throws IOException {
+    if (rotated != null && sizeBytes > 0 && sizeBytes + line.length > maxBytes) {
+      rotate(rotated);
     }
-    policy.setCleanHistoryOnStart(true);
-    appender.setFile(path);
-    appender.setRollingPolicy(policy);
-    policy.start();
-    return appender;
+    file.write(line);
+    sizeBytes += line.length;
   }
 
-  private static FileSize megabytes(long number) {
-    return new FileSize(number << 20);
+  /// After a failure, the next line tries again.
+  private void rotate(RotatedLogs into) throws IOException {
+    var permissions = Files.exists(path) ? Files.getPosixFilePermissions(path) : null;
+    if (permissions != null) {
+      Files.move(path, into.nextName());
+    }
+    var previous = file;
+    file = new FileOutputStream(path.toFile(), true);
+    sizeBytes = 0;
+    previous.close();
+    background.execute(into::prune);
+    if (permissions != null) {
+      Files.setPosixFilePermissions(path, permissions);
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    file.close();
   }
 }

@@ -9,6 +9,10 @@ import java.time.Instant;
 ///
 /// @param json whether they have the format of JSON log lines
 public record StartMessages(boolean json) {
+  /// A blocked standard error must not stop the start. The few messages never fill the buffer.
+  private static final LogOutput STANDARD_ERROR =
+      LogOutput.open(LogOutput.console(() -> System.err), _ -> new byte[0]);
+
   public void warning(String text) {
     print(Level.WARN, "warning: ", text);
   }
@@ -23,7 +27,8 @@ public record StartMessages(boolean json) {
     event.setInstant(Instant.now());
     event.setLoggerName("ServerCommand");
     event.setMessage(text);
-    System.err.println(json ? JsonLines.line(event) : prefix + text);
-    System.err.flush();
+    var line = (json ? JsonLines.line(event) : prefix + text) + System.lineSeparator();
+    STANDARD_ERROR.write(line.getBytes(System.err.charset()));
+    STANDARD_ERROR.flush();
   }
 }

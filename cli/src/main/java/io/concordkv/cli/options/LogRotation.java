@@ -28,8 +28,8 @@ public record LogRotation(
           megabytes == 0 ? DEFAULT_MEGABYTES : megabytes,
           number(json, "maxage"),
           number(json, "maxbackups"),
-          json.path("localtime").asBoolean(false),
-          json.path("compress").asBoolean(false));
+          field(json, "localtime").asBoolean(false),
+          field(json, "compress").asBoolean(false));
     } catch (JacksonException | IllegalArgumentException e) {
       throw new ConfigException(
           "%s: \"%s\" is not of the form {\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\": false, \"compress\": false}, with numbers that are not negative"
@@ -37,8 +37,17 @@ public record LogRotation(
     }
   }
 
+  /// Go ignores the case of names, and takes the last of equal ones.
+  private static JsonNode field(JsonNode json, String name) {
+    var found = json.path(name);
+    for (var each : json.properties()) {
+      found = each.getKey().equalsIgnoreCase(name) ? each.getValue() : found;
+    }
+    return found;
+  }
+
   private static int number(JsonNode json, String name) {
-    int number = json.path(name).asInt(0);
+    int number = field(json, name).asInt(0);
     if (number < 0) {
       throw new IllegalArgumentException(name);
     }

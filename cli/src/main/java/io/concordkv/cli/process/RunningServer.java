@@ -295,6 +295,7 @@ public final class RunningServer implements AutoCloseable {
     }
     peerClusters.values().forEach(ConcordClient::close);
     if (node != null && !stop(node)) {
+      closeAudit();
       return false;
     }
     if (server != null) {
@@ -306,14 +307,18 @@ public final class RunningServer implements AutoCloseable {
     if (targets != null) {
       targets.close();
     }
-    if (audit != null) {
-      audit.close();
-    }
+    closeAudit();
     if (env != null) {
       env.close();
     }
     loop.close();
     return true;
+  }
+
+  private void closeAudit() {
+    if (audit != null) {
+      audit.close();
+    }
   }
 
   private static boolean stop(Node node) {

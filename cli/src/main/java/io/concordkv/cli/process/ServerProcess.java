@@ -7,6 +7,7 @@ import io.concordkv.cli.logging.LogConfigurator;
 import io.concordkv.cli.logging.StartMessages;
 import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.tls.TlsException;
 import io.concordkv.transport.peer.PeerTransport.Expulsion;
 import java.io.UncheckedIOException;
@@ -67,7 +68,7 @@ final class ServerProcess {
   static RunningServer start(ServerOptions options, List<String> notes, Runnable ready) {
     LogConfigurator.use(options.logging());
     notes.forEach(LOG::info);
-    var server = RunningServer.start(options, ServerProcess::die, ServerProcess::expelled);
+    var server = RunningServer.start(options, ServerProcess::die, why -> expelled(why, options));
     if (options.server().httpRules().console()) {
       // It works without a quorum, so its address does not wait for one.
       options.advertiseClient().stream()
@@ -91,11 +92,13 @@ final class ServerProcess {
   private static void stop(RunningServer server) {
     SystemdNotifier.stopping();
     server.close();
+    LogConfigurator.flush();
     SignalExit.end();
   }
 
   /// Ends the process at once: threads may still run on behalf of what did not start.
   private static int refuse(ServerOptions options, String why) {
+    LogConfigurator.flush();
     new StartMessages(options.logging().json()).error(why);
     Runtime.getRuntime().halt(ExitCode.ERROR.number());
     return ExitCode.ERROR.number();
@@ -104,31 +107,38 @@ final class ServerProcess {
   /// A node whose state can no longer be trusted ends at once; its log brings it back.
   private static void die(Throwable failure) {
     LOG.error("stopped: {}", failure.toString(), failure);
+    LogConfigurator.flush();
     Runtime.getRuntime().halt(ExitCode.ERROR.number());
   }
 
   /// The others will not have this node any more: it ends in order, so that no supervisor starts it
   /// again in vain. Called on the node's loop, which the end needs.
-  private static void expelled(Expulsion why) {
+  private static void expelled(Expulsion why, ServerOptions options) {
     if (ENDING.compareAndSet(false, true)) {
       var exit =
           switch (why) {
             case REMOVED -> {
               LOG.warn(
                   "this member was removed from the cluster, and stops. It cannot come back: add it"
-                      + " again and start it with an empty data directory");
+                      + " again and start it with an empty data directory. {}",
+                  emptying(options));
               yield ExitCode.OK;
             }
             case LOST_ITS_DATA -> {
               LOG.error(
                   "the others know this member with other data: its votes and entries are lost, so it"
                       + " may not take part, and stops. Remove it, add it again, and start it with"
-                      + " an empty data directory and --initial-cluster-state existing");
+                      + " an empty data directory and --initial-cluster-state existing. {}",
+                  emptying(options));
               yield ExitCode.ERROR;
             }
           };
       new Thread(() -> System.exit(exit.number()), "expelled").start();
     }
+  }
+
+  private static String emptying(ServerOptions options) {
+    return MemberIdentity.howToEmpty(Path.of(options.dataDir()).toAbsolutePath().toString());
   }
 
   /// Adjusts the process when the server is ready, because the calls load many classes. Does not

@@ -250,7 +250,7 @@ final class ServerSettingsTest {
         options(
                 "--log-outputs=etcd.log",
                 "--enable-log-rotation",
-                "--log-rotation-config-json={\"maxsize\": 5, \"maxbackups\": 2, \"compress\":"
+                "--log-rotation-config-json={\"maxsize\": 5, \"MaxBackups\": 2, \"compress\":"
                     + " true}")
             .logging();
     assertThat(rotated.files()).containsExactly("etcd.log");

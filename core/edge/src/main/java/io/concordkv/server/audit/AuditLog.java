@@ -2,9 +2,12 @@ package io.concordkv.server.audit;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -12,17 +15,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Takes entries without waiting for the disk. A thread writes them, and syncs after each batch.
+///
+/// No entry is lost silently. The server's log and [#lostEntries] report a loss at once, and the
+/// audit log states it when it works again.
 public final class AuditLog implements AutoCloseable {
   /// Limit of entries that wait for the disk.
   private static final long MAX_WAITING_CHARS = 16 << 20;
 
   private static final long RETRY_NANOS = 1_000_000_000L;
 
+  /// A write or sync that takes longer counts as a failure. It also limits [#close].
+  private static final Duration PATIENCE = Duration.ofSeconds(5);
+
   private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
 
   private final AuditRules rules;
   private final AuditFiles files;
   private final AuditReader reader;
+  private final long patienceNanos;
+  private final AtomicLong lostEntries = new AtomicLong();
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final CountDownLatch ended = new CountDownLatch(1);
@@ -33,9 +44,15 @@ public final class AuditLog implements AutoCloseable {
   private boolean closed;
   private volatile boolean broken;
 
+  /// The entries that the thread has taken, and whose sync or notice of loss is outstanding.
+  private volatile long unsynced;
+
+  private volatile long progressNanos;
+
   private record Entry(Instant time, String fields) {}
 
-  private AuditLog(AuditRules rules, AuditFiles files) {
+  private AuditLog(AuditRules rules, AuditFiles files, Duration patience) {
+    patienceNanos = patience.toNanos();
     this.rules = rules;
     this.files = files;
     reader = new AuditReader(rules);
@@ -43,6 +60,10 @@ public final class AuditLog implements AutoCloseable {
 
   /// Throws [UncheckedIOException] if the log cannot be written.
   public static AuditLog open(AuditRules rules) {
+    return open(rules, PATIENCE);
+  }
+
+  static AuditLog open(AuditRules rules, Duration patience) {
     var files = new AuditFiles(rules);
     try {
       files.open(Instant.now());
@@ -51,14 +72,16 @@ public final class AuditLog implements AutoCloseable {
           "cannot write the audit log in " + rules.directory() + ": " + failed.getMessage(),
           failed);
     }
-    var log = new AuditLog(rules, files);
+    var log = new AuditLog(rules, files, patience);
     var _ =
         Thread.ofPlatform()
             .name("audit")
             .daemon(true)
             .start(() -> {
-              try {
+              try (files) {
                 log.write();
+              } catch (IOException failed) {
+                LOG.warn("the audit log was not closed: {}", failed.getMessage());
               } finally {
                 log.ended.countDown();
               }
@@ -76,17 +99,29 @@ public final class AuditLog implements AutoCloseable {
 
   /// Whether requests may run.
   public boolean admits() {
-    return !rules.required() || !broken;
+    return !rules.required() || !isFailing();
+  }
+
+  /// Whether entries are being lost, or a write has hung for 5 s.
+  public boolean isFailing() {
+    return broken || (unsynced > 0 && System.nanoTime() - progressNanos > patienceNanos);
+  }
+
+  /// The number of entries that were lost since the start.
+  public long lostEntries() {
+    return lostEntries.get();
   }
 
   void add(AuditJson fields) {
     var now = Instant.now();
     var text = new AuditJson().text("time", now.toString()) + "," + fields;
+    boolean firstLoss = false;
     lock.lock();
     try {
       if (closed || waitingChars + text.length() > MAX_WAITING_CHARS) {
-        lost++;
-        broken |= rules.required();
+        firstLoss = lost++ == 0;
+        lostEntries.incrementAndGet();
+        broken = true;
       } else {
         waiting.add(new Entry(now, text));
         waitingChars += text.length();
@@ -95,6 +130,18 @@ public final class AuditLog implements AutoCloseable {
     } finally {
       lock.unlock();
     }
+    if (firstLoss) {
+      LOG.error(
+          "the audit log in {} is blocked, too slow or closed, and loses entries. {}",
+          rules.directory(),
+          consequence());
+    }
+  }
+
+  private String consequence() {
+    return rules.required()
+        ? "All requests are refused until it works again"
+        : "Requests continue; the log will state the number of missing entries";
   }
 
   private void write() {
@@ -111,6 +158,8 @@ public final class AuditLog implements AutoCloseable {
         }
         batch = waiting;
         missing = lost;
+        progressNanos = System.nanoTime();
+        unsynced = batch.size() + missing;
         waiting = new ArrayDeque<>();
         waitingChars = 0;
         lost = 0;
@@ -121,6 +170,7 @@ public final class AuditLog implements AutoCloseable {
       if (missing > 0 && !reopen(missing)) {
         return;
       }
+      unsynced = 0;
     }
   }
 
@@ -130,6 +180,7 @@ public final class AuditLog implements AutoCloseable {
       for (var entry = batch.peek(); entry != null; entry = batch.peek()) {
         files.write(entry.time, entry.fields);
         batch.remove();
+        progressNanos = System.nanoTime();
       }
       files.sync();
       return 0;
@@ -139,9 +190,8 @@ public final class AuditLog implements AutoCloseable {
           "the audit log in {} cannot be written: {}. {}",
           rules.directory(),
           failed.getMessage(),
-          rules.required()
-              ? "All requests are refused until it can"
-              : "Requests continue; the log will state the number of missing entries");
+          consequence());
+      lostEntries.addAndGet(Math.max(1, batch.size()));
       return Math.max(1, batch.size());
     }
   }
@@ -180,7 +230,7 @@ public final class AuditLog implements AutoCloseable {
     }
   }
 
-  /// Writes the remaining entries.
+  /// Writes the remaining entries, for at most 5 s. Logs an error with the number of the others.
   @Override
   public void close() {
     lock.lock();
@@ -191,12 +241,26 @@ public final class AuditLog implements AutoCloseable {
       lock.unlock();
     }
     try {
-      ended.await();
-      files.close();
+      boolean _ = ended.await(patienceNanos, TimeUnit.NANOSECONDS);
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
-    } catch (IOException failed) {
-      LOG.warn("the audit log was not closed: {}", failed.getMessage());
+    }
+    long missing = unwritten();
+    if (missing > 0) {
+      LOG.error(
+          "the audit log in {} is blocked or broken, and may lack its last entries count={}",
+          rules.directory(),
+          missing);
+    }
+  }
+
+  /// The entries that are neither synced nor stated as lost in the audit log.
+  long unwritten() {
+    lock.lock();
+    try {
+      return unsynced + waiting.size() + lost;
+    } finally {
+      lock.unlock();
     }
   }
 

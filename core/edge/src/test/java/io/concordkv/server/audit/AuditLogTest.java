@@ -21,7 +21,10 @@ import java.util.ArrayList;
 import java.util.List;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AuditLogTest {
   private static final SecretKeySpec KEY =
@@ -170,5 +173,32 @@ class AuditLogTest {
 
   private static ByteString text(String text) {
     return ByteString.copyFromUtf8(text);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Timeout(60)
+  void a_hung_file_blocks_neither_requests_nor_the_stop(boolean required) throws Exception {
+    var rules =
+        new AuditRules(directory, Scope.ALL, 1, Duration.ofHours(1), 1 << 30, KEY, required);
+    var log = AuditLog.open(rules, Duration.ofMillis(50));
+    // Opening a pipe without a reader blocks.
+    var pipe = directory.resolve("audit-%020d.jsonl".formatted(2));
+    assertThat(new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor()).isZero();
+    assertThat(log.isFailing()).isFalse();
+
+    log.add(new AuditJson().number("entry", 0));
+    while (!log.isFailing() && !Thread.currentThread().isInterrupted()) {
+      Thread.yield();
+    }
+    assertThat(log.admits()).isEqualTo(!required);
+    assertThat(log.lostEntries()).isZero();
+
+    for (int i = 0; i < 20; i++) {
+      log.add(new AuditJson().number("x".repeat(1 << 20), i));
+    }
+    assertThat(log.lostEntries()).isEqualTo(5);
+    log.close();
+    assertThat(log.unwritten()).isEqualTo(21);
   }
 }
