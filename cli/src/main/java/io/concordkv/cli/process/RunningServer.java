@@ -296,6 +296,7 @@ public final class RunningServer implements AutoCloseable {
     }
     peerClusters.values().forEach(ConcordClient::close);
     if (node != null && !stop(node)) {
+      closeAudit();
       return false;
     }
     if (server != null) {
@@ -307,14 +308,18 @@ public final class RunningServer implements AutoCloseable {
     if (targets != null) {
       targets.close();
     }
-    if (audit != null) {
-      audit.close();
-    }
+    closeAudit();
     if (env != null) {
       env.close();
     }
     loop.close();
     return true;
+  }
+
+  private void closeAudit() {
+    if (audit != null) {
+      audit.close();
+    }
   }
 
   private static boolean stop(Node node) {

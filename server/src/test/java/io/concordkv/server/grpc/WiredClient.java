@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.server.arrival.ArrivalMemory;
+import io.concordkv.server.arrival.HeaderBlocks;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;
@@ -65,7 +66,16 @@ final class WiredClient implements AutoCloseable {
   /// The content of all DATA frames from the server.
   final ByteArrayOutputStream data = new ByteArrayOutputStream();
 
-  final EmbeddedChannel server = new EmbeddedChannel();
+  /// Whether the socket of the server behaves as after a half close.
+  boolean outputShut;
+
+  final EmbeddedChannel server =
+      new EmbeddedChannel() {
+        @Override
+        public long bytesBeforeWritable() {
+          return outputShut ? Long.MAX_VALUE : super.bytesBeforeWritable();
+        }
+      };
   final Http2ConnectionHandler handler;
 
   /// Whether the socket of the server accepts bytes.
@@ -145,8 +155,10 @@ final class WiredClient implements AutoCloseable {
     var service = new GrpcService((name, _, _) -> method(name), List.of(), new Counts(), limits);
     server.freezeTime();
     server.config().setAllocator(allocator);
-    handler = GrpcConnection.open(service, ArrivalMemory.of(budget).open(server), Attributes.EMPTY);
-    server.pipeline().addLast(new Socket(), handler);
+    var arrivals = ArrivalMemory.of(budget).open(server);
+    handler = GrpcConnection.open(service, arrivals, Attributes.EMPTY);
+    var blocks = new HeaderBlocks(arrivals, handler.connection().remote()::lastStreamCreated);
+    server.pipeline().addLast(new Socket(), blocks, handler);
     var _ = context.write(Http2CodecUtil.connectionPrefaceBuf());
     var _ = writer.writeSettings(context, new Http2Settings(), client.newPromise());
     send((out, promise) -> out.writeSettingsAck(context, promise));
