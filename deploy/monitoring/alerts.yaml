@@ -115,6 +115,22 @@ groups:
           summary: "The disk of {{ $labels.instance }} is nearly full, or will be within four hours."
           description: "Enlarge the disk, or delete keys and compact."
 
+      - alert: ConcordAuditLogFailing
+        expr: concordkv_audit_failing > 0 or increase(concordkv_audit_lost_entries_total[10m]) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The audit log of {{ $labels.instance }} cannot be written, or has lost entries."
+          description: "Check its disk. With --audit-log-required, the member refuses requests meanwhile."
+
+      - alert: ConcordLogLinesDropped
+        expr: increase(concordkv_log_dropped_lines_total[10m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} drops log lines, because its log output is blocked or full."
+
       - alert: ConcordSlowNetwork
         expr: >-
           histogram_quantile(0.99, sum by (job, instance, To, le)

@@ -146,7 +146,12 @@ public final class ShardChecks implements FrameObserver {
 
   /// As [ClusterOracle#forgetReverted], in all shards.
   public void forgetReverted(long member) {
-    byShard.values().forEach(checks -> checks.oracle.forgetReverted(member));
+    byShard
+        .values()
+        .forEach(checks -> {
+          checks.oracle.forgetReverted(member);
+          checks.lastIndex.remove(member);
+        });
   }
 
   /// A removed replica takes its promises with it, except for its votes.

@@ -98,7 +98,7 @@ public final class LivenessDrill {
     shards.removeIf(shard -> !hasMajority(Objects.requireNonNull(before.get(shard)), healthy));
     for (int step = 0; step < 2 * RENEWALS * WRITES_PER_RENEWAL && !serving.isEmpty(); step++) {
       var node = serving.get(chance.nextInt(serving.size()));
-      write(serving, new TreeSet<>(shards));
+      serving.forEach(each -> EmptyWrites.sendIfIdle(each, new TreeSet<>(shards)));
       simulation.runFor(ttl.dividedBy(RENEWALS * WRITES_PER_RENEWAL));
       if (step % WRITES_PER_RENEWAL == 0) {
         lease.renew(node);
@@ -115,23 +115,13 @@ public final class LivenessDrill {
     simulation.runFor(swarm.config().requestTimeout());
   }
 
-  /// Sends no more than a crawling disk can store: one write from each node for each of its shards.
-  private void write(List<SimNode> nodes, Set<Long> waiting) {
-    for (var node : nodes) {
-      var up = node.up();
-      if (up != null && up.hosted().stream().allMatch(shard -> shard.backlog().writes() == 0)) {
-        EmptyWrites.send(node, waiting);
-      }
-    }
-  }
-
   private void expectWrites(PartialFailure.Active failure, List<SimNode> nodes, Set<Long> waiting) {
     var retryNanos = new long[] {simulation.nanos()};
     boolean written =
         await.test(() -> {
           if (simulation.nanos() >= retryNanos[0]) {
             retryNanos[0] = simulation.nanos() + swarm.config().electionTimeout().toNanos();
-            write(nodes, waiting);
+            nodes.forEach(node -> EmptyWrites.sendIfIdle(node, waiting));
           }
           return waiting.isEmpty();
         });
