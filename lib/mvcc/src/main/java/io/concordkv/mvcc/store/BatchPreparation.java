@@ -12,7 +12,6 @@ import io.concordkv.mvcc.index.LiveEntry;
 import io.concordkv.mvcc.index.LiveView;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -35,7 +34,10 @@ public final class BatchPreparation {
   private final LiveView live;
   private final LinkedHashMap<Compare, Boolean> verdicts = new LinkedHashMap<>();
   private final LinkedHashMap<Bytes, LiveEntry> values = new LinkedHashMap<>();
-  private final LinkedHashSet<RangeQuery> scans = new LinkedHashSet<>();
+
+  /// The ranges at past revisions. Each is read once, with the number of its copies in the answer.
+  private final LinkedHashMap<RangeQuery, Integer> scans = new LinkedHashMap<>();
+
   private final TreeMap<Bytes, LiveEntry> base = new TreeMap<>();
   private final EarlierWrites earlier = new EarlierWrites();
   private boolean clearedAnything;
@@ -43,6 +45,9 @@ public final class BatchPreparation {
 
   /// The present values of the first mutation if it reads ranges, whose footprint may be a guess.
   private long firstBytes;
+
+  /// The size of the needed values, counted for each operation that needs them.
+  private long neededBytes;
 
   private boolean readsRanges;
 
@@ -180,7 +185,7 @@ public final class BatchPreparation {
       }
       earlier.endBranch(branch);
       if (earlierMutations++ == 0 && readsRanges) {
-        firstBytes = values.values().stream().mapToLong(LiveEntry::valueBytes).sum();
+        firstBytes = neededBytes;
       }
     }
   }
@@ -222,9 +227,11 @@ public final class BatchPreparation {
       loaded.put(entry.key(), versions.value(entry));
     }
     var scanned = new HashMap<RangeQuery, VersionReader.Scan>();
-    for (var query : scans) {
-      scanned.put(query, new FrozenRange(query, revision, versions, frozen, null).scan());
-    }
+    scans.forEach((query, copies) -> {
+      var scan = new FrozenRange(query, revision, versions, frozen, null).scan();
+      versions.count((copies - 1) * RequestFootprint.bytes(scan.pairs()));
+      scanned.put(query, scan);
+    });
     SortedMap<Bytes, KeyValue> pairs = new TreeMap<>();
     for (var entry : base.values()) {
       pairs.put(entry.key(), entry.pair(versions.value(entry)));
@@ -258,7 +265,7 @@ public final class BatchPreparation {
         base.put(entry.key(), entry);
       }
     } else if (query.revision() > 0) {
-      scans.add(query);
+      scans.merge(query, 1, Integer::sum);
     } else if (RangeArrangement.needsValues(query) && clearedAnything) {
       live.entries(query.span(), RangeArrangement.ALL).forEach(this::need);
     } else if (RangeArrangement.needsValues(query)) {
@@ -346,6 +353,7 @@ public final class BatchPreparation {
   private void need(@Nullable LiveEntry entry) {
     if (entry != null) {
       values.put(entry.key(), entry);
+      neededBytes += entry.valueBytes();
     }
   }
 }

@@ -66,7 +66,7 @@ public record HistoryPage(List<Revision> revisions, long through) {
         var key = cursor.value();
         if (request.wanted.test(key)) {
           boolean previous = request.previous && at.main() - 1 >= compactRevision;
-          var event = event(view, format, key, at, previous ? versions : null);
+          var event = event(view, format, key.detached(), at, previous ? versions : null);
           bytes += bytes(event.pair()) + (event.previous() == null ? 0 : bytes(event.previous()));
           if (bytes > request.maxBytes + request.maxRevisionBytes) {
             return new HistoryPage(revisions, current - 1);
@@ -89,8 +89,7 @@ public record HistoryPage(List<Revision> revisions, long through) {
       for (long bytes = 0; complete.size() < events.size() && bytes < maxBytes; ) {
         var event = events.get(complete.size());
         var previous = versions.at(event.pair().key(), event.pair().modRevision() - 1);
-        complete.add(
-            new Event(event.kind(), event.pair(), previous == null ? null : previous.detached()));
+        complete.add(new Event(event.kind(), event.pair(), previous));
         bytes += previous == null ? 0 : bytes(previous);
       }
     }
@@ -116,7 +115,7 @@ public record HistoryPage(List<Revision> revisions, long through) {
               + at.main()
               + ", but the data table does not");
     }
-    var version = format.readVersion(stored);
+    var version = format.readVersion(stored.detached());
     // A put that creates the key has no previous pair, even if the same commit deleted the key
     // before.
     boolean made = !version.tombstone() && version.createRevision() == at.main();

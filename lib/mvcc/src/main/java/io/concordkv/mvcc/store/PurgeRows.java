@@ -152,7 +152,7 @@ public final class PurgeRows {
           more = last ? versions.seek(format.dataSeek(key, kept)) : versions.next();
         }
         if (more && format.readDataKey(versions.key()).main() < target) {
-          deletions.add(versions.key());
+          deletions.add(versions.key().detached());
         }
         if (row.at.main() < target) {
           deletions.add(row.historyKey);

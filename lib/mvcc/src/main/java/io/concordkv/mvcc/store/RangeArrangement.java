@@ -142,7 +142,7 @@ final class RangeArrangement {
           new Ranked(
               entry,
               byValue
-                  ? entry.pair(Objects.requireNonNull(versions).value(entry).detached())
+                  ? entry.pair(Objects.requireNonNull(versions).value(entry))
                   : entry.keyOnly()));
       if (best.size() > limit) {
         count(best.remove().entry, -1);

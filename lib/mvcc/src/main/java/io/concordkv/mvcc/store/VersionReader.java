@@ -15,6 +15,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Reads stored versions from a frozen view, on a worker.
+///
+/// A stored value is a slice of its table block. The reader returns a copy, because the limits for
+/// answers count the value and not the block.
 final class VersionReader {
   /// Up to this many keys are looked up one by one; more are found with one cursor.
   private static final int FEW = 4;
@@ -44,7 +47,7 @@ final class VersionReader {
 
   Bytes value(LiveEntry entry) {
     var stored = view.get(format.dataKey(entry.key(), entry.main(), entry.sub()));
-    return live(entry, stored).value();
+    return liveValue(entry, stored);
   }
 
   /// Returns the pairs of `entries`, which must be in key order.
@@ -67,7 +70,7 @@ final class VersionReader {
         }
         started = true;
         boolean found = on && cursor.key().equals(wanted);
-        pairs.add(entry.pair(live(entry, found ? cursor.value() : null).value()));
+        pairs.add(entry.pair(liveValue(entry, found ? cursor.value() : null)));
       }
     }
     return pairs;
@@ -79,7 +82,9 @@ final class VersionReader {
         view.scan(
             new KeyRange(format.dataSeek(key, revision), format.dataPast(key)), Order.ASCENDING)) {
       var version =
-          cursor.next() ? format.readVersion(cursor.value()) : KeyspaceFormat.Version.TOMBSTONE;
+          cursor.next()
+              ? format.readVersion(cursor.value().detached())
+              : KeyspaceFormat.Version.TOMBSTONE;
       return version.tombstone()
           ? null
           : version.pair(key, format.readDataKey(cursor.key()).main());
@@ -94,14 +99,14 @@ final class VersionReader {
     }
   }
 
-  private KeyspaceFormat.Version live(LiveEntry entry, @Nullable Bytes stored) {
+  private Bytes liveValue(LiveEntry entry, @Nullable Bytes stored) {
     if (stored == null) {
       throw new CorruptionError(
           "key " + entry.key() + " of revision " + entry.main() + " is not in the engine");
     }
     var version = format.readVersion(stored);
     Check.that(!version.tombstone(), "a live key is not a tombstone");
-    return version;
+    return version.value().detached();
   }
 
   /// Like [LiveEntry#keyOnly()].
