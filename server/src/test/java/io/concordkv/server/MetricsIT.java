@@ -6,6 +6,9 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.server.metrics.MemberMetrics;
 import io.concordkv.server.recorded.HttpConversation;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
@@ -128,6 +131,38 @@ final class MetricsIT {
       }
       assertThat(samples).containsEntry("etcd_debugging_mvcc_watcher_total", 0.0);
     }
+  }
+
+  @Test
+  @Timeout(120)
+  void streams_of_clients_that_disconnect_count_as_canceled() throws IOException {
+    var create = "{\"create_request\":{\"key\":\"YQ==\"}}".getBytes(StandardCharsets.UTF_8);
+    try (var server = LiveServer.open(directory, NodeConfig.DEFAULT, config -> config);
+        var client = HttpClient.newHttpClient()) {
+      try (var watch =
+          HttpConversation.open(server.port(), "POST", "/v3/watch", Map.of(), create)) {
+        assertThat(watch.begin().line()).contains("created");
+      }
+      for (var path : List.of("/v3/watch", "/v3/lease/keepalive", "/v3/election/observe")) {
+        var address = URI.create("ws://127.0.0.1:" + server.port() + path);
+        client
+            .newWebSocketBuilder()
+            .buildAsync(address, new WebSocket.Listener() {})
+            .join()
+            .abort();
+      }
+      while (handled(server, "") < 4) {
+        Thread.onSpinWait();
+      }
+      assertThat(handled(server, "grpc_code=\"Canceled\"")).isEqualTo(4);
+    }
+  }
+
+  private static double handled(LiveServer server, String label) throws IOException {
+    return scrape(server).entrySet().stream()
+        .filter(sample -> sample.getKey().startsWith("grpc_server_handled_total{" + label))
+        .mapToDouble(Map.Entry::getValue)
+        .sum();
   }
 
   private static void put(LiveServer server, String body, int status) throws IOException {

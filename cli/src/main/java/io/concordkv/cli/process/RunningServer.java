@@ -26,6 +26,7 @@ import io.concordkv.server.ConcordServer;
 import io.concordkv.server.IoLoop;
 import io.concordkv.server.ServerConfig;
 import io.concordkv.server.audit.AuditLog;
+import io.concordkv.server.memory.MemoryMonitor;
 import io.concordkv.server.metrics.MeasuredEnv;
 import io.concordkv.server.secure.ServerTls;
 import io.concordkv.server.wire.RequestLimits;
@@ -264,6 +265,11 @@ public final class RunningServer implements AutoCloseable {
         .httpRules(options.server().httpRules().withListen(ListenAddresses.ofClients(gateway)))
         .keyspaces(options.keyspaces().rules(ClientTls.dialing(options)))
         .build();
+  }
+
+  /// Starts the circuit breaker for the real memory. Only for the one server of a process.
+  void monitorMemory() {
+    MemoryMonitor.start(Objects.requireNonNull(env).memory());
   }
 
   public long member() {

@@ -58,6 +58,7 @@ final class ServerProcess {
       return refuse(options, StartFailure.explain(bug, options));
     }
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(server), "stop"));
+    server.monitorMemory();
     tune(ready);
     return ExitCode.OK.number();
   }

@@ -2,6 +2,8 @@ package io.concordkv.server.grpc;
 
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
+import io.grpc.Status;
+import io.grpc.StatusException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.io.ByteArrayInputStream;
@@ -17,6 +19,12 @@ final class AnswerBuffers extends OutputStream {
   /// Buffers of this size come from the pool, and a large answer frees them one by one.
   static final int MAX_BUFFER_BYTES = 128 << 10;
 
+  /// Its code promises nothing about the effect of the call, and clients continue a watch after it.
+  private static final Status NO_MEMORY =
+      Status.UNAVAILABLE.withDescription(
+          "concordkv: the member has no direct memory for the response. A change may have taken"
+              + " effect");
+
   private final ByteBufAllocator allocator;
   private final List<ByteBuf> buffers = new ArrayList<>(1);
   private long missingBytes;
@@ -27,7 +35,10 @@ final class AnswerBuffers extends OutputStream {
   }
 
   /// The caller must release the buffers.
-  static List<ByteBuf> encode(InputStream answer, ByteBufAllocator allocator) {
+  ///
+  /// @throws StatusException if the direct memory is exhausted
+  static List<ByteBuf> encode(InputStream answer, ByteBufAllocator allocator)
+      throws StatusException {
     try (answer) {
       var in =
           answer instanceof KnownLength ? answer : new ByteArrayInputStream(answer.readAllBytes());
@@ -35,6 +46,9 @@ final class AnswerBuffers extends OutputStream {
       return out.copy(in);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    } catch (OutOfMemoryError e) {
+      // Only the buffers of this answer have changed, and they are released.
+      throw NO_MEMORY.withCause(e).asException();
     }
   }
 

@@ -1,11 +1,16 @@
 package io.concordkv.server.grpc;
 
+import io.concordkv.base.budget.MemoryReservation;
+import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.server.arrival.ArrivingRequest;
+import io.concordkv.server.arrival.ReservedRequest;
+import io.grpc.KnownLength;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +36,12 @@ final class CallRequests {
 
   /// Received bytes that still narrow the window of the client.
   private int heldWindowBytes;
+
+  /// The memory of the latest request, if its parser has reserved it.
+  private @Nullable MemoryReservation parsed;
+
+  /// Whether `parsed` lasts until the end of the call.
+  private boolean parsedLasts;
 
   private boolean complete;
   private boolean endTaken;
@@ -76,11 +87,31 @@ final class CallRequests {
       return null;
     }
     wanted.decrementAndGet();
-    var message = reader.take();
+    releaseParsed();
+    return new WholeMessage(reader.take(bytes -> reserve(callBytes + bytes)));
+  }
+
+  /// Call it when the taken request is parsed. Its service reserves it from the same limit.
+  void parsed() {
     callBytes = 0;
-    // The service reserves the request from the same limit.
     arrival.shrink(reader.memoryBytes());
-    return message;
+  }
+
+  private void releaseParsed() {
+    if (parsed != null) {
+      parsed.close();
+      parsed = null;
+    }
+  }
+
+  private void reserve(long bytes) throws StatusException {
+    var budget = connection.arrivals().budget();
+    boolean exceeds =
+        budget.breaker().isLimiting()
+            && budget.account(MemoryUse.REQUESTS, "").exceedsRealMemory(bytes);
+    if (exceeds || !arrival.resize(bytes)) {
+      throw connection.arrivals().refusal(bytes).asException();
+    }
   }
 
   /// A parsed message can take many times its size. So that of a unary call stays encoded until the
@@ -111,10 +142,10 @@ final class CallRequests {
   /// Reserves the memory of the remaining bytes, and lets the client send more. Throws if there is
   /// no memory.
   void settle() throws StatusException {
-    long bytes = callBytes + reader.memoryBytes();
-    if (!arrival.resize(bytes)) {
-      throw connection.arrivals().refusal(bytes).asException();
+    if (!parsedLasts) {
+      releaseParsed();
     }
+    reserve(callBytes + reader.memoryBytes());
     widenWindow(isDeliverable() ? reader.unreadBytes() : 0);
   }
 
@@ -127,11 +158,41 @@ final class CallRequests {
     widenWindow(0);
   }
 
+  /// Call it at the end of the call.
+  void close() {
+    drop();
+    releaseParsed();
+  }
+
   private void widenWindow(long keptBytes) {
     int bytes = (int) Math.max(0, heldWindowBytes - keptBytes);
     if (bytes > 0 && !complete) {
       heldWindowBytes -= bytes;
       connection.widenWindow(stream, bytes);
+    }
+  }
+
+  private final class WholeMessage extends ByteArrayInputStream
+      implements KnownLength, ReservedRequest {
+    WholeMessage(byte[] bytes) {
+      super(bytes);
+    }
+
+    /// Returns an unread message without a copy.
+    @Override
+    public synchronized byte[] readAllBytes() {
+      if (pos > 0) {
+        return super.readAllBytes();
+      }
+      pos = count;
+      return buf;
+    }
+
+    @Override
+    public void replaceReservation(MemoryReservation reservation, boolean wholeCall) {
+      parsed = reservation;
+      parsedLasts = wholeCall;
+      parsed();
     }
   }
 }

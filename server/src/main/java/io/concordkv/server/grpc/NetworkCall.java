@@ -2,6 +2,7 @@ package io.concordkv.server.grpc;
 
 import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.memory.LimitTrailer;
+import io.concordkv.server.memory.ShedCalls;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;
@@ -38,9 +39,6 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
 
   private static final Logger LOG = LoggerFactory.getLogger(NetworkCall.class);
 
-  /// The default limit of unsent bytes, below which a call is ready for more answers.
-  static final int READY_BYTES = 32 << 10;
-
   /// What the headers of a call have decided.
   ///
   /// @param timeoutNanos [Long#MAX_VALUE]: none
@@ -70,8 +68,7 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
   private @Nullable Http2Headers unsentHeaders;
   private @Nullable List<ByteBuf> unsentAnswers;
   private @Nullable Http2Headers unsentTrailers;
-  private long unsentBytes;
-  private int readyBytes = READY_BYTES;
+  private final SendBuffer unsent;
   private int sentMessages;
   private boolean due;
 
@@ -82,8 +79,10 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
   private boolean headersWritten;
   private boolean trailersWritten;
 
-  /// Whether the client has left or the deadline has passed, so no status is sent.
+  /// Whether the call ends with a reset in place of a status, as after its deadline.
   private boolean lost;
+
+  private Http2Error resetCode = Http2Error.CANCEL;
 
   private boolean ended;
 
@@ -95,6 +94,7 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
     this.start = start;
     unary = method.getType() == MethodType.UNARY;
     requests = new CallRequests(connection, stream, start.reader, start.memoryBytes, unary);
+    unsent = new SendBuffer(this, unary ? null : connection.arrivals().budget());
     context =
         start.timeoutNanos == Long.MAX_VALUE
             ? Context.ROOT.withCancellation()
@@ -193,7 +193,11 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
   private void deliver(InputStream message) {
     int bytes = start.reader.takenBytes();
     start.counts.inboundMessageRead(receivedMessages++, bytes, bytes);
-    event(() -> listener().onMessage(method.parseRequest(message)));
+    event(() -> {
+      var request = method.parseRequest(message);
+      requests.parsed();
+      listener().onMessage(request);
+    });
   }
 
   /// Those of a unary call leave in one packet with its answer and its status.
@@ -219,6 +223,9 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
       if (status == null) {
         send(AnswerBuffers.encode(method.streamResponse(answer), connection.context().alloc()));
       }
+    } catch (StatusException e) {
+      LOG.warn("no direct memory for a response method={}", method.getFullMethodName());
+      fail(e.getStatus());
     } catch (RuntimeException e) {
       fault(e);
     }
@@ -242,7 +249,7 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
       } else {
         unsentAnswers.addAll(buffers);
       }
-      unsentBytes += bytes;
+      unsent.add(buffers.size(), bytes);
       number = sentMessages++;
     }
     bytes -= RequestReader.PREFIX_BYTES;
@@ -254,7 +261,25 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
 
   @Override
   public void close(Status outcome, Metadata trailers) {
-    end(outcome, trailers, false);
+    if (ShedCalls.takeMark(outcome, trailers)) {
+      connection.context().executor().execute(() -> shed(outcome));
+    } else {
+      end(outcome, trailers, false);
+    }
+  }
+
+  /// A status cannot overtake unsent answers, so a call that has some ends with a reset.
+  private void shed(Status why) {
+    synchronized (this) {
+      if (unsent.isEmpty()) {
+        fail(why);
+        return;
+      }
+    }
+    // Clients take the first code for RESOURCE_EXHAUSTED. After the second, they continue a watch.
+    boolean read = why.getCode() == Status.Code.RESOURCE_EXHAUSTED;
+    resetCode = read ? Http2Error.ENHANCE_YOUR_CALM : Http2Error.INTERNAL_ERROR;
+    lose(why);
   }
 
   /// Ends the call with an error that its service does not know. That learns of a cancellation.
@@ -306,7 +331,7 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
     if (lost || ended) {
       buffers.forEach(ByteBuf::release);
       // Without a reset, a stream that the client never ends would stay in memory.
-      connection.reset(stream, lost ? Http2Error.CANCEL : Http2Error.NO_ERROR);
+      connection.reset(stream, lost ? resetCode : Http2Error.NO_ERROR);
       if (lost) {
         // Netty would keep the unsent answers until the client reads the reset.
         stream.close();
@@ -350,11 +375,10 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
     connection.written();
     boolean relieved;
     synchronized (this) {
-      relieved = unsentBytes >= readyBytes && unsentBytes - bytes < readyBytes;
-      unsentBytes -= bytes;
+      relieved = unsent.remove(bytes);
     }
     if (!sent) {
-      lose(disconnection());
+      lose(Status.CANCELLED);
     } else if (relieved && status == null) {
       event(listener()::onReady);
     }
@@ -363,7 +387,7 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
   private void statusWritten(boolean sent) {
     connection.written();
     if (!sent) {
-      lose(disconnection());
+      lose(Status.CANCELLED);
     } else if (!lost) {
       finish();
       if (!requests.isComplete()) {
@@ -375,12 +399,8 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
   /// Netty has closed the stream. A status that is written may still reach the client.
   void streamClosed() {
     if (!trailersWritten) {
-      lose(disconnection());
+      lose(Status.CANCELLED);
     }
-  }
-
-  private Status disconnection() {
-    return connection.context().channel().isActive() ? Status.CANCELLED : Status.UNAVAILABLE;
   }
 
   /// Any code that closes a connection comes here, so the listener is told later.
@@ -402,7 +422,10 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
       return;
     }
     ended = true;
-    requests.drop();
+    requests.close();
+    synchronized (this) {
+      unsent.close();
+    }
     countStream(-1);
     start.counts.streamClosed(Objects.requireNonNull(status));
     if (listener != null) {
@@ -417,12 +440,12 @@ final class NetworkCall<Q, A> extends ServerCall<Q, A> {
 
   @Override
   public synchronized boolean isReady() {
-    return status == null && unsentBytes < readyBytes;
+    return status == null && unsent.isReady();
   }
 
   @Override
   public synchronized void setOnReadyThreshold(int bytes) {
-    readyBytes = bytes;
+    unsent.setReadyBytes(bytes);
   }
 
   @Override

@@ -1,11 +1,9 @@
 package io.concordkv.server.grpc;
 
-import io.grpc.KnownLength;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.Objects;
 import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +17,14 @@ final class RequestReader {
 
   /// The memory of a part beside its bytes.
   private static final int PART_BYTES = 48;
+
+  private static final int INFLATION_STEP_BYTES = 4 << 10;
+
+  /// Gives the reader the memory to decompress a message.
+  interface Admission {
+    /// Throws if the reader may not hold `totalBytes`.
+    void reserve(long totalBytes) throws StatusException;
+  }
 
   /// Parts are linked, because the array of a queue would keep its largest size.
   private static final class Part {
@@ -96,11 +102,11 @@ final class RequestReader {
   }
 
   /// Removes the next message, and returns it uncompressed. Needs [#hasMessage()].
-  InputStream take() throws StatusException {
+  byte[] take(Admission admission) throws StatusException {
     var message = read(length);
     takenBytes = length;
     length = -1;
-    return new WholeMessage(compressed ? inflate(message) : message);
+    return compressed ? inflate(message, admission) : message;
   }
 
   /// The size on the wire of the message that was taken last.
@@ -150,12 +156,21 @@ final class RequestReader {
     return bytes;
   }
 
-  private byte[] inflate(byte[] message) throws StatusException {
-    try (var in = new GZIPInputStream(new ByteArrayInputStream(message))) {
-      var inflated = in.readNBytes(limitBytes);
-      if (in.read() >= 0) {
-        throw tooLarge("after decompression ", limitBytes + 1L);
+  /// The first pass keeps nothing. It finds the size, which a sender can state wrongly.
+  private byte[] inflate(byte[] message, Admission admission) throws StatusException {
+    try (var counted = new GZIPInputStream(new ByteArrayInputStream(message));
+        var in = new GZIPInputStream(new ByteArrayInputStream(message))) {
+      var step = new byte[INFLATION_STEP_BYTES];
+      int size = 0;
+      for (int read = 0; read >= 0; read = counted.read(step)) {
+        size += read;
+        if (size > limitBytes) {
+          throw tooLarge("after decompression ", limitBytes + 1L);
+        }
       }
+      admission.reserve(memoryBytes() + message.length + size);
+      var inflated = new byte[size];
+      int _ = in.readNBytes(inflated, 0, size);
       return inflated;
     } catch (IOException e) {
       throw invalid("failed to decompress the received message: " + e.getMessage());
@@ -174,21 +189,5 @@ final class RequestReader {
 
   private static StatusException invalid(String why) {
     return Status.INTERNAL.withDescription("grpc: " + why).asException();
-  }
-
-  private static final class WholeMessage extends ByteArrayInputStream implements KnownLength {
-    WholeMessage(byte[] bytes) {
-      super(bytes);
-    }
-
-    /// Returns an unread message without a copy.
-    @Override
-    public synchronized byte[] readAllBytes() {
-      if (pos > 0) {
-        return super.readAllBytes();
-      }
-      pos = count;
-      return buf;
-    }
   }
 }

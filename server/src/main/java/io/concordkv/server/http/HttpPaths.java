@@ -161,7 +161,9 @@ public final class HttpPaths {
   /// The memory of requests to `uri`. Each kind of port has its own for the paths outside the
   /// gateway, so unread pages at the client port do not stop the scrapes at the port for metrics.
   MemoryAccount bodies(String uri) {
-    return memory.account(MemoryUse.REQUESTS, front.readsBody(uri) ? "HTTP bodies" : owner);
+    return front.readsBody(uri)
+        ? memory.account(MemoryUse.REQUESTS, "HTTP bodies")
+        : memory.account(MemoryUse.REQUESTS, owner).exemptFromBreaker();
   }
 
   /// The paths of a keyspace. Only its health differs from that of others.

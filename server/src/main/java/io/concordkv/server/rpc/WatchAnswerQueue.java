@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// events, because the node would do nothing else meanwhile. Until then, the stream takes no more
 /// events, and other answers wait.
 final class WatchAnswerQueue {
-  private static final int MANY_EVENTS = 1000;
+  static final int MANY_EVENTS = 1000;
 
   private record Waiting(Header header, WatchAnswer answer) {}
 

@@ -3,6 +3,7 @@ package io.concordkv.server.rpc;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.base.budget.MemoryReservation;
+import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.watch.WatchAnswer;
 import io.concordkv.mvcc.watch.WatchSink;
 import io.concordkv.node.EtcdStore;
@@ -38,6 +39,9 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
   /// Requests that may delay other calls. A client may create ten thousand watches at a time.
   private static final int REQUESTS_AT_ONCE = 16;
 
+  /// Overhead of a pair as a record and as a message.
+  private static final long PAIR_BYTES = 320;
+
   private final EtcdStore store;
   private final UnsentAnswers unsent;
   private final String keyspace;
@@ -67,6 +71,7 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
     keyspace = memory.keyspace();
     account = memory.watches();
     watches = account.open();
+    watches.cancelWith(sender()::shed);
     call.setOnReadyThreshold((int) unsent.share(streams.size(), LEAST_READY_BYTES, READY_BYTES));
     open();
     this.handle = store.watch(this, sender());
@@ -149,7 +154,27 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
 
   @Override
   public void send(WatchAnswer answer) {
+    // Many streams get such an answer before the first one has encoded it.
+    long estimated = encodingBytes(answer);
+    if (estimated > 0) {
+      unsent.add(keyspace, call(), estimated);
+    }
     answers.add(store.header(answer.revision()), answer);
+  }
+
+  /// The memory of an answer until another thread has encoded it; 0 for one with few events.
+  private static long encodingBytes(WatchAnswer answer) {
+    long bytes = 0;
+    if (answer.events().size() > WatchAnswerQueue.MANY_EVENTS) {
+      for (var event : answer.events()) {
+        bytes += bytes(event.pair()) + bytes(event.previous());
+      }
+    }
+    return bytes;
+  }
+
+  private static long bytes(@Nullable KeyValue pair) {
+    return pair == null ? 0 : PAIR_BYTES + pair.key().length() + pair.value().length();
   }
 
   @Override
@@ -163,10 +188,14 @@ final class WatchCall extends LongCall<WatchRequest, WatchResponse> implements W
 
   private void send(Header header, WatchAnswer answer) {
     var message = WatchMessages.answer(AnswerHeaders.of(header), answer);
-    if (send(message) && !call().isReady()) {
-      unsent.add(keyspace, call(), message.getSerializedSize());
+    long estimated = encodingBytes(answer);
+    boolean sent = send(message);
+    // A call that is ready has reserved its unsent answers itself.
+    if (estimated > 0 || (sent && !call().isReady())) {
+      long bytes = message.getSerializedSize() + KeyspaceMemory.MESSAGE_BYTES;
+      unsent.replace(keyspace, call(), estimated, bytes);
       // The client may have read everything in the meantime, or the call may have ended.
-      if (call().isReady() || call().isCancelled()) {
+      if (!sent || call().isReady() || call().isCancelled()) {
         unsent.remove(keyspace, call());
       }
     }

@@ -278,6 +278,19 @@ class NetworkCallTest {
   }
 
   @Test
+  void the_calls_of_a_client_that_disconnects_count_as_cancelled() {
+    var _ = client.start(1, headers("Stream"), 1);
+    var _ = client.start(3, headers("Unary"), 1);
+    var unread = client.start(5, headers("Unary"), 1);
+    answer(unread, new byte[500_000]);
+    unread.call.close(Status.OK, new Metadata());
+    var _ = client.frames();
+    var _ = client.server.pipeline().firstContext().close();
+    var _ = client.frames();
+    assertThat(client.counted).hasSize(3).containsOnly(Status.Code.CANCELLED);
+  }
+
+  @Test
   void a_deadline_cancels_the_call() {
     var served = client.start(1, headers("Unary").add("grpc-timeout", "2H"), 1);
     client.pass(Duration.ofMinutes(100));

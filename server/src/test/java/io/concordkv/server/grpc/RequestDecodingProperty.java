@@ -65,7 +65,7 @@ final class RequestDecodingProperty {
         reader.add(Arrays.copyOfRange(bytes, at, end));
         at = end;
         while ((at == bytes.length || random.nextBoolean()) && reader.hasMessage()) {
-          found.add(HexFormat.of().formatHex(reader.take().readAllBytes()));
+          found.add(HexFormat.of().formatHex(reader.take(_ -> {})));
         }
         assertThat(reader.memoryBytes()).isGreaterThanOrEqualTo(reader.unreadBytes());
       }

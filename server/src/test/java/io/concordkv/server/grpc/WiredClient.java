@@ -340,7 +340,7 @@ final class WiredClient implements AutoCloseable {
       assertThat(served.events.getLast()).isIn("cancel", "complete");
       assertThat(served.context.isCancelled()).isTrue();
     }
-    assertThat(reservedBytes()).isZero();
+    assertThat(budget.unusedBytes()).isEqualTo(budget.totalBytes());
     assertThat(allocator.metric().usedHeapMemory() + allocator.metric().usedDirectMemory())
         .as("bytes of buffers that were not released")
         .isZero();

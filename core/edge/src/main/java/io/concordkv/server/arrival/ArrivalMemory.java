@@ -58,6 +58,10 @@ public final class ArrivalMemory {
     return connection;
   }
 
+  MemoryBudget budget() {
+    return budget;
+  }
+
   synchronized void add(ConnectionArrivals connection) {
     connections.add(connection);
   }

@@ -1,5 +1,6 @@
 package io.concordkv.server.arrival;
 
+import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.wire.ErrorStatuses;
 import io.grpc.Status;
@@ -33,6 +34,11 @@ public final class ConnectionArrivals {
   /// Returns the memory of a new request.
   public ArrivingRequest begin() {
     return new ArrivingRequest(this);
+  }
+
+  /// The budget of the process.
+  public MemoryBudget budget() {
+    return memory.budget();
   }
 
   /// Guards the counts of all connections.

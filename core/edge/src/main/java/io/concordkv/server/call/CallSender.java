@@ -1,9 +1,11 @@
 package io.concordkv.server.call;
 
+import io.concordkv.base.ConcordException;
 import io.concordkv.node.api.Caller;
 import io.concordkv.node.api.CallerCredentials;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.server.clients.ClientConnection;
+import io.concordkv.server.memory.ShedCalls;
 import io.concordkv.server.wire.StalenessHeader;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -23,6 +25,11 @@ public final class CallSender extends Caller {
   @Override
   protected void identified(Principal user) {
     ClientConnection.usedBy(call.getAttributes(), user.name());
+  }
+
+  @Override
+  public void shed(ConcordException why) {
+    ShedCalls.shed(call, why);
   }
 
   @Override

@@ -5,6 +5,7 @@ import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import io.concordkv.base.budget.MemoryAccount;
+import io.concordkv.server.arrival.ReservedRequest;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.memory.MessageWeight;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -35,10 +36,18 @@ public final class RequestParser<Q> implements MethodDescriptor.Marshaller<Recei
   private final Supplier<Descriptor> type;
   private final int limitBytes;
   private final MemoryAccount memory;
+  private final boolean wholeCall;
 
   /// @param type is not called before the first request, since descriptors take long to build
-  /// @param memory refuses a message that it cannot hold, before the message takes the memory
-  RequestParser(Parser<Q> parser, Supplier<Descriptor> type, int limitBytes, MemoryAccount memory) {
+  /// @param memory has the reservation of a large message, from before its parsing
+  /// @param wholeCall whether a call holds its one request in `memory` until its end
+  RequestParser(
+      Parser<Q> parser,
+      Supplier<Descriptor> type,
+      int limitBytes,
+      MemoryAccount memory,
+      boolean wholeCall) {
+    this.wholeCall = wholeCall;
     this.type = type;
     this.memory = memory;
     this.parser = parser;
@@ -71,7 +80,14 @@ public final class RequestParser<Q> implements MethodDescriptor.Marshaller<Recei
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return parse(bytes);
+    try {
+      long weight = MessageWeight.of(bytes, type.get());
+      return weight <= KeyspaceMemory.CALL_BYTES
+          ? parse(bytes, weight)
+          : parseLarge(bytes, weight, stream);
+    } catch (IOException e) {
+      return new ReceivedMessage.Refused<>(MALFORMED);
+    }
   }
 
   /// The stream of a network call gives its array away.
@@ -84,21 +100,32 @@ public final class RequestParser<Q> implements MethodDescriptor.Marshaller<Recei
     return bytes;
   }
 
-  private ReceivedMessage<Q> parse(byte[] bytes) {
-    try {
-      long weight = MessageWeight.of(bytes, type.get());
-      if (weight > KeyspaceMemory.CALL_BYTES && weight > memory.freeBytes()) {
-        return new ReceivedMessage.Refused<>(ErrorStatuses.of(memory.refusal(weight)));
+  private ReceivedMessage<Q> parseLarge(byte[] bytes, long weight, InputStream source)
+      throws IOException {
+    var reserved = memory.open();
+    if (!(source instanceof ReservedRequest arrived)) {
+      try (reserved) {
+        return reserved.tryAdd(weight) ? parse(bytes, weight) : refused(weight);
       }
-      var input = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
-      input.enableAliasing(true);
-      input.setRecursionLimit(NetworkLimits.MESSAGE_DEPTH);
-      var message = parser.parseFrom(input, ExtensionRegistryLite.getEmptyRegistry());
-      input.checkLastTagWas(0);
-      return new ReceivedMessage.Message<>(message, bytes.length, weight);
-    } catch (IOException e) {
-      return new ReceivedMessage.Refused<>(MALFORMED);
+    } else if (memory.exceedsRealMemory(weight) || !reserved.tryAdd(weight - bytes.length)) {
+      return refused(weight);
     }
+    reserved.charge(bytes.length);
+    arrived.replaceReservation(reserved, wholeCall);
+    return parse(bytes, wholeCall ? 0 : weight);
+  }
+
+  private ReceivedMessage<Q> parse(byte[] bytes, long memoryBytes) throws IOException {
+    var input = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
+    input.enableAliasing(true);
+    input.setRecursionLimit(NetworkLimits.MESSAGE_DEPTH);
+    var message = parser.parseFrom(input, ExtensionRegistryLite.getEmptyRegistry());
+    input.checkLastTagWas(0);
+    return new ReceivedMessage.Message<>(message, bytes.length, memoryBytes);
+  }
+
+  private ReceivedMessage<Q> refused(long weight) {
+    return new ReceivedMessage.Refused<>(ErrorStatuses.of(memory.refusal(weight)));
   }
 
   private ReceivedMessage<Q> tooLarge(int length) {

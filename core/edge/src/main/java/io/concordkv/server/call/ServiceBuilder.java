@@ -3,6 +3,8 @@ package io.concordkv.server.call;
 import com.google.protobuf.Message;
 import io.concordkv.server.memory.KeyspaceMemory;
 import io.concordkv.server.spec.MethodSpec;
+import io.concordkv.server.spec.MethodTrait;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerServiceDefinition;
 import java.util.function.Consumer;
@@ -64,7 +66,8 @@ public final class ServiceBuilder {
             spec.parser(),
             spec.emptyRequest()::getDescriptorForType,
             limitBytes,
-            memory.requests());
+            memory.requests(),
+            spec.method().getType() == MethodType.UNARY && !spec.has(MethodTrait.WAITS));
     var method = spec.method().toBuilder(requests, spec.method().getResponseMarshaller());
     service.addMethod(method.setSchemaDescriptor(spec).build(), handler);
     return this;

@@ -13,6 +13,7 @@ import io.concordkv.node.requests.AnswerMemory;
 import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.memory.AssembledAnswer;
 import io.concordkv.server.memory.KeyspaceMemory;
+import io.concordkv.server.memory.ShedCalls;
 import io.concordkv.server.spec.MethodSpec;
 import io.concordkv.server.spec.MethodTrait;
 import io.concordkv.server.wire.ErrorStatuses;
@@ -130,7 +131,22 @@ public final class UnaryCall<A> extends Caller {
   public AssembledAnswer assemble() {
     var assembled = new AssembledAnswer(memory.answers());
     whenSent(assembled::close);
+    if (effect() == MethodSpec.Effect.READS) {
+      assembled.cancelWith(this::shed);
+    }
     return assembled;
+  }
+
+  private MethodSpec.Effect effect() {
+    return MethodSpec.of(call.getMethodDescriptor()).effect();
+  }
+
+  /// A write may read first, but `too many requests` promises that it has had no effect.
+  @Override
+  public void shed(ConcordException why) {
+    if (effect() != MethodSpec.Effect.WRITES) {
+      ShedCalls.shed(call, why);
+    }
   }
 
   @Override
@@ -220,7 +236,9 @@ public final class UnaryCall<A> extends Caller {
 
   /// As [#attempt], on a virtual thread: for a step that is too long for an event loop.
   public void attemptAside(Runnable step) {
-    var _ = Thread.startVirtualThread(() -> attempt(step));
+    Thread.ofVirtual()
+        .uncaughtExceptionHandler((_, error) -> fault(new IllegalStateException(error)))
+        .start(() -> attempt(step));
   }
 
   /// As [#attempt], on the loop of `node`: for a short step that reads its state.

@@ -18,7 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/// Tracks the events that are buffered in this process because clients have not read them.
+/// Tracks the events that are buffered in this process because clients have not read them, from the
+/// one that fills the buffer of a stream on. The transport reserves the earlier ones.
 ///
 /// The streams of a keyspace pause while its events have a quarter of the limit for watches, or
 /// find no free memory. [#tick()] then disconnects the client with the most buffered data among
@@ -87,13 +88,19 @@ public final class UnsentAnswers {
   }
 
   /// Adds an answer of `size` bytes to the unread ones of `call`.
-  public synchronized void add(String keyspace, ServerCall<?, ?> call, long size) {
+  public void add(String keyspace, ServerCall<?, ?> call, long size) {
+    replace(keyspace, call, 0, size);
+  }
+
+  /// As [#add], for an answer that was added with `estimatedSize` before its encoding.
+  public synchronized void replace(
+      String keyspace, ServerCall<?, ?> call, long estimatedSize, long size) {
     var backlog = backlogs.computeIfAbsent(keyspace, Backlog::new);
-    backlog.calls.merge(
-        call,
-        new Unsent(size, nanos.getAsLong()),
-        (before, more) -> new Unsent(before.bytes + more.bytes, before.sinceNanos));
+    var before = backlog.calls.getOrDefault(call, new Unsent(0, nanos.getAsLong()));
+    long freed = Math.min(before.bytes, estimatedSize);
+    backlog.calls.put(call, new Unsent(before.bytes - freed + size, before.sinceNanos));
     backlog.memory.charge(size);
+    backlog.memory.release(freed);
   }
 
   /// For a call to the default keyspace.

@@ -2,6 +2,8 @@ package io.concordkv.server.gateway;
 
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Message;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
@@ -59,7 +61,7 @@ public final class MessageRequests implements JsonGateway.Requests {
       var message = messages.take();
       if (message.length == 0) {
         messages.add(END);
-        throw new JsonException("the connection has ended");
+        throw new ConcordException(ErrorCode.CANCELED);
       }
       return message;
     } catch (InterruptedException e) {

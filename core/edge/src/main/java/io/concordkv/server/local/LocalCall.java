@@ -1,5 +1,6 @@
 package io.concordkv.server.local;
 
+import io.concordkv.server.memory.ShedCalls;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Metadata;
@@ -94,12 +95,16 @@ public final class LocalCall<Q, A> extends ServerCall<Q, A> {
 
   /// Ends the call, if it is open.
   public void cancel() {
+    cancel(Status.CANCELLED);
+  }
+
+  private void cancel(Status why) {
     cancelled = true;
     event(() -> {
       if (!ended) {
         ended = true;
         listener.onCancel();
-        receiver.closed(Status.CANCELLED, () -> {});
+        receiver.closed(why, () -> {});
       }
     });
   }
@@ -158,6 +163,10 @@ public final class LocalCall<Q, A> extends ServerCall<Q, A> {
 
   @Override
   public void close(Status status, Metadata trailers) {
+    if (ShedCalls.takeMark(status, trailers)) {
+      cancel(status);
+      return;
+    }
     event(() -> {
       if (!ended) {
         ended = true;

@@ -19,6 +19,7 @@ import io.grpc.StatusException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The memory of an answer that is made of the answers of several shards. Any thread may call it.
@@ -55,12 +56,19 @@ public final class AssembledAnswer implements AutoCloseable {
   /// Parts of earlier rounds count no longer.
   private int round;
 
+  private @Nullable Consumer<ConcordException> cancel;
   private boolean lacking;
   private boolean closed;
 
   public AssembledAnswer(MemoryAccount account) {
     this.account = account;
     reservation = account.open();
+  }
+
+  /// Lets the circuit breaker end the call with `task`.
+  public synchronized void cancelWith(Consumer<ConcordException> task) {
+    cancel = task;
+    reservation.cancelWith(task);
   }
 
   /// With a budget of its own, for the whole heap.
@@ -201,6 +209,9 @@ public final class AssembledAnswer implements AutoCloseable {
       lacking = false;
       reservation.close();
       reservation = next;
+      if (cancel != null) {
+        next.cancelWith(cancel);
+      }
     }
     long limit = account.limitBytes();
     if (leastBytes > limit) {
@@ -212,8 +223,7 @@ public final class AssembledAnswer implements AutoCloseable {
     var refusal =
         switch (result.completeOnTimeout(closing, leftNanos, TimeUnit.NANOSECONDS).join()) {
           case GRANTED -> null;
-          case TOO_LARGE ->
-              AnswerMemory.tooLarge(leastBytes, Math.min(leastBytes - 1, account.freeBytes()));
+          case TOO_LARGE -> AnswerMemory.notGranted(account, leastBytes);
           case CLOSED -> account.refusal(leastBytes);
         };
     if (refusal != null) {

@@ -16,6 +16,9 @@ public final class KeyspaceMemory {
   /// The same for an idle stream, and for a virtual thread that waits.
   public static final long STREAM_BYTES = 4 << 10;
 
+  /// Overhead of an unsent message: its buffer, its promise and its place in the queues.
+  public static final long MESSAGE_BYTES = 320;
+
   /// Overhead of the name or the value of a header.
   private static final int HEADER_BYTES = 24;
 

@@ -98,6 +98,9 @@ public final class PassedMemory<A> {
     synchronized (this) {
       to = onward;
     }
+    if (spec.effect() == MethodSpec.Effect.READS) {
+      answer.cancelWith(why -> ShedCalls.shed(from, why));
+    }
     return new SimpleForwardingServerCallListener<>(pass.apply(new Onward(onward))) {
       @Override
       public void onReady() {

@@ -16,6 +16,17 @@ record BudgetMetrics(MemoryBudget memory, FileBudget files) implements MetricSou
     each(out, "memory_used_bytes", "Reserved memory.", uses, memory::usedBytes);
     each(out, "memory_free_bytes", "Memory that a use can reserve now.", uses, memory::freeBytes);
     each(out, "memory_limit_bytes", "Most memory of a use.", uses, memory::limitBytes);
+    var breaker = memory.breaker();
+    out.flag(
+        "concordkv_memory_breaker_tripped",
+        "Whether the real memory is nearly full, so that large calls are refused.",
+        breaker.isTripped());
+    out.counter(
+        "concordkv_memory_breaker_trips_total", "Trips of the circuit breaker.", breaker.trips());
+    out.counter(
+        "concordkv_memory_breaker_cancelled_calls_total",
+        "Reads and streams that the circuit breaker has cancelled.",
+        breaker.cancellations());
     each(out, "files_used", "Open files and connections.", FileUse.values(), files::used);
     each(out, "files_limit", "Limit of files and connections.", FileUse.values(), files::limit);
   }

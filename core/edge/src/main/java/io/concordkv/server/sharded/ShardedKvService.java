@@ -148,6 +148,7 @@ public final class ShardedKvService {
     RangeStream(
         ServerCall<ReceivedMessage<RangeRequest>, RangeStreamResponse> call, Metadata headers) {
       super(call, headers, streams);
+      memory.cancelWith(sender()::shed);
       requests = calls.of(call, headers);
     }
 

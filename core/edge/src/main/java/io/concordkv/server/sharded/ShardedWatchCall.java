@@ -96,6 +96,7 @@ public final class ShardedWatchCall extends PacedCall<WatchRequest, WatchRespons
     this.account = account;
     requests = calls.of(call, headers);
     memory = account.open();
+    memory.cancelWith(sender()::shed);
     open();
   }
 

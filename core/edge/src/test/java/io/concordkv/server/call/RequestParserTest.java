@@ -5,16 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.concordkv.base.budget.MemoryAccount;
 import io.concordkv.base.budget.MemoryBudget;
+import io.concordkv.base.budget.MemoryReservation;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.proto.etcdserverpb.Compare;
 import io.concordkv.proto.etcdserverpb.PutRequest;
 import io.concordkv.proto.etcdserverpb.TxnRequest;
+import io.concordkv.server.arrival.ReservedRequest;
 import io.concordkv.server.memory.LimitTrailer;
 import io.grpc.KnownLength;
 import io.grpc.Status;
 import java.io.ByteArrayInputStream;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class RequestParserTest {
@@ -23,7 +27,7 @@ final class RequestParserTest {
       MemoryBudget.ofHeap(128 << 20).account(MemoryUse.REQUESTS, "default");
 
   private final RequestParser<PutRequest> inbound =
-      new RequestParser<>(PutRequest.parser(), PutRequest::getDescriptor, LIMIT, MEMORY);
+      new RequestParser<>(PutRequest.parser(), PutRequest::getDescriptor, LIMIT, MEMORY, true);
 
   @Test
   void a_message_is_read_with_its_size() {
@@ -35,7 +39,7 @@ final class RequestParserTest {
   @Test
   void a_small_message_of_too_many_objects_is_refused_before_it_is_parsed() {
     var parser =
-        new RequestParser<>(TxnRequest.parser(), TxnRequest::getDescriptor, 2 << 20, MEMORY);
+        new RequestParser<>(TxnRequest.parser(), TxnRequest::getDescriptor, 2 << 20, MEMORY, true);
     var compares = Collections.nCopies(1_000_000, Compare.getDefaultInstance());
     var txn = TxnRequest.newBuilder().addAllCompare(compares).build().toByteArray();
     assertThat(parser.parse(new Whole(txn)))
@@ -45,6 +49,36 @@ final class RequestParserTest {
               assertThat(refused.why().getDescription()).isEqualTo("etcdserver: too many requests");
               assertThat(LimitTrailer.of(refused.why())).contains("the limit for requests");
             });
+  }
+
+  @Test
+  void a_large_request_is_reserved_before_the_transport_frees_its_bytes() {
+    var put = put(100_000);
+    var held = new ArrayList<MemoryReservation>();
+    final class Arrived extends ByteArrayInputStream implements KnownLength, ReservedRequest {
+      Arrived() {
+        super(put);
+      }
+
+      @Override
+      public void replaceReservation(MemoryReservation parsed, boolean wholeCall) {
+        assertThat(parsed.bytes()).isGreaterThan(put.length);
+        held.add(parsed);
+      }
+    }
+    for (boolean wholeCall : List.of(true, false)) {
+      var parser =
+          new RequestParser<>(
+              PutRequest.parser(), PutRequest::getDescriptor, 2 << 20, MEMORY, wholeCall);
+      var received = parser.parse(new Arrived());
+      try (var reserved = held.removeLast()) {
+        long left = wholeCall ? 0 : reserved.bytes();
+        assertThat(received)
+            .isEqualTo(new ReceivedMessage.Message<>(parsed(put), put.length, left));
+      }
+      assertThat(parser.parse(new Whole(put))).isInstanceOf(ReceivedMessage.Message.class);
+      assertThat(MEMORY.heldBytes()).isZero();
+    }
   }
 
   @Test

@@ -46,6 +46,14 @@ final class UnsentAnswersTest {
   }
 
   @Test
+  void an_answer_counts_with_its_estimate_until_it_is_encoded() {
+    unsent.add("a", slow, 200 * percent);
+    assertThat(unsent.full("a", quick, () -> {})).isTrue();
+    unsent.replace("a", slow, 200 * percent, percent);
+    assertThat(budget.usedBytes(MemoryUse.WATCHES)).isEqualTo(percent);
+  }
+
+  @Test
   void a_client_that_does_not_read_is_disconnected_when_memory_is_short() {
     unsent.add("a", slow, 90 * percent);
     now += Duration.ofMinutes(2).toNanos();

@@ -1,5 +1,6 @@
 package io.concordkv.node.api;
 
+import io.concordkv.base.ConcordException;
 import io.concordkv.node.auth.Principal;
 
 /// The sender of a request. The node asks for its credentials only while permissions are enforced,
@@ -39,10 +40,14 @@ public abstract class Caller {
   /// the memory of an earlier call of this method.
   ///
   /// @return false if the node must reserve the memory
-  /// @throws io.concordkv.base.ConcordException if the caller lacks the memory
+  /// @throws ConcordException if the caller lacks the memory
   public boolean providesAnswerMemory(long bytes) {
     return false;
   }
+
+  /// Ends the call of a read or a stream at once, and discards its unsent answers. The circuit
+  /// breaker calls it, on any thread.
+  public void shed(ConcordException why) {}
 
   /// The proved user of the latest request.
   public final Principal principal() {

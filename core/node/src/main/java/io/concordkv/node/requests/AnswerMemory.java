@@ -67,11 +67,17 @@ public final class AnswerMemory {
   /// As [#reserve], for an answer that is built when a log entry is applied.
   void reserveForChange(long bytes, Reply<Result> reply, Consumer<Reply<Result>> next) {
     long limit = Math.min(limitBytes(), config.mvcc().maxChangeAnswerBytes());
-    reserve(bytes, reply, held -> next.accept(new ChangeAnswer(held, account, bytes, limit)));
+    reserve(
+        bytes, false, reply, held -> next.accept(new ChangeAnswer(held, account, bytes, limit)));
   }
 
   /// Runs `next`, with the reply to use, once there is memory for an answer of `bytes`.
   <T> void reserve(long bytes, Reply<T> reply, Consumer<Reply<T>> next) {
+    reserve(bytes, true, reply, next);
+  }
+
+  /// @param reads whether the request changes nothing, so that the circuit breaker may cancel it
+  private <T> void reserve(long bytes, boolean reads, Reply<T> reply, Consumer<Reply<T>> next) {
     if (bytes > limitBytes()) {
       reply.failed(tooLarge(bytes, limitBytes()));
       return;
@@ -88,19 +94,25 @@ public final class AnswerMemory {
       return;
     }
     var memory = account.open();
+    Runnable granted =
+        () -> {
+          if (reads) {
+            memory.cancelWith(reply.caller()::shed);
+          }
+          next.accept(holding(memory, reply));
+        };
     if (closed) {
       reply.failed(new ConcordException(ErrorCode.STOPPED));
     } else if (memory.tryAdd(bytes)) {
-      next.accept(holding(memory, reply));
+      granted.run();
     } else if (waiting.size() >= config.maxPending()) {
       reply.failed(account.refusal(bytes));
     } else {
-      await(memory, bytes, reply, next);
+      await(memory, bytes, reply, granted);
     }
   }
 
-  private <T> void await(
-      MemoryReservation memory, long bytes, Reply<T> reply, Consumer<Reply<T>> next) {
+  private void await(MemoryReservation memory, long bytes, Reply<?> reply, Runnable granted) {
     var timer = loop.after(config.requestTimeout(), () -> fail(memory, account.refusal(bytes)));
     waiting.put(
         memory,
@@ -115,12 +127,19 @@ public final class AnswerMemory {
         result ->
             loop.post(() -> {
               if (result != MemoryReservation.WaitResult.GRANTED) {
-                fail(memory, tooLarge(bytes, Math.min(bytes - 1, account.freeBytes())));
+                fail(memory, notGranted(account, bytes));
               } else if (waiting.remove(memory) != null) {
                 timer.cancel();
-                next.accept(holding(memory, reply));
+                granted.run();
               }
             }));
+  }
+
+  /// The error for a wait for `bytes` that has ended as too large.
+  public static ConcordException notGranted(MemoryAccount account, long bytes) {
+    return account.exceedsRealMemory(bytes) || bytes <= account.freeBytes()
+        ? account.refusal(bytes)
+        : tooLarge(bytes, Math.min(bytes - 1, account.freeBytes()));
   }
 
   /// The error for an answer of `bytes` that no wait can help.

@@ -11,9 +11,18 @@ public final class MemoryAccount {
   final MemoryAccounts all;
   final String owner;
 
-  MemoryAccount(MemoryAccounts all, String owner) {
+  /// Whether the [CircuitBreaker] refuses none of its reservations.
+  final boolean exempt;
+
+  MemoryAccount(MemoryAccounts all, String owner, boolean exempt) {
+    this.exempt = exempt;
     this.all = all;
     this.owner = owner;
+  }
+
+  /// This account for probes and metrics, which the [CircuitBreaker] must not refuse.
+  public MemoryAccount exemptFromBreaker() {
+    return new MemoryAccount(all, owner, true);
   }
 
   /// Returns a reservation without bytes.
@@ -33,9 +42,24 @@ public final class MemoryAccount {
     }
   }
 
+  /// The bytes of all reservations of this owner.
+  public long heldBytes() {
+    synchronized (all) {
+      return all.heldBytes(owner);
+    }
+  }
+
+  /// Whether the [CircuitBreaker] refuses a new reservation of `bytes` now.
+  public boolean exceedsRealMemory(long bytes) {
+    return bytes > all.budget.breaker().freeBytes(all.use, 0);
+  }
+
   /// The error for a call that did not get `bytes`, and has changed nothing. It has the code of
   /// etcd for an overload; its message names the limit.
   public ConcordException refusal(long bytes) {
+    if (exceedsRealMemory(bytes) || (all.budget.breaker().isTripped() && bytes <= freeBytes())) {
+      return CircuitBreaker.refusal(ErrorCode.TOO_MANY_REQUESTS);
+    }
     return new ConcordException(
         ErrorCode.TOO_MANY_REQUESTS,
         ("%s: the limit for %s has %d bytes free for this keyspace, but the call needs %d. Reduce"

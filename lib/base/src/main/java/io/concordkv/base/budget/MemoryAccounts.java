@@ -1,9 +1,11 @@
 package io.concordkv.base.budget;
 
+import io.concordkv.base.ConcordException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The owners of one [MemoryUse], with their bytes and their waiting reservations. `this` guards
@@ -13,7 +15,7 @@ final class MemoryAccounts {
   private static final int SPARE_SHARE = 4;
 
   final MemoryUse use;
-  private final MemoryBudget budget;
+  final MemoryBudget budget;
 
   /// Only owners with bytes.
   private final Map<String, Long> held = new HashMap<>();
@@ -21,6 +23,9 @@ final class MemoryAccounts {
   /// Each owner has a queue, so that it delays no other one.
   private final LinkedHashMap<String, LinkedHashSet<MemoryReservation>> waiting =
       new LinkedHashMap<>();
+
+  /// The reservations that the [CircuitBreaker] may cancel, with the tasks that end their calls.
+  final Map<MemoryReservation, Consumer<ConcordException>> cancellable = new LinkedHashMap<>();
 
   MemoryAccounts(MemoryBudget budget, MemoryUse use) {
     this.budget = budget;
@@ -35,9 +40,13 @@ final class MemoryAccounts {
     return budget.limitBytes(use) - spareBytes();
   }
 
+  long heldBytes(String owner) {
+    return held.getOrDefault(owner, 0L);
+  }
+
   long freeBytes(String owner) {
     long free = budget.freeBytes(use);
-    return Math.max(0, Math.max(free - spareBytes(), (free - held.getOrDefault(owner, 0L)) / 2));
+    return Math.max(0, Math.max(free - spareBytes(), (free - heldBytes(owner)) / 2));
   }
 
   boolean isWaiting(String owner) {
@@ -54,6 +63,12 @@ final class MemoryAccounts {
     if (held.merge(owner, bytes, Long::sum) == 0) {
       held.remove(owner);
     }
+  }
+
+  /// Null: the reservation is closed, or its call is cancelled already.
+  synchronized @Nullable Consumer<ConcordException> takeCancellation(
+      MemoryReservation reservation) {
+    return cancellable.remove(reservation);
   }
 
   void enqueue(String owner, MemoryReservation reservation) {
@@ -78,7 +93,10 @@ final class MemoryAccounts {
     for (var queue : waiting.entrySet()) {
       var owner = queue.getKey();
       var first = queue.getValue().getFirst();
-      var task = first.tryGrant(freeBytes(owner), held.isEmpty());
+      var breaker = budget.breaker();
+      long free = Math.min(freeBytes(owner), breaker.freeBytes(use, 0));
+      // A large call that waits for a tripped breaker would delay the small ones behind it.
+      var task = first.tryGrant(free, held.isEmpty() || breaker.isTripped());
       if (task != null) {
         // The owners take turns.
         waiting.putLast(owner, queue.getValue());

@@ -4,6 +4,7 @@ import io.concordkv.base.Check;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
@@ -14,6 +15,8 @@ import java.util.Objects;
 ///
 /// The budget only counts. A holder that gets no memory waits, frees some, or refuses its call.
 /// Members have different heaps, so the application of a log entry must never depend on it.
+///
+/// Its sizes are estimates. The [CircuitBreaker] corrects it with measurements of the real memory.
 public final class MemoryBudget {
   /// Heap that the program needs without any load.
   private static final long FIXED_BYTES = 24 << 20;
@@ -30,6 +33,7 @@ public final class MemoryBudget {
   private final long poolBytes;
   private final EnumMap<MemoryUse, Account> accounts = new EnumMap<>(MemoryUse.class);
   private final Map<MemoryUse, MemoryAccounts> owners = new EnumMap<>(MemoryUse.class);
+  private final CircuitBreaker breaker = new CircuitBreaker(this);
   private long borrowed;
 
   private static final class Account {
@@ -60,7 +64,16 @@ public final class MemoryBudget {
   /// The account of `owner` for `use`. Accounts with equal owners have the same bytes.
   public synchronized MemoryAccount account(MemoryUse use, String owner) {
     return new MemoryAccount(
-        owners.computeIfAbsent(use, _ -> new MemoryAccounts(this, use)), owner);
+        owners.computeIfAbsent(use, _ -> new MemoryAccounts(this, use)), owner, false);
+  }
+
+  public CircuitBreaker breaker() {
+    return breaker;
+  }
+
+  /// The owners of all uses that have an account.
+  synchronized List<MemoryAccounts> owners() {
+    return List.copyOf(owners.values());
   }
 
   public long totalBytes() {
@@ -106,7 +119,8 @@ public final class MemoryBudget {
 
   /// Reserves `bytes` if they are free, and else nothing.
   public synchronized boolean tryReserve(MemoryUse use, long bytes) {
-    if (bytes > freeBytes(use)) {
+    // Requests reserve here while they arrive, in steps, and probes must arrive, too.
+    if (bytes > freeBytes(use) || (use != MemoryUse.REQUESTS && breaker.refuses(use, 0, bytes))) {
       return false;
     }
     charge(use, bytes);
@@ -126,6 +140,9 @@ public final class MemoryBudget {
 
   /// The error for a call that needs `bytes` more than `use` has free. It names the limit.
   public ConcordException refusal(MemoryUse use, long bytes) {
+    if (bytes > breaker.freeBytes(use, 0)) {
+      return CircuitBreaker.refusal(ErrorCode.MEMORY_LIMIT);
+    }
     return new ConcordException(
         ErrorCode.MEMORY_LIMIT,
         ("%s: the limit for %s has %d bytes free and %d in use, but the call needs %d. Reduce the"

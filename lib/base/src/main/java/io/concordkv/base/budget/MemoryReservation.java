@@ -1,6 +1,7 @@
 package io.concordkv.base.budget;
 
 import io.concordkv.base.Check;
+import io.concordkv.base.ConcordException;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +13,7 @@ public final class MemoryReservation implements AutoCloseable {
   /// The end of a wait.
   public enum WaitResult {
     GRANTED,
-    /// No call holds memory, and it is still not enough.
+    /// No call holds memory, and it is still not enough; or the [CircuitBreaker] has tripped.
     TOO_LARGE,
     CLOSED
   }
@@ -21,13 +22,16 @@ public final class MemoryReservation implements AutoCloseable {
 
   private final MemoryAccounts all;
   private final String owner;
+  private final boolean exempt;
   private long bytes;
   private @Nullable Wait wait;
+  private boolean cancellable;
   private boolean closed;
 
   MemoryReservation(MemoryAccount account) {
     all = account.all;
     owner = account.owner;
+    exempt = account.exempt;
   }
 
   public long bytes() {
@@ -40,7 +44,10 @@ public final class MemoryReservation implements AutoCloseable {
   /// A closed one gets nothing.
   public boolean tryAdd(long more) {
     synchronized (all) {
-      if (closed || (bytes == 0 && all.isWaiting(owner)) || more > all.freeBytes(owner)) {
+      if (closed
+          || (bytes == 0 && all.isWaiting(owner))
+          || more > all.freeBytes(owner)
+          || (!exempt && all.budget.breaker().refuses(all.use, bytes, more))) {
         return false;
       }
       add(more);
@@ -53,6 +60,18 @@ public final class MemoryReservation implements AutoCloseable {
     synchronized (all) {
       if (!closed) {
         add(more);
+      }
+    }
+  }
+
+  /// Lets the [CircuitBreaker] end the call of this reservation, until that is closed.
+  ///
+  /// @param cancel runs at most once, on any thread, and must not block
+  public void cancelWith(Consumer<ConcordException> cancel) {
+    synchronized (all) {
+      if (!closed) {
+        cancellable = true;
+        all.cancellable.put(this, cancel);
       }
     }
   }
@@ -119,6 +138,9 @@ public final class MemoryReservation implements AutoCloseable {
       ended = wait;
       wait = null;
       all.dequeue(owner, this);
+      if (cancellable) {
+        all.cancellable.remove(this);
+      }
     }
     if (ended != null) {
       ended.then.accept(WaitResult.CLOSED);

@@ -41,6 +41,11 @@ public enum MemoryUse {
     return label;
   }
 
+  /// Whether the calls of clients hold it, so that Raft and the state machines do not need it.
+  boolean isForCalls() {
+    return this == REQUESTS || this == ANSWERS || this == WATCHES || this == QUERIES;
+  }
+
   /// The part of the budget that no other use can reserve.
   int guaranteedPercent() {
     return guaranteedPercent;

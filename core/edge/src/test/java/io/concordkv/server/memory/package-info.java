@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.server.memory;
+
+import org.jspecify.annotations.NullMarked;
