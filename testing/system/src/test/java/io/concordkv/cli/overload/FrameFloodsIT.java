@@ -1,6 +1,8 @@
 package io.concordkv.cli.overload;
 
+import static io.concordkv.cli.overload.RawFrames.compressed;
 import static io.concordkv.cli.overload.RawFrames.headers;
+import static io.concordkv.cli.overload.RawFrames.message;
 import static io.netty.handler.codec.http2.Http2FrameTypes.CONTINUATION;
 import static io.netty.handler.codec.http2.Http2FrameTypes.DATA;
 import static io.netty.handler.codec.http2.Http2FrameTypes.HEADERS;
@@ -10,7 +12,6 @@ import static io.netty.handler.codec.http2.Http2FrameTypes.SETTINGS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
@@ -23,16 +24,13 @@ import io.grpc.Status;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Headers;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -87,26 +85,6 @@ final class FrameFloodsIT {
       var outcome = other.run("default", KVGrpc.getPutMethod(), put);
       assertThat(outcome.code()).as(outcome.text()).isEqualTo(Status.Code.OK);
     }
-  }
-
-  private static byte[] message(MessageLite request) {
-    return prefixed(0, request.toByteArray());
-  }
-
-  private static byte[] prefixed(int flag, byte[] bytes) {
-    return ByteBuffer.allocate(5 + bytes.length)
-        .put((byte) flag)
-        .putInt(bytes.length)
-        .put(bytes)
-        .array();
-  }
-
-  private static byte[] compressed(MessageLite request) throws IOException {
-    var bytes = new ByteArrayOutputStream();
-    try (var gzip = new GZIPOutputStream(bytes)) {
-      request.writeTo(gzip);
-    }
-    return prefixed(1, bytes.toByteArray());
   }
 
   private static Http2Headers gzip(String method) {

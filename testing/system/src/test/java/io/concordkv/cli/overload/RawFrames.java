@@ -8,6 +8,7 @@ import static io.netty.handler.codec.http2.Http2FrameTypes.RST_STREAM;
 import static io.netty.handler.codec.http2.Http2FrameTypes.SETTINGS;
 import static io.netty.handler.codec.http2.Http2FrameTypes.WINDOW_UPDATE;
 
+import com.google.protobuf.MessageLite;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
@@ -28,6 +29,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.zip.GZIPOutputStream;
 
 /// A client of HTTP/2 that sends any frames, whatever the windows of the member allow. It reads
 /// only in [#outcome]. After a disconnection, it sends nothing.
@@ -67,6 +69,26 @@ final class RawFrames implements AutoCloseable {
 
   static byte[] number(int value) {
     return ByteBuffer.allocate(Integer.BYTES).putInt(value).array();
+  }
+
+  static byte[] message(MessageLite request) {
+    return prefixed(0, request.toByteArray());
+  }
+
+  static byte[] prefixed(int flag, byte[] bytes) {
+    return ByteBuffer.allocate(5 + bytes.length)
+        .put((byte) flag)
+        .putInt(bytes.length)
+        .put(bytes)
+        .array();
+  }
+
+  static byte[] compressed(MessageLite request) throws IOException {
+    var bytes = new ByteArrayOutputStream();
+    try (var gzip = new GZIPOutputStream(bytes)) {
+      request.writeTo(gzip);
+    }
+    return prefixed(1, bytes.toByteArray());
   }
 
   static Http2Headers headers(String method) {
@@ -157,6 +179,15 @@ final class RawFrames implements AutoCloseable {
   /// Reads to the end of a stream, and widens its window by the bytes of each frame. Returns the
   /// code and the text of its status, or else the kind of its end.
   String outcome(int stream) throws IOException, Http2Exception {
+    return read(stream, true);
+  }
+
+  /// Reads to the first headers of a stream.
+  void awaitHeaders(int stream) throws IOException, Http2Exception {
+    var _ = read(stream, false);
+  }
+
+  private String read(int stream, boolean toEnd) throws IOException, Http2Exception {
     try {
       while (true) {
         flush();
@@ -168,7 +199,7 @@ final class RawFrames implements AutoCloseable {
         in.readFully(payload);
         if (type == HEADERS) {
           var headers = decoder.decodeHeaders(stream, Unpooled.wrappedBuffer(payload));
-          if (wanted && last) {
+          if (wanted && (last || !toEnd)) {
             return headers.contains("grpc-status")
                 ? headers.get("grpc-status") + " " + headers.get("grpc-message", "")
                 : "HTTP " + headers.status();
