@@ -223,3 +223,11 @@ groups:
         annotations:
           summary: "A backup schedule of {{ $labels.job }} fails."
           description: "`concord backup status` prints the error."
+
+      - alert: ConcordMemoryBreaker
+        expr: concordkv_memory_breaker_tripped > 0 or increase(concordkv_memory_breaker_trips_total[15m]) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The memory of {{ $labels.instance }} was nearly full, so it has refused or cancelled large calls."
+          description: "Set a larger heap with CONCORD_JAVA_OPTS=-Xmx..., and see docs/reference/limits.md."

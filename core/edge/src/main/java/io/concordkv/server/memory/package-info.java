@@ -1,5 +1,5 @@
 /// The memory of calls: their requests, streams and answers reserve from the budget of the process,
-/// in the name of their keyspace.
+/// in the name of their keyspace. [MemoryMonitor] checks that budget against the real memory.
 @NullMarked
 package io.concordkv.server.memory;
 
