@@ -14,15 +14,21 @@ import org.slf4j.LoggerFactory;
 ///    measure the live data, which takes a collection.
 /// 2. Live data above 85 % of the heap trips the breaker, until it is below 80 %. Below that, large
 ///    calls get the rest up to 85 %.
-/// 3. Direct memory above 85 % of its limit trips the breaker while it grows. Pools keep their free
+/// 3. If it still grows beyond 90 %, the reservations do not show the cause. All reads and streams
+///    are then cancelled, also small ones.
+/// 4. Direct memory above 85 % of its limit trips the breaker while it grows. Pools keep their free
 ///    buffers, so a constant size is no danger.
 public final class MemoryMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(MemoryMonitor.class);
 
   private static final int TRIP_PERCENT = 85;
   private static final int RESET_PERCENT = 80;
+  private static final int CRITICAL_PERCENT = 90;
 
-  private static final Duration CALM_CHECK = Duration.ofMillis(200);
+  /// The growth of a crowded heap that needs a new measurement at once.
+  private static final int STEP_PERCENT = 3;
+
+  private static final Duration CALM_CHECK = Duration.ofMillis(100);
   private static final Duration ALERT_CHECK = Duration.ofMillis(20);
 
   /// The pause between measurements doubles, since each costs a collection.
@@ -63,7 +69,10 @@ public final class MemoryMonitor {
   private long pauseNanos = FIRST_PAUSE_NANOS;
   private long nextNanos;
 
-  /// The earliest measurement of a heap whose occupancy is above the limit.
+  /// The occupancy above which a measurement cannot wait.
+  private volatile long urgentBytes;
+
+  /// The earliest such measurement of the monitor's own thread.
   private long urgentNanos;
 
   private long directBytes;
@@ -74,8 +83,9 @@ public final class MemoryMonitor {
     this.jvm = jvm;
     this.nanos = nanos;
     breaker = budget.breaker();
-    tripBytes = jvm.heapLimitBytes() / 100 * TRIP_PERCENT;
-    resetBytes = jvm.heapLimitBytes() / 100 * RESET_PERCENT;
+    tripBytes = percent(TRIP_PERCENT);
+    resetBytes = percent(RESET_PERCENT);
+    urgentBytes = urgentBytes(0);
     nextNanos = nanos.getAsLong();
     urgentNanos = nextNanos;
     directFullUntilNanos = nextNanos;
@@ -88,6 +98,7 @@ public final class MemoryMonitor {
 
   private static void watch(MemoryBudget budget) {
     var monitor = new MemoryMonitor(budget, new JvmMemory(), System::nanoTime);
+    budget.breaker().monitorWith(monitor::checkGrowth);
     try {
       while (true) {
         Thread.sleep(monitor.check());
@@ -97,14 +108,26 @@ public final class MemoryMonitor {
     }
   }
 
+  /// As [CircuitBreaker#checkGrowth()].
+  void checkGrowth() {
+    if (jvm.occupiedBytes() > Math.max(urgentBytes, harmlessBytes())) {
+      var _ = check(true);
+    }
+  }
+
   /// Returns the time until the next check.
   Duration check() {
+    return check(false);
+  }
+
+  private synchronized Duration check(boolean forRead) {
     long occupied = jvm.occupiedBytes();
-    boolean measured = checkHeap(occupied);
+    long before = liveBytes;
+    boolean measured = checkHeap(occupied, forRead);
     long excess = measured && heapFull ? liveBytes - resetBytes : 0;
     excess = Math.max(excess, checkDirect());
     if (heapFull || nanos.getAsLong() - directFullUntilNanos < 0) {
-      trip(excess);
+      trip(excess, liveBytes > Math.max(percent(CRITICAL_PERCENT), before + percent(1)));
     } else if (measured || breaker.isTripped()) {
       if (breaker.isTripped()) {
         LOG.info("the circuit breaker admits large calls again {}", sizes());
@@ -116,20 +139,22 @@ public final class MemoryMonitor {
   }
 
   /// Returns whether it has a new size of the live data.
-  private boolean checkHeap(long occupied) {
-    // Up to this size, the heap has room for all that the budget can still hand out.
-    long harmless =
-        Math.clamp(tripBytes - budget.unusedBytes(), jvm.heapLimitBytes() / 2, resetBytes);
+  private boolean checkHeap(long occupied, boolean forRead) {
+    long harmless = harmlessBytes();
     long start = nanos.getAsLong();
+    boolean urgent =
+        occupied > urgentBytes && (forRead || (occupied > tripBytes && start - urgentNanos >= 0));
     if (occupied <= harmless) {
       heapFull = false;
       liveBytes = 0;
+      urgentBytes = urgentBytes(0);
       return breaker.isLimiting();
-    } else if (start - (occupied > tripBytes && !heapFull ? urgentNanos : nextNanos) < 0) {
+    } else if (!urgent && start - nextNanos < 0) {
       return false;
     }
     long live = jvm.liveBytes(harmless);
     liveBytes = live <= harmless ? 0 : live;
+    urgentBytes = urgentBytes(live);
     boolean wasFull = heapFull;
     heapFull = live > (wasFull ? resetBytes : tripBytes);
     long end = nanos.getAsLong();
@@ -140,6 +165,20 @@ public final class MemoryMonitor {
     nextNanos = end + Math.max(pauseNanos, PAUSE_FACTOR * (end - start));
     urgentNanos = end + (end - start);
     return true;
+  }
+
+  /// Up to this size, the heap has room for all that the budget can still hand out.
+  private long harmlessBytes() {
+    return Math.clamp(tripBytes - budget.unusedBytes(), jvm.heapLimitBytes() / 2, resetBytes);
+  }
+
+  /// Half of the way from the measured size to a trip.
+  private long urgentBytes(long live) {
+    return Math.max(live + percent(STEP_PERCENT), (Math.max(live, percent(50)) + tripBytes) / 2);
+  }
+
+  private long percent(int ofHeap) {
+    return jvm.heapLimitBytes() / 100 * ofHeap;
   }
 
   /// Returns the bytes to free.
@@ -154,7 +193,7 @@ public final class MemoryMonitor {
     return directBytes - percent * RESET_PERCENT;
   }
 
-  private void trip(long excessBytes) {
+  private void trip(long excessBytes, boolean critical) {
     if (!breaker.isTripped()) {
       breaker.trip();
       LOG.warn(
@@ -162,9 +201,10 @@ public final class MemoryMonitor {
               + " or raise -Xmx in CONCORD_JAVA_OPTS {}",
           sizes());
     }
-    int cancelled = excessBytes > 0 ? breaker.cancelLargest(excessBytes) : 0;
+    int cancelled =
+        critical ? breaker.cancelAll() : excessBytes > 0 ? breaker.cancelLargest(excessBytes) : 0;
     if (cancelled > 0) {
-      LOG.warn("the circuit breaker has cancelled the largest calls count={}", cancelled);
+      LOG.warn("the circuit breaker has cancelled reads and streams count={}", cancelled);
     }
   }
 

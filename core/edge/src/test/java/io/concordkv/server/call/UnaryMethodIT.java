@@ -84,6 +84,14 @@ final class UnaryMethodIT {
   }
 
   @Test
+  void an_error_on_the_thread_of_a_step_ends_its_call() {
+    var faulty = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("error")).build();
+    refused(
+        "INTERNAL: concordkv: the call failed: see the log of the member",
+        () -> stub().put(faulty));
+  }
+
+  @Test
   void a_message_above_the_limit_is_refused_with_its_size() {
     assertThat(stub().put(value(LIMIT - 6))).isNotNull();
     refused(
@@ -229,6 +237,11 @@ final class UnaryMethodIT {
       throw new ConcordException(ErrorCode.KEY_EMPTY, "a detail");
     } else if (request.getKey().toStringUtf8().equals("fault")) {
       throw new IllegalStateException("a fault of the handler");
+    } else if (request.getKey().toStringUtf8().equals("error")) {
+      call.attemptAside(() -> {
+        throw new StackOverflowError("on purpose");
+      });
+      return;
     }
     if (request.equals(WAITING)) {
       waiting.add(call.reply(answer -> answer));

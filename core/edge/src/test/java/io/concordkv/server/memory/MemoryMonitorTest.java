@@ -103,6 +103,35 @@ final class MemoryMonitorTest {
   }
 
   @Test
+  void a_long_read_waits_for_a_measurement_of_a_crowded_heap_that_has_grown() {
+    read(2);
+    for (live = 20; !breaker.isTripped(); live++) {
+      monitor.checkGrowth();
+      assertThat(live).isLessThan(90);
+    }
+    assertThat(collections).isLessThan(8);
+    assertThat(answers.heldBytes()).isZero();
+  }
+
+  @Test
+  void small_streams_end_only_while_a_tripped_heap_still_grows() {
+    var stream = answers.open();
+    stream.charge(1000);
+    stream.cancelWith(_ -> stream.close());
+    live = 88;
+    pass(10);
+    assertThat(stream.bytes()).isPositive();
+    live = 92;
+    pass(1);
+    assertThat(stream.bytes()).isZero();
+    var later = answers.open();
+    later.charge(1000);
+    later.cancelWith(_ -> later.close());
+    pass(10);
+    assertThat(later.bytes()).isPositive();
+  }
+
+  @Test
   void direct_memory_trips_the_breaker_only_while_it_grows() {
     read(10);
     read(1);

@@ -280,7 +280,12 @@ public final class KeyspaceReads implements ShardComponent {
     env.workers()
         .<Attempt<T>>runSteps(
             scans ? Lane.SCAN : Lane.READ,
-            () -> attempt(reply, read, discard),
+            () -> {
+              if (scans) {
+                env.memory().breaker().checkGrowth();
+              }
+              return attempt(reply, read, discard);
+            },
             env.loop(),
             attempt -> {
               reading--;

@@ -30,8 +30,21 @@ public final class CircuitBreaker {
   /// The sum of all reservations at which the real memory is full.
   private volatile long ceilingBytes = NO_CEILING;
 
+  private volatile Runnable monitor = () -> {};
+
   CircuitBreaker(MemoryBudget budget) {
     this.budget = budget;
+  }
+
+  /// Sets the task of [#checkGrowth()].
+  public void monitorWith(Runnable check) {
+    monitor = check;
+  }
+
+  /// Call it on a worker before each step of a long read, which can fill the heap faster than the
+  /// monitor notices. It blocks for a measurement if a crowded heap has grown.
+  public void checkGrowth() {
+    monitor.run();
   }
 
   /// Reports that the real memory has room for `leftBytes` more. It ends a trip.
@@ -67,7 +80,7 @@ public final class CircuitBreaker {
     return trips.get();
   }
 
-  /// The number of calls that [#cancelLargest] has ended since the start.
+  /// The number of calls that it has cancelled since the start.
   public long cancellations() {
     return cancellations.get();
   }
@@ -75,12 +88,21 @@ public final class CircuitBreaker {
   /// Cancels large reads and streams, the largest first, until their reservations reach
   /// `wantedBytes`. Returns their number.
   public int cancelLargest(long wantedBytes) {
+    return cancel(wantedBytes, SMALL_BYTES);
+  }
+
+  /// Cancels all reads and streams that have a reservation, and returns their number.
+  public int cancelAll() {
+    return cancel(Long.MAX_VALUE, 0);
+  }
+
+  private int cancel(long wantedBytes, long sparedBytes) {
     record Held(MemoryAccounts all, MemoryReservation reservation, long bytes) {}
     var large = new ArrayList<Held>();
     for (var all : budget.owners()) {
       synchronized (all) {
         for (var reservation : all.cancellable.keySet()) {
-          if (reservation.bytes() > SMALL_BYTES) {
+          if (reservation.bytes() > sparedBytes) {
             large.add(new Held(all, reservation, reservation.bytes()));
           }
         }
