@@ -38,7 +38,7 @@ final class CircuitBreakerIT {
   private static final int HEAP_MEBIBYTES = 256;
 
   /// With the member's own data of about 30 MiB, it fills nine tenths of the heap.
-  private static final int BALLAST_MEBIBYTES = 200;
+  private static final int BALLAST_MEBIBYTES = 204;
 
   private static final int VALUES = 60;
   private static final int VALUE_BYTES = 1_000_000;

@@ -1,4 +1,4 @@
-package io.concordkv.server;
+package io.concordkv.server.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,6 +14,7 @@ import io.concordkv.proto.etcdserverpb.WatchRequest;
 import io.concordkv.proto.v1.KeyRange;
 import io.concordkv.proto.v1.ReadRequest;
 import io.concordkv.proto.v1.StoreGrpc;
+import io.concordkv.server.LiveServer;
 import io.concordkv.server.recorded.HttpConversation;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
