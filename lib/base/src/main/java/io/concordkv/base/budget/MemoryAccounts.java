@@ -25,7 +25,8 @@ final class MemoryAccounts {
       new LinkedHashMap<>();
 
   /// The reservations that the [CircuitBreaker] may cancel, with the tasks that end their calls.
-  final Map<MemoryReservation, Consumer<ConcordException>> cancellable = new LinkedHashMap<>();
+  final LinkedHashMap<MemoryReservation, Consumer<ConcordException>> cancellable =
+      new LinkedHashMap<>();
 
   MemoryAccounts(MemoryBudget budget, MemoryUse use) {
     this.budget = budget;
