@@ -30,10 +30,8 @@ public record Roster(
   /// @param probes returns the JSON response for another path, or an empty text if there is none.
   ///   Called on the transport's thread
   public record Page(long cluster, String json, UnaryOperator<String> probes) {
-    private static final UnaryOperator<String> NO_PROBES = _ -> "";
-
     public Page(long cluster, String json) {
-      this(cluster, json, NO_PROBES);
+      this(cluster, json, _ -> "");
     }
   }
 
