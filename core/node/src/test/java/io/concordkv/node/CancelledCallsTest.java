@@ -8,7 +8,9 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.RangeQuery;
+import io.concordkv.mvcc.Result;
 import io.concordkv.mvcc.Span;
+import io.concordkv.node.api.Answer;
 import io.concordkv.node.api.BackgroundLimits;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
@@ -192,5 +194,37 @@ final class CancelledCallsTest {
         "the end", () -> leader.node().defaultShard().stateMachine().store().purgeStep() == null);
     assertThat(caller.answers).isZero();
     assertThat(caller.failures).hasSize(1);
+  }
+
+  /// The loop may apply a write before it hears of the cancellation, and builds no answer for it.
+  @Test
+  void a_write_whose_cancellation_is_still_on_its_way_gets_no_incomplete_result() {
+    var cluster = TestNodes.found(1, NodeConfig.DEFAULT);
+    var only = cluster.leader();
+    cluster.put(only, "a");
+    var outcomes = new ArrayList<Object>();
+    var put = new Operation.Put(Bytes.of("a"), Bytes.EMPTY, 0, true, false, false);
+    var shard = only.node().defaultShard();
+    long before = shard.replica().status().last().index();
+    shard.write(
+        put,
+        new Reply<>() {
+          @Override
+          public void done(Answer<Result> answer) {
+            outcomes.add(answer.value());
+          }
+
+          @Override
+          public void failed(ConcordException error) {
+            outcomes.add(error.code());
+          }
+
+          @Override
+          public boolean cancelled() {
+            return shard.replica().status().last().index() > before;
+          }
+        });
+    cluster.until("it ends", () -> !outcomes.isEmpty());
+    assertThat(outcomes).containsExactly(ErrorCode.TIMEOUT);
   }
 }

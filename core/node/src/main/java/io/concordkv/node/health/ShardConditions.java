@@ -47,9 +47,10 @@ public final class ShardConditions implements ShardComponent {
     if (own != null || leadership.leader() == 0 || !isLong(progress.commitWait())) {
       return own;
     }
-    var text = "no quorum has stored the entries of shard %d for %d s";
     return new MemberCondition(
-        Kind.COMMIT_STALLED, text.formatted(shard, progress.commitWait().toSeconds()));
+        Kind.COMMIT_STALLED,
+        "no quorum has stored the entries of shard %d for %d s"
+            .formatted(shard, progress.commitWait().toSeconds()));
   }
 
   private @Nullable MemberCondition ownStall() {
@@ -57,9 +58,10 @@ public final class ShardConditions implements ShardComponent {
     if (ofDisk != null || !isLong(progress.applyWait())) {
       return ofDisk;
     }
-    var text = "the member has applied no entry of shard %d for %d s";
     return new MemberCondition(
-        Kind.APPLY_STALLED, text.formatted(shard, progress.applyWait().toSeconds()));
+        Kind.APPLY_STALLED,
+        "the member has applied no entry of shard %d for %d s"
+            .formatted(shard, progress.applyWait().toSeconds()));
   }
 
   private boolean isLong(Duration wait) {

@@ -359,6 +359,11 @@ public final class PendingWrites implements ShardComponent {
     if (waiter == null) {
       return;
     }
+    if (outcome instanceof Outcome.Done && waiter.reply.cancelled()) {
+      // The result may lack the pairs that the caller has asked for.
+      waiter.reply.failed(new ConcordException(ErrorCode.TIMEOUT));
+      return;
+    }
     if (clock.nanos() - waiter.startNanos >= SLOW_NANOS) {
       proposals.explain(waiter.reply.caller(), waiter.startNanos);
     }

@@ -17,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -78,16 +79,8 @@ class ChangedDirectoryTest {
     assertThat(old.leads()).isFalse();
     long stored = old.node().defaultShard().replica().status().last().index();
     nodes.put(nodes.leader(), "a");
-    assertThat(
-            nodes
-                .leader()
-                .node()
-                .defaultShard()
-                .replica()
-                .status()
-                .followers()
-                .get(old.node().id())
-                .match())
+    var followers = nodes.leader().node().defaultShard().replica().status().followers();
+    assertThat(Objects.requireNonNull(followers.get(old.node().id())).match())
         .isLessThanOrEqualTo(stored);
   }
 
