@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
+import java.time.ZoneId;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +44,7 @@ final class LogFile implements LogOutput.Target {
   static LogFile open(String path, @Nullable LogRotation rotation) {
     var threads = Thread.ofPlatform().name("log-rotation").daemon(true);
     try {
-      return new LogFile(Path.of(path), rotation, Clock.systemDefaultZone(), threads::start);
+      return new LogFile(Path.of(path), rotation, Clock.system(ZoneId.systemDefault()), threads::start);
     } catch (IOException e) {
       var why = "cannot write the log file " + path + " of --log-outputs";
       throw new UncheckedIOException(why, e);

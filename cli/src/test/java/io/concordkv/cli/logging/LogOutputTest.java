@@ -67,7 +67,7 @@ final class LogOutputTest {
     var output =
         open(line -> {
           while (flushing.join().getState() == Thread.State.RUNNABLE) {
-            Thread.yield();
+            Thread.onSpinWait();
           }
           lines.add(new String(line, UTF_8));
         });

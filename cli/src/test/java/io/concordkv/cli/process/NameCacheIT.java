@@ -22,7 +22,7 @@ final class NameCacheIT {
     for (var line : List.of("", "127.0.0.2 peer", "127.0.0.3 peer")) {
       Files.writeString(Path.of(System.getProperty(HOSTS)), line);
       try {
-        System.out.println(InetAddress.getByName("peer").getHostAddress());
+        System.out.println(InetAddress.getAllByName("peer")[0].getHostAddress());
       } catch (UnknownHostException e) {
         System.out.println("unknown");
       }

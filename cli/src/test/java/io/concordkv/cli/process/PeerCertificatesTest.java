@@ -6,6 +6,7 @@ import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.tls.IssuedCertificate;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,7 +70,7 @@ final class PeerCertificatesTest {
     tls.members(List.of(peerScheme + "://peer:2380"));
 
     var peer = List.of(InetSocketAddress.createUnresolved("peer", 2380));
-    assertThat(tls.permitsReverse(new InetSocketAddress("127.0.0.1", 2380), peer))
+    assertThat(tls.permitsReverse(new InetSocketAddress(InetAddress.getLoopbackAddress(), 2380), peer))
         .isEqualTo(permitted);
   }
 }

@@ -189,7 +189,7 @@ class AuditLogTest {
 
     log.add(new AuditJson().number("entry", 0));
     while (!log.isFailing() && !Thread.currentThread().isInterrupted()) {
-      Thread.yield();
+      Thread.onSpinWait();
     }
     assertThat(log.admits()).isEqualTo(!required);
     assertThat(log.lostEntries()).isZero();

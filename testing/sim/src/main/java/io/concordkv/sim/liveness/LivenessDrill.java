@@ -1,5 +1,6 @@
 package io.concordkv.sim.liveness;
 
+import java.util.Map;
 import io.concordkv.node.Node;
 import io.concordkv.raft.RaftStatus;
 import io.concordkv.raft.Role;
@@ -158,7 +159,7 @@ public final class LivenessDrill {
   }
 
   /// The status of the leader with the highest term, by shard.
-  private TreeMap<Long, RaftStatus> leaders() {
+  private Map<Long, RaftStatus> leaders() {
     var leaders = new TreeMap<Long, RaftStatus>();
     for (var member : cluster.up()) {
       for (var shard : Objects.requireNonNull(member.up()).hosted()) {

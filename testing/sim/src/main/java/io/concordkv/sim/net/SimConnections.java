@@ -37,7 +37,7 @@ final class SimConnections {
   private final Duration timeout;
   private final Firewall firewall;
   private final LinkSet cut;
-  private final TreeMap<Long, Process> processes = new TreeMap<>();
+  private final TreeMap<Long, PeerProcess> processes = new TreeMap<>();
 
   /// The number of times that each machine has got new addresses.
   private final TreeMap<Long, Integer> moves = new TreeMap<>();
@@ -77,7 +77,7 @@ final class SimConnections {
             timeout,
             simulation.random("dials/" + lives++),
             usual.problems());
-    var process = new Process(env, node);
+    var process = new PeerProcess(env, node);
     processes.put(node, process);
     var transport =
         PeerTransport.open(simulation.world(), config, process, process, FileBudget.unlimited());
@@ -120,12 +120,12 @@ final class SimConnections {
   }
 
   /// The thread and the sockets of one process. Its tasks end with the process.
-  private final class Process implements PeerHost, Wire {
+  private final class PeerProcess implements PeerHost, Wire {
     private final SimEnv env;
     private final long node;
     private @Nullable Accepted accepted;
 
-    Process(SimEnv env, long node) {
+    PeerProcess(SimEnv env, long node) {
       this.env = env;
       this.node = node;
     }
