@@ -37,7 +37,7 @@ public final class EncryptionCommand {
       """;
 
   /// The lock files of nodes and of embedded stores.
-  private static final List<String> LOCKS = List.of("lock", "LOCK");
+  private static final List<String> LOCKS = List.of("lock", "LOCK", "ARCHIVE.lock");
 
   private static final int KEY_BYTES = 32;
 

@@ -10,6 +10,7 @@ import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.files.StoreLayout;
 import io.concordkv.embedded.log.ArchivedSegment;
+import io.concordkv.embedded.log.CommitHistory;
 import io.concordkv.embedded.log.LogArchive;
 import io.concordkv.embedded.store.CheckpointJob;
 import io.concordkv.embedded.store.StoreConfig;
@@ -54,6 +55,7 @@ public final class BackupJob {
   private final FileSystemDirectory parent;
   private final String name;
   private final StoreIdentity store;
+  private final CommitHistory history;
 
   /// @param archive the directory to which the log is archived
   /// @param at the directory of the new backup
@@ -73,6 +75,9 @@ public final class BackupJob {
     name = at.name();
     writer = new BackupWriter(parent, name, pace, progress);
     store = StoreIdentity.read(env.files(), StoreIdentity.NAME);
+    history =
+        CommitHistory.read(
+            new FileSystemDirectory(env.files(), ""), CommitHistory.NAME, store.id());
   }
 
   /// Makes the backup. Blocks.
@@ -89,7 +94,19 @@ public final class BackupJob {
           "the backup " + parent.child(base).describe() + " belongs to another store");
     }
     boolean byFile = IMMUTABLE_FILE_ENGINES.contains(store.current().engine());
-    return archive == null || byFile ? backUpFiles(based) : backUpLog(based, archive);
+    return archive == null || byFile || !logContinues(based)
+        ? backUpFiles(based)
+        : backUpLog(based, archive);
+  }
+
+  /// Whether the store has the commits of `base`, and the engine of `base` can take its log.
+  private boolean logContinues(Named base) {
+    var origin = BackupOrigin.of(parent, base);
+    var engine = StoreIdentity.read(env.files(), StoreIdentity.NAME).current();
+    return history.upTo(source.publishedCommit()).continues(origin.history())
+        && origin.migrations() == engine.number()
+        && base.manifest().engine().equals(engine.engine())
+        && base.manifest().settings().equals(settings(engine.engine()));
   }
 
   private BackupManifest backUpFiles(@Nullable Named base) {
@@ -114,6 +131,8 @@ public final class BackupJob {
           kind,
           engine,
           to,
+          // The checkpoint may have commits after `to`.
+          source.publishedCommit(),
           (made, file) -> BackupVerifier.verifyFile(engine, made, file));
     } finally {
       CheckpointJob.discard(copy);
@@ -128,9 +147,14 @@ public final class BackupJob {
           ErrorCode.NO_SPACE, "the log cannot be archived: " + failure.get());
     }
     long to = base.manifest().to();
+    var log = LogArchive.of(from);
     var pieces =
-        LogArchive.of(from).segments().stream()
-            .filter(segment -> segment.lastCommit() > base.manifest().to());
+        log.segments().stream().filter(segment -> segment.lastCommit() > base.manifest().to());
+    if (log.history().divergesFrom(history)) {
+      throw log.forked();
+    } else if (!logContinues(base)) {
+      return backUpFiles(base); // a migration has ended meanwhile
+    }
     var names = new TreeMap<String, ArchivedSegment>();
     for (var segment : pieces.toList()) {
       if (segment.firstCommit() > to + 1) {
@@ -149,6 +173,7 @@ public final class BackupJob {
         BackupManifest.Kind.LOG,
         base.manifest().engine(),
         to,
+        Math.max(to, BackupOrigin.of(parent, base).history().lastCommit()),
         (made, file) ->
             BackupVerifier.verifySegment(
                 made, Objects.requireNonNull(names.get(file)), store.id()));
@@ -168,6 +193,7 @@ public final class BackupJob {
       BackupManifest.Kind kind,
       String engine,
       long to,
+      long highestCommit,
       BackupWriter.FileCheck check) {
     var manifest = base == null ? null : base.manifest();
     long time = env.clock().wall().toEpochMilli();
@@ -176,6 +202,7 @@ public final class BackupJob {
         names,
         manifest,
         check,
+        new BackupOrigin(history.upTo(highestCommit), store.current().number()),
         stored ->
             new BackupManifest(
                 env.random("backup").nextLong(),
@@ -184,7 +211,7 @@ public final class BackupJob {
                 base == null ? null : new Base(base.name(), base.manifest().id()),
                 engine,
                 settings(engine),
-                manifest == null ? NO_COMMIT : manifest.to(),
+                manifest == null ? NO_COMMIT : Math.min(manifest.to(), to),
                 to,
                 time,
                 stored));

@@ -45,6 +45,7 @@ final class BackupWriter {
       List<String> names,
       @Nullable BackupManifest base,
       FileCheck check,
+      BackupOrigin origin,
       ManifestFactory factory) {
     var backup = parent.child(name);
     begin(backup);
@@ -62,6 +63,7 @@ final class BackupWriter {
     }
     target.sync();
     var manifest = factory.create(stored);
+    origin.write(backup, manifest.id());
     manifest.write(backup);
     return manifest;
   }
@@ -80,7 +82,7 @@ final class BackupWriter {
     boolean free =
         !backup.exists()
             || backup.contains(UNFINISHED_MARK)
-            || backup.files().list(backup.path()).isEmpty();
+            || backup.files().list(backup.path()).stream().allMatch(BackupOrigin.NAME::equals);
     if (backup.contains(BackupManifest.NAME) || !free) {
       throw new FileException(
           FileException.Kind.EXISTS, "make a backup in", backup.describe(), null);

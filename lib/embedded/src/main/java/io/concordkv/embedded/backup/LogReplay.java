@@ -5,6 +5,7 @@ import io.concordkv.base.CorruptionError;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.log.ArchivedSegment;
+import io.concordkv.embedded.log.CommitHistory;
 import io.concordkv.embedded.log.CommitRecord;
 import io.concordkv.storage.engine.Engine;
 import java.time.Instant;
@@ -14,10 +15,20 @@ import java.time.Instant;
 final class LogReplay {
   private final Engine engine;
   private final RestoreTarget target;
+  private final long store;
+  private final SegmentOverlap overlap;
   private boolean ended;
   private long time;
 
-  LogReplay(Engine engine, RestoreTarget target) {
+  /// The history of the commits in the engine.
+  private CommitHistory history;
+
+  /// @param store the id of the store that owns the log
+  /// @param history that of the commits in the engine
+  LogReplay(Engine engine, RestoreTarget target, long store, CommitHistory history) {
+    this.store = store;
+    this.history = history;
+    overlap = new SegmentOverlap(store);
     this.engine = engine;
     this.target = target;
   }
@@ -42,11 +53,18 @@ final class LogReplay {
 
   /// Replays a segment, without the commits that the engine has. Blocks.
   ///
-  /// @param store the id of the store that owns the log
-  void add(FileSystemDirectory directory, ArchivedSegment segment, long store) {
+  /// @param source the history of the segments in `directory`
+  void add(FileSystemDirectory directory, ArchivedSegment segment, CommitHistory source) {
     if (ended || segment.lastCommit() <= engine.mark()) {
       return;
     }
+    if (history.upTo(engine.mark()).divergesFrom(source)) {
+      throw refused(
+          "the backup and the log in %s are from different copies of the store: restore the backup alone, or use that log with a backup from before the copy was made"
+              .formatted(directory.describe()));
+    }
+    history = source;
+    overlap.add(directory, segment);
     try (var reader = new ArchivedSegment.Reader(directory, segment, store)) {
       for (var group = reader.next(); group != null && !ended; group = reader.next()) {
         add(directory, group);

@@ -12,6 +12,7 @@ import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.files.StoreIdentity.EngineDirectory;
 import io.concordkv.embedded.files.StoreLayout;
 import io.concordkv.embedded.log.ArchivedSegment;
+import io.concordkv.embedded.log.CommitHistory;
 import io.concordkv.embedded.log.LogArchive;
 import io.concordkv.embedded.store.OpenEngine;
 import java.time.Instant;
@@ -39,6 +40,10 @@ public final class RestoreJob {
 
   private final List<Named> chain;
   private final FileSystemDirectory parent;
+
+  /// The history of each backup of the chain.
+  private final List<CommitHistory> histories;
+
   private final @Nullable LogArchive archive;
   private final RestoreTarget target;
   private final ProgressMeter meter;
@@ -55,6 +60,7 @@ public final class RestoreJob {
     this.archive = archive;
     this.target = target;
     chain = BackupManifest.chain(parent, backup);
+    histories = chain.stream().map(each -> BackupOrigin.of(parent, each).history()).toList();
     meter = new ProgressMeter(progress);
     copier = new FileCopier(meter::add);
     if (archive != null && archive.store() != newest().manifest().store()) {
@@ -96,9 +102,11 @@ public final class RestoreJob {
     }
     verifyLogs(content + 1);
     BackupVerifier.verifyEngine(chain.get(content).manifest().engine(), directories, meter::add);
+    var overlap = new SegmentOverlap(newest().manifest().store());
     for (var each : chain.subList(content + 1, chain.size())) {
       var files = parent.child(each.name()).child(BackupManifest.FILES);
       for (var segment : ArchivedSegment.list(files)) {
+        overlap.add(files, segment);
         BackupVerifier.verifySegment(files, segment, each.manifest().store());
         meter.add(files.size(segment.name()));
       }
@@ -187,27 +195,29 @@ public final class RestoreJob {
   }
 
   private RestoreResult replay(OpenEngine current, int content) {
-    var replay = new LogReplay(current.engine, target);
     var manifest = chain.get(content).manifest();
+    var replay = new LogReplay(current.engine, target, manifest.store(), histories.get(content));
     replay.begin(chain.get(content).name(), Instant.ofEpochMilli(manifest.time()));
-    for (var each : chain.subList(content + 1, chain.size())) {
-      var files = parent.child(each.name()).child(BackupManifest.FILES);
-      ArchivedSegment.list(files)
-          .forEach(segment -> add(replay, files, segment, each.manifest().store()));
+    for (int i = content + 1; i < chain.size(); i++) {
+      var files = parent.child(chain.get(i).name()).child(BackupManifest.FILES);
+      add(replay, files, ArchivedSegment.list(files), histories.get(i));
     }
     if (archive != null) {
-      archive
-          .segments()
-          .forEach(segment -> add(replay, archive.directory(), segment, archive.store()));
+      add(replay, archive.directory(), archive.segments(), archive.history());
     }
     replay.end();
     return replay.restored(current.directory.engine());
   }
 
   private void add(
-      LogReplay replay, FileSystemDirectory files, ArchivedSegment segment, long store) {
-    replay.add(files, segment, store);
-    meter.add(files.size(segment.name()));
+      LogReplay replay,
+      FileSystemDirectory files,
+      List<ArchivedSegment> segments,
+      CommitHistory history) {
+    for (var segment : segments) {
+      replay.add(files, segment, history);
+      meter.add(files.size(segment.name()));
+    }
   }
 
   /// Removes the files of an interrupted restore.

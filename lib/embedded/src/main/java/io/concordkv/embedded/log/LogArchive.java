@@ -17,6 +17,9 @@ public record LogArchive(FileSystemDirectory directory, long store) {
       new ChecksummedFile(0x434B4152, 1, "archive of a log");
   private static final int MAX_BYTES = 64;
 
+  /// The file with the [CommitHistory] of the segments.
+  static final String HISTORY = "ARCHIVE.history";
+
   /// The name of a segment while it is written.
   public static final String UNFINISHED = "archiving" + FileSystemDirectory.UNFINISHED;
 
@@ -45,7 +48,6 @@ public record LogArchive(FileSystemDirectory directory, long store) {
               + " belongs to another store, or to this one before a restore: archive to another"
               + " directory");
     }
-    directory.deleteFile(UNFINISHED);
     // The last segment may not have its name durably, and the log is trimmed up to it.
     directory.sync();
     return archive;
@@ -71,6 +73,20 @@ public record LogArchive(FileSystemDirectory directory, long store) {
   /// The segments, oldest first.
   public List<ArchivedSegment> segments() {
     return ArchivedSegment.list(directory);
+  }
+
+  /// The history of the archived commits, also of the pruned ones. It is written before each
+  /// segment, so it covers the segments of an earlier listing.
+  public CommitHistory history() {
+    return CommitHistory.read(directory, HISTORY, store);
+  }
+
+  /// The error for a store that lacks commits of this archive.
+  public ConcordException forked() {
+    return new ConcordException(
+        ErrorCode.BAD_SETTING,
+        "the archive in %s has commits of another copy of this store, so this directory was reverted or cloned. To get those commits, restore a backup with that archive. To continue without them, archive to another directory and make a full backup"
+            .formatted(directory.describe()));
   }
 
   /// The last commit in the archive; 0 if there is none.

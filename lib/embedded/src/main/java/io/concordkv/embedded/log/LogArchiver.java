@@ -1,5 +1,6 @@
 package io.concordkv.embedded.log;
 
+import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
@@ -37,6 +38,7 @@ public final class LogArchiver {
   private long archivedPosition;
 
   private long lastCommit;
+  private @Nullable ArchiveFence fence;
   private @Nullable SegmentCopy copy;
   private boolean isCopying;
   private boolean stopped;
@@ -75,6 +77,14 @@ public final class LogArchiver {
     archivedPosition = wal.start();
   }
 
+  /// Makes the store the only writer of the archive; nothing is copied before. Throws a
+  /// [ConcordException] if another copy of the store has written to it or is open. Blocks.
+  ///
+  /// @param storeCommit the last commit that the store has
+  public void start(CommitHistory history, long storeCommit) {
+    fence = ArchiveFence.acquire(archive, history, storeCommit);
+  }
+
   /// The archive does not need the log before this position.
   public long archivedPosition() {
     return archivedPosition;
@@ -99,13 +109,13 @@ public final class LogArchiver {
 
   /// Starts to copy the next closed segment, if there is one.
   public void archiveNext() {
-    if (isCopying || stopped) {
+    if (isCopying || stopped || fence == null) {
       return;
     }
     var segment = wal.completeFrom(archivedPosition);
     if (segment != null) {
       isCopying = true;
-      copy = new SegmentCopy(env, archive, segment, lastCommit);
+      copy = new SegmentCopy(env, archive, fence, segment, lastCommit);
       copyStep(copy);
     }
   }
@@ -162,19 +172,24 @@ public final class LogArchiver {
     if (copy != null) {
       copy.close();
     }
+    if (fence != null) {
+      fence.close();
+    }
   }
 
   /// The copy of one segment, made by workers, one at a time.
   private static final class SegmentCopy implements AutoCloseable {
     private final Env env;
     private final LogArchive archive;
+    private final ArchiveFence fence;
     private final WalSegment segment;
     private final long last;
     private @Nullable WalSegmentReader reader;
     private ArchivedSegment.@Nullable Writer writer;
 
     /// @param last the archive already has the commits up to this one
-    SegmentCopy(Env env, LogArchive archive, WalSegment segment, long last) {
+    SegmentCopy(Env env, LogArchive archive, ArchiveFence fence, WalSegment segment, long last) {
+      this.fence = fence;
       this.env = env;
       this.archive = archive;
       this.segment = segment;
@@ -183,6 +198,9 @@ public final class LogArchiver {
 
     Step step() {
       try {
+        if (writer == null) {
+          fence.check(); // before it overwrites the unfinished segment of another writer
+        }
         var from = reader == null ? WalSegmentReader.open(env.files(), segment) : reader;
         reader = from;
         var to =
@@ -196,6 +214,7 @@ public final class LogArchiver {
           if (!from.next(to::add)) {
             boolean more = to.lastCommit() > last;
             if (more) {
+              fence.claim(to.lastCommit());
               to.finish();
             }
             close();
@@ -206,7 +225,7 @@ public final class LogArchiver {
           }
         }
         return new Step(false, last, null);
-      } catch (FileException | CorruptionError failed) {
+      } catch (FileException | CorruptionError | ConcordException failed) {
         close();
         return new Step(false, last, String.valueOf(failed.getMessage()));
       }

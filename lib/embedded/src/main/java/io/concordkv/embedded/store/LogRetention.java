@@ -4,6 +4,7 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.embedded.lock.PendingCommit;
+import io.concordkv.embedded.log.CommitHistory;
 import io.concordkv.embedded.log.CommitPositions;
 import io.concordkv.embedded.log.LogArchive;
 import io.concordkv.embedded.log.LogArchiver;
@@ -75,7 +76,13 @@ public final class LogRetention {
             ? null
             : new LogArchiver(
                 env, wal, archive, archive.lastCommit(), config.archiveLagBytes(), onTrimmable);
+  }
+
+  /// Starts a term of the store, and the archiving. Throws if the archive refuses it. Blocks.
+  void start(long store, long lastCommit) {
+    var history = CommitHistory.beginTerm(env, store, lastCommit);
     if (archiver != null) {
+      archiver.start(history, lastCommit);
       env.loop().post(archiver::archiveNext);
     }
   }

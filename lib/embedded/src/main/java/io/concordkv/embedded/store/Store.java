@@ -148,6 +148,7 @@ public final class Store {
                 + files.describe(StoreLayout.LOG)
                 + " is damaged although it was acknowledged: restore a checkpoint");
       }
+      store.retention.start(store.id, store.sequence);
       store.publish();
       store.views.start();
       opened = true;

@@ -9,6 +9,7 @@ import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.files.StoreLayout;
 import io.concordkv.embedded.log.ArchiveLocation;
+import io.concordkv.embedded.log.CommitHistory;
 
 /// Removes the files of a store that is not open, and no others in its directory.
 ///
@@ -68,10 +69,11 @@ public final class StoreRemoval {
     removeAll(CheckpointJob.DIRECTORY + "/" + StoreLayout.ENGINE);
     removeAll(CheckpointJob.DIRECTORY);
     removeAll(StoreLayout.LOG);
-    for (var each : new String[] {ArchiveLocation.NAME, StoreIdentity.NAME}) {
+    for (var each : new String[] {ArchiveLocation.NAME, CommitHistory.NAME, StoreIdentity.NAME}) {
       root.deleteFile(each + FileSystemDirectory.UNFINISHED);
     }
     root.deleteFile(ArchiveLocation.NAME);
+    root.deleteFile(CommitHistory.NAME);
     root.deleteFile(DiskSpace.RESERVE);
     root.sync();
     root.deleteFile(REMOVED_NAME);

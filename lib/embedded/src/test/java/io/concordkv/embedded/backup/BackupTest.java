@@ -285,7 +285,7 @@ final class BackupTest {
     assertThat(refused.getFirst().error().code()).isEqualTo(ErrorCode.NO_SPACE);
     assertThat(refused.getFirst().error())
         .hasMessageContaining("the limit set by archive-lag-bytes")
-        .hasMessageContaining("archive/archiving.new");
+        .hasMessageContaining("cannot write archive/");
     assertThat(world.contents).hasSizeGreaterThan(40);
     assertThat(world.store().retention().state().orElseThrow().failure()).isPresent();
 

@@ -54,6 +54,7 @@ final class MissingFilesTest {
     var options = SMALL.withBackup(BackupOptions.DEFAULT.withArchive(Path.of("archive")));
     var world = written(options);
     var identity = world.disk().content("archive/ARCHIVE");
+    world.simulation.env("n").files().delete("archive/ARCHIVE.lock");
     world.simulation.env("n").files().delete("archive/ARCHIVE");
     assertThatThrownBy(() -> world.open(_ -> {}))
         .isInstanceOf(ConcordException.class)

@@ -18,5 +18,7 @@ public enum StoreFault {
   /// The store migrates to another engine while clients use it.
   MOVES,
   /// Rare code paths inside the engine are forced.
-  BUGGIFY
+  BUGGIFY,
+  /// Directories and archives are cloned and reverted, as in [CopiedStores].
+  COPIES
 }

@@ -102,6 +102,9 @@ public final class StoreRun {
     }
     calm();
     calm();
+    if (setup.has(StoreFault.COPIES)) {
+      new CopiedStores(setup, run::log, machine.simulation()::reached).run();
+    }
   }
 
   private void harm() {

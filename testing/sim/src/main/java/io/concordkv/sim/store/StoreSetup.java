@@ -23,6 +23,8 @@ record StoreSetup(
     long seed, Options options, Set<StoreFault> troubles, int clients, int keys, int steps) {
   static final String ARCHIVE = "archive";
 
+  private static final long COPIES_SALT = 0x636f70696573L;
+
   /// Engines to which a store may migrate.
   private static final List<String> ENGINES =
       List.of("lsm", "bplustree", "hash", "jsonfile", "skiplist");
@@ -33,7 +35,7 @@ record StoreSetup(
     var gen = new Gen(seed).fork();
     var troubles = EnumSet.noneOf(StoreFault.class);
     for (var trouble : StoreFault.values()) {
-      if (trouble == StoreFault.MOVES) {
+      if (trouble == StoreFault.MOVES || trouble == StoreFault.COPIES) {
         continue; // drawn separately, to keep the other choices of a seed
       }
       if (trouble == StoreFault.ROT ? gen.oneIn(5) : gen.flag()) {
@@ -46,6 +48,9 @@ record StoreSetup(
     if (new Gen(~seed).oneIn(3)) {
       troubles.add(StoreFault.MOVES);
       troubles.remove(StoreFault.BACKUPS);
+    }
+    if (new Gen(seed ^ COPIES_SALT).flag()) {
+      troubles.add(StoreFault.COPIES);
     }
     var options = options(drawn, troubles.contains(StoreFault.ARCHIVE), gen);
     return new StoreSetup(
