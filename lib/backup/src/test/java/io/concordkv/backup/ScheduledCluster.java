@@ -54,12 +54,21 @@ final class ScheduledCluster {
     return new ScheduleRunner(worker, _ -> cluster, ModelCluster.ID, schedule, state);
   }
 
-  /// The old leader goes on uploading for a while.
+  /// Lets the new leader acquire the lease. The old one tries to upload for a while longer.
   void changeLeader(int overlapMillis) {
     var old = runner;
     runner = runner();
-    run(overlapMillis);
-    old.stop(false);
+    if (overlapMillis == 0) {
+      old.stop(false);
+    }
+    long token = state.count();
+    for (int i = 0; i < 400 && state.count() == token; i++) {
+      run(20, () -> {});
+    }
+    if (overlapMillis > 0) {
+      run(overlapMillis);
+      old.stop(false);
+    }
   }
 
   void run(int millis) {
@@ -69,7 +78,7 @@ final class ScheduledCluster {
   void run(int millis, Runnable load) {
     for (int i = 0; i < millis; i += 20) {
       load.run();
-      state = runner.sweep(schedule, cluster.identity(), prover);
+      state = runner.sweep(schedule, cluster.identity(), prover, state);
       simulation.runFor(Duration.ofMillis(20));
     }
   }

@@ -172,7 +172,9 @@ public final class BackupSchedules {
     target.run(
         () -> {
           try {
-            RepositoryClaim.first(target.repository(), false).check(cluster, identity);
+            RepositoryClaim.first(target.repository(), false)
+                .timedBy(env.clock())
+                .check(cluster, identity);
             return "";
           } catch (BackupException failed) {
             return failed.kind() == BackupException.Kind.REFUSED ? failed.reason() : "";
@@ -241,7 +243,7 @@ public final class BackupSchedules {
     return runners
         .computeIfAbsent(
             schedule.name(), _ -> new ScheduleRunner(target, readers, cluster, schedule, state))
-        .sweep(schedule, shards.cluster().tables().identity(), prover);
+        .sweep(schedule, shards.cluster().tables().identity(), prover, state);
   }
 
   private void report(BackupSchedule schedule, TargetState state) {
@@ -257,6 +259,7 @@ public final class BackupSchedules {
             .toNanos();
     boolean urgent =
         !state.current().equals(known.current())
+            || state.count() != known.count()
             || state.error().isEmpty() != known.error().isEmpty()
             || !state.evidence().proof().equals(known.evidence().proof());
     if (!state.equals(known)

@@ -20,7 +20,7 @@ final class ScheduleEvents {
     } else if (!old.error().isEmpty() && next.error().isEmpty() && !next.current().isEmpty()) {
       notes.accept(schedule + " works again");
     }
-    if (next.count() > old.count()) {
+    if (!next.current().isEmpty() && !next.current().equals(old.current())) {
       notes.accept(schedule + " has completed the full backup " + next.current());
     }
     for (var gap : next.evidence().gaps()) {

@@ -51,7 +51,7 @@ public final class RepositorySink implements DatedSink {
       String resumed,
       List<String> skipped) {
     this.worker = worker;
-    this.claim = claim;
+    this.claim = claim.timedBy(worker.env().clock());
     this.objectBytes = objectBytes;
     this.resumed = resumed;
     this.skipped = skipped;

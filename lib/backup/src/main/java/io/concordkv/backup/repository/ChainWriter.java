@@ -331,7 +331,7 @@ public final class ChainWriter {
 
   private void requireOwnership() {
     if (known != null) {
-      claim.check(known.clusterId(), source);
+      claim.requireWriter(known.clusterId(), source);
     }
   }
 

@@ -4,6 +4,7 @@ import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.backup.store.BlockSeal;
 import io.concordkv.base.ByteWriter;
+import io.concordkv.base.env.Clock;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,8 @@ public final class RepositoryClaim {
   private long id;
   private boolean used;
   private boolean adopts;
+  private @Nullable WriterLease lease;
+  private @Nullable Clock clock;
 
   /// @param founding 0: an older release has created the repository
   /// @param id random for each repository; 0: none yet
@@ -43,6 +46,18 @@ public final class RepositoryClaim {
     return new RepositoryClaim(repository, id, true, false);
   }
 
+  /// Lets only the holder of `lease` write. Call it before the first use.
+  public RepositoryClaim fencedBy(WriterLease lease) {
+    this.lease = lease;
+    return this;
+  }
+
+  /// Lets the claim fail while a schedule of the previous owner runs. Call it before the first use.
+  public RepositoryClaim timedBy(Clock clock) {
+    this.clock = clock;
+    return this;
+  }
+
   Repository repository() {
     return repository;
   }
@@ -56,6 +71,7 @@ public final class RepositoryClaim {
   public void take(long cluster, SourceIdentity source) {
     var header = header();
     var owner = check(header, cluster, source);
+    requireLease();
     long next = owner == null || owner.id == 0 ? repository.randomId() : owner.id;
     var wanted = new Owner(cluster, source.ids().founding(), next);
     if (!wanted.equals(header)) {
@@ -69,9 +85,25 @@ public final class RepositoryClaim {
     adopts = false;
   }
 
-  /// Fails as [#take] does, and writes nothing.
+  /// Fails if the repository belongs to another cluster, or to another copy of this one. Writes
+  /// nothing.
   public void check(long cluster, SourceIdentity source) {
     var _ = check(header(), cluster, source);
+    if (lease != null) {
+      lease.requireNoOther();
+    }
+  }
+
+  /// Fails as [#take] does.
+  void requireWriter(long cluster, SourceIdentity source) {
+    var _ = check(header(), cluster, source);
+    requireLease();
+  }
+
+  private void requireLease() {
+    if (lease != null) {
+      lease.require();
+    }
   }
 
   private @Nullable Owner check(@Nullable Owner header, long cluster, SourceIdentity source) {
@@ -88,6 +120,8 @@ public final class RepositoryClaim {
               + " has the backups of another cluster with the same settings, such as a lost predecessor."
               + " Restore them first, or use another directory or prefix."
               + " --adopt takes the repository over, and pruning then deletes those backups");
+    } else if (owner.founding != source.ids().founding() && owner.founding != 0 && clock != null) {
+      WriterLease.requireEnded(repository, owner.founding, clock.wall().toEpochMilli());
     }
     return owner;
   }

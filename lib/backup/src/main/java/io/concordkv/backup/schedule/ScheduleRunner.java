@@ -49,6 +49,8 @@ public final class ScheduleRunner {
   private @Nullable ChainInventory inventory;
 
   private RepositoryClaim claim;
+  private LeaseRenewal renewal;
+  private boolean resumed;
   private SourceIdentity source = SourceIdentity.UNKNOWN;
   private long adoptedMillis;
 
@@ -69,7 +71,6 @@ public final class ScheduleRunner {
 
   // See TargetState.
   private String currentId;
-  private long count;
   private long startedMillis;
   private long requestedMillis;
   private long savedMillis;
@@ -97,11 +98,12 @@ public final class ScheduleRunner {
             ? 500
             : Math.clamp(budget.totalBytes() / 256, 256 << 10, 4 << 20);
     // The results of another place say nothing about this one.
-    var known = state.location().equals(worker.repository().location()) ? state : TargetState.NONE;
+    boolean samePlace = state.location().equals(worker.repository().location());
+    var known = samePlace ? state : TargetState.NONE;
     upkeep = new TargetUpkeep(worker, known);
     proofs = new ScheduledProofs(worker, known.evidence().proof());
     currentId = known.current();
-    count = state.count();
+    renewal = new LeaseRenewal(worker, state.count(), samePlace, false, this::leaveCurrent);
     startedMillis = known.startedMillis();
     requestedMillis = known.requestedMillis();
     savedMillis = known.savedMillis();
@@ -109,9 +111,11 @@ public final class ScheduleRunner {
     repositoryId = known.evidence().repository();
     history = known.evidence().history();
     claim =
-        startedMillis == 0
-            ? RepositoryClaim.first(worker.repository(), false)
-            : RepositoryClaim.again(worker.repository(), repositoryId);
+        (startedMillis == 0
+                ? RepositoryClaim.first(worker.repository(), false)
+                : RepositoryClaim.again(worker.repository(), repositoryId))
+            .fencedBy(renewal.lease)
+            .timedBy(worker.env().clock());
     renewedNanos = clock().nanos();
     probeNanos = renewedNanos;
   }
@@ -131,7 +135,8 @@ public final class ScheduleRunner {
 
   private void resume() {
     if (schedule.continuous() && !currentId.isEmpty()) {
-      current = upload(count, RepositorySink.resume(worker, objectBytes, claim, currentId));
+      current =
+          upload(renewal.count(), RepositorySink.resume(worker, objectBytes, claim, currentId));
     }
   }
 
@@ -152,31 +157,52 @@ public final class ScheduleRunner {
   @Deprecated
   @SuppressWarnings("InlineMeSuggester")
   public TargetState sweep(BackupSchedule wanted) {
-    return sweep(wanted, SourceIdentity.UNKNOWN, null);
+    return sweep(wanted, SourceIdentity.UNKNOWN, null, state());
+  }
+
+  /// As the other method, for a caller that stores each returned state at once.
+  ///
+  /// @deprecated use the overload with the replicated state
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public TargetState sweep(
+      BackupSchedule wanted, SourceIdentity identity, RestoreProof.@Nullable Prover prover) {
+    return sweep(wanted, identity, prover, state());
   }
 
   /// Does the due work, and returns the present state. Call it several times a second.
   ///
   /// @param wanted the present rules
+  /// @param replicated the last state that the cluster has stored. A new count is urgent
   public TargetState sweep(
-      BackupSchedule wanted, SourceIdentity identity, RestoreProof.@Nullable Prover prover) {
+      BackupSchedule wanted,
+      SourceIdentity identity,
+      RestoreProof.@Nullable Prover prover,
+      TargetState replicated) {
     source = identity;
-    boolean otherUploads = wanted.uploadMillis() != schedule.uploadMillis();
+    resumed &= wanted.uploadMillis() == schedule.uploadMillis();
     schedule = wanted;
     if (wanted.adopts()
         && wanted.requestedMillis() != requestedMillis
         && wanted.requestedMillis() != adoptedMillis) {
       adoptedMillis = wanted.requestedMillis();
-      claim = RepositoryClaim.first(worker.repository(), true);
-      otherUploads = true;
+      stopUploads(false);
+      resumed = false;
+      renewal.stop(false);
+      renewal = new LeaseRenewal(worker, renewal.count(), true, true, this::leaveCurrent);
+      claim = RepositoryClaim.first(worker.repository(), true).fencedBy(renewal.lease);
     }
     if (reservedBytes == 0) {
       var refusal = reserve();
       if (refusal != null) {
         return state().failing(String.valueOf(refusal.getMessage()));
       }
-      resume();
-    } else if (otherUploads) {
+    }
+    renewal.sweep(replicated.count(), wanted, identity.ids().founding(), currentId, ownership());
+    if (!renewal.isSettled()) {
+      return state();
+    } else if (!resumed) {
+      resumed = true;
       stopUploads(!wanted.continuous());
       resume();
     }
@@ -186,7 +212,9 @@ public final class ScheduleRunner {
     if (next == null && previous == null && !releasing && isDue()) {
       next =
           new Running(
-              upload(count + 1, RepositorySink.create(worker, objectBytes, claim, List.of())),
+              upload(
+                  renewal.count() + 1,
+                  RepositorySink.create(worker, objectBytes, claim, List.of())),
               nowMillis(),
               schedule.requestedMillis(),
               source.ids().defaultHistory());
@@ -243,6 +271,13 @@ public final class ScheduleRunner {
             }));
   }
 
+  /// Another copy of the cluster may have continued the current backup.
+  private void leaveCurrent() {
+    stopUploads(false);
+    currentId = "";
+    savedMillis = 0;
+  }
+
   /// The schedule fails until the next backup is complete.
   private void abandonCurrent(ConcordException why) {
     currentId = "";
@@ -282,7 +317,7 @@ public final class ScheduleRunner {
       return;
     }
     next = null;
-    count++;
+    renewal.countBackup();
     currentId = saved.saved().id();
     repositoryId = saved.repository();
     history = running.history;
@@ -338,14 +373,14 @@ public final class ScheduleRunner {
         worker.repository().location(),
         worker.repository().isEncrypted(),
         currentId,
-        count,
+        renewal.count(),
         startedMillis,
         requestedMillis,
         savedMillis,
         next == null ? -1 : next.upload.copiedBytes(),
         problem != null
             ? String.valueOf(problem.getMessage())
-            : Stream.of(standingError, upkeep.error(), proofs.error())
+            : Stream.of(renewal.error(), standingError, upkeep.error(), proofs.error())
                 .filter(each -> !each.isEmpty())
                 .findFirst()
                 .orElse(""),
@@ -358,6 +393,7 @@ public final class ScheduleRunner {
   /// @param ended false: another leader continues with the same readers
   public void stop(boolean ended) {
     stopUploads(ended);
+    renewal.stop(ended);
     upkeep.stop();
     worker.env().memory().release(MemoryUse.ANSWERS, reservedBytes);
     reservedBytes = 0;

@@ -8,7 +8,7 @@ import java.util.List;
 /// a new leader continues the same backup.
 ///
 /// @param current the id of the newest backup; empty: none
-/// @param count the number of full backups so far
+/// @param count grows with each full backup, and with each renewal of the writer's lease
 /// @param startedMillis the start of the newest backup
 /// @param requestedMillis the request of the schedule that it has served
 /// @param savedMillis the target has the writes from before this time; 0: none

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 final class MountedTarget implements ObjectStore {
   /// A place for one repository.
   static final class Volume {
-    final SimObjectStore store = new SimObjectStore(new TreeMap<>(), () -> false, _ -> {});
+    final TreeMap<String, Bytes> objects = new TreeMap<>();
+    final SimObjectStore store = new SimObjectStore(objects, () -> false, _ -> {});
 
     /// Earlier times may have been pruned.
     long keptFromMillis;

@@ -58,12 +58,18 @@ final class OperatedCluster {
   private static final Duration PAUSE = Duration.ofMillis(100);
 
   final SimSite site;
-  final MountedTarget target = new MountedTarget();
+  final MountedTarget target;
   final KeyTimeline timeline = new KeyTimeline();
   private final Simulation simulation;
   private final SimEnv terminal;
 
   OperatedCluster(Simulation simulation, String name, int size, NodeConfig config) {
+    this(simulation, name, size, config, new MountedTarget());
+  }
+
+  OperatedCluster(
+      Simulation simulation, String name, int size, NodeConfig config, MountedTarget target) {
+    this.target = target;
     this.simulation = simulation;
     site = new SimSite(simulation, name, size, config);
     terminal = simulation.env(name + "-terminal");

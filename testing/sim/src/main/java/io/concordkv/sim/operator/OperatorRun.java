@@ -35,14 +35,20 @@ public final class OperatorRun {
   private final Consumer<String> story;
   private final List<SiteOperator> sites;
   private final KeyWriters writers;
+  private final NodeConfig config;
+
+  /// Every fourth seed has no pair, so that it ends with [CopiedDisks].
+  private final boolean pairs;
+
   private int accepted;
 
   private OperatorRun(long seed, Consumer<String> lines) {
     simulation = new Simulation(seed).withoutFaultSites();
     story = line -> lines.accept(simulation.nanos() / 1_000_000 + " ms: " + line);
     random = simulation.random("operator");
+    pairs = seed % 4 != 3;
     var limits = BackgroundLimits.builder().journalBytes(random.nextInt(5) == 0 ? 2048 : 1 << 30);
-    var config = NodeConfig.builder().wal(SimSite.SMALL_LOG).background(limits.build()).build();
+    config = NodeConfig.builder().wal(SimSite.SMALL_LOG).background(limits.build()).build();
     var clusters =
         Stream.of("east", "west")
             .map(name ->
@@ -114,7 +120,10 @@ public final class OperatorRun {
         step(site, OperatorCommand.SCHEDULE);
       }
     }
-    var commands = OperatorCommand.draw(random);
+    var commands =
+        OperatorCommand.draw(random).stream()
+            .filter(each -> pairs || each != OperatorCommand.FOLLOW)
+            .toList();
     for (int i = 0; i < COMMANDS; i++) {
       step(sites.get(random.nextInt(2)), commands.get(random.nextInt(commands.size())));
     }
@@ -123,6 +132,10 @@ public final class OperatorRun {
     for (var site : sites) {
       site.promises.checkNewest();
       site.promises.checkEarlier();
+    }
+    if (sites.stream().allMatch(each -> each.cluster.status().role() == PairRole.ALONE)
+        && sites.getFirst().cluster.read().isPresent()) {
+      new CopiedDisks(simulation, sites.getFirst(), config, this::work, story).run();
     }
   }
 

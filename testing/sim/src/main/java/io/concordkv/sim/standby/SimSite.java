@@ -5,6 +5,7 @@ import io.concordkv.base.ByteReader;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.FileSystem;
 import io.concordkv.node.HostedShard;
 import io.concordkv.node.Node;
 import io.concordkv.node.api.Bootstrap;
@@ -19,11 +20,13 @@ import io.concordkv.sim.net.SimNetwork;
 import io.concordkv.storage.wal.WalOptions;
 import io.concordkv.testkit.SimEnv;
 import io.concordkv.testkit.Simulation;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -147,6 +150,42 @@ public final class SimSite {
     // Frames of the old members must not reach the new ones.
     simulation.runFor(Duration.ofMillis(200));
     wipes++;
+    start();
+  }
+
+  /// The files of all members at one moment, by member and path.
+  public record DiskImage(Map<String, Map<String, byte[]>> files) {}
+
+  public DiskImage copyDisks() {
+    var image = new TreeMap<String, Map<String, byte[]>>();
+    for (var member : members.keySet()) {
+      var disk = simulation.disk(machine(member));
+      var files = new TreeMap<String, byte[]>();
+      disk.paths().forEach(path -> files.put(path, disk.content(path)));
+      image.put(member, files);
+    }
+    return new DiskImage(image);
+  }
+
+  /// Replaces all machines by new ones with the files of `image`.
+  public void startFrom(DiskImage image) {
+    stop();
+    // Frames of the old members must not reach the new ones.
+    simulation.runFor(Duration.ofMillis(200));
+    wipes++;
+    image.files.forEach((member, saved) -> {
+      var files = simulation.env(machine(member)).files();
+      saved.forEach((path, content) -> {
+        var directory = path.substring(0, Math.max(0, path.lastIndexOf('/')));
+        files.createDirectories(directory);
+        try (var file = files.open(path, FileSystem.Mode.CREATE)) {
+          file.write(0, ByteBuffer.wrap(content));
+          file.sync();
+        }
+        files.syncDirectory(directory);
+      });
+      simulation.kill(machine(member));
+    });
     start();
   }
 

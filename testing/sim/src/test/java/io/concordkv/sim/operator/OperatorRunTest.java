@@ -17,6 +17,13 @@ class OperatorRunTest {
   }
 
   @Test
+  void a_clone_and_reverted_disks_do_not_write_to_the_repository() {
+    var report = OperatorRun.run(3, _ -> {});
+    assertThat(report.violation()).isNull();
+    assertThat(report.marks()).contains("operator/cloned", "operator/disks-reverted");
+  }
+
+  @Test
   void a_state_has_all_earlier_writes_and_no_later_one() {
     var timeline = new KeyTimeline();
     timeline.begin(10, Map.of("a", Set.of("old")));

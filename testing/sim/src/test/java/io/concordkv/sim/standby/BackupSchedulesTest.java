@@ -63,11 +63,11 @@ class BackupSchedulesTest {
     List.of("a", "b", "c", "d").forEach(name -> schedule(name, repository(name)));
     assertThat(budget.usedBytes(MemoryUse.ANSWERS))
         .isLessThan(budget.limitBytes(MemoryUse.ANSWERS));
-    assertThat(state("c").count()).isOne();
+    assertThat(state("c").current()).isNotEmpty();
     assertThat(state("d").error()).contains("the limit for answers");
 
     sites.<Boolean>ask(reply -> node(sites.east).backups().unschedule("a", reply));
-    sites.until(() -> state("d").count() == 1 && state("d").error().isEmpty());
+    sites.until(() -> !state("d").current().isEmpty() && state("d").error().isEmpty());
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.backup.job.RepositoryWorker;
 import io.concordkv.backup.repository.Repository;
+import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.backup.store.DirectoryStore;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.node.standby.Standby;
@@ -77,7 +78,7 @@ class EarlierDisksTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 5})
-  void a_schedule_begins_a_new_backup(int writes) {
+  void a_schedule_names_the_backup_with_the_lost_writes_until_an_adoption(int writes) {
     var target = sites.simulation.env("target");
     var repository = new Repository(new DirectoryStore(target.files()), null, target::entropy);
     connect(repository);
@@ -92,6 +93,14 @@ class EarlierDisksTest {
     put("new", writes);
     connect(repository);
     sites.pass(15);
+
+    var backups = TwoSites.node(east).backups();
+    assertThat(repository.backups()).hasSize(1);
+    assertThat(backups.table().state("t").error())
+        .contains("has lost writes", repository.backups().getFirst(), "--adopt");
+    var adopting = new BackupSchedule("t", 100_000, 100_000, 1000, backups.nowMillis(), 0, true);
+    sites.<Boolean>ask(reply -> backups.schedule("t", _ -> adopting, reply));
+    sites.pass(5);
 
     assertThat(repository.backups()).hasSize(2);
     assertThat(TwoSites.node(east).backups().table().state("t").error()).isEmpty();

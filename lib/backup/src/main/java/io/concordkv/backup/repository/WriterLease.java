@@ -1,0 +1,174 @@
+package io.concordkv.backup.repository;
+
+import io.concordkv.backup.store.BackupException;
+import io.concordkv.backup.store.BlockSeal;
+import io.concordkv.base.ByteWriter;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/// The right of one running schedule to write to a repository. Only the thread of the repository
+/// may use it.
+///
+/// A copy of a cluster's disks has all of its ids. So the writer regularly stores a growing fencing
+/// token, first in its cluster and then in the repository. A new leader of that cluster has the
+/// token. A clone or a reverted cluster has an older one, and is refused.
+public final class WriterLease {
+  private static final String NAME = "WRITER";
+
+  /// A cluster that was restored from a repository cannot take it for this time after a renewal.
+  private static final long FRESH_MILLIS = 30_000;
+
+  /// The right to replace a writer with a newer token.
+  public enum Takeover {
+    NEVER,
+    /// The writer of the first look, unless it renews its lease.
+    IF_IDLE,
+    /// Any writer, until the first renewal.
+    ALWAYS
+  }
+
+  /// The result of a look at the repository.
+  ///
+  /// @param token the next one must be higher
+  /// @param periodMillis the time in which another writer may renew its lease; 0: none will
+  /// @param takesOver whether the last writer had a state that this cluster lacks
+  public record Previous(long token, long periodMillis, boolean takesOver) {}
+
+  /// @param periodMillis the time between two renewals; 0: the schedule has ended
+  /// @param backup the id of the writer's newest backup; empty: none
+  private record Holder(
+      long token, long writer, long founding, long millis, long periodMillis, String backup) {}
+
+  private final Repository repository;
+  private long writer;
+  private long acceptedToken;
+  private Takeover takeover;
+  private @Nullable Holder held;
+
+  /// @param token the last one that the cluster has stored
+  public WriterLease(Repository repository, long token, Takeover takeover) {
+    this.repository = repository;
+    this.takeover = takeover;
+    acceptedToken = token;
+  }
+
+  /// Accepts a token that another leader of this cluster has stored.
+  public void accept(long token) {
+    acceptedToken = Math.max(acceptedToken, token);
+  }
+
+  /// Fails if another cluster has the lease.
+  public Previous look() {
+    var holder = check();
+    boolean takesOver = holder != null && isForeign(holder);
+    if (takeover == Takeover.IF_IDLE) {
+      acceptedToken = Math.max(acceptedToken, holder == null ? 0 : holder.token);
+      takeover = Takeover.NEVER;
+    }
+    return holder == null
+        ? new Previous(0, 0, false)
+        : new Previous(
+            holder.token, takeover == Takeover.ALWAYS ? 0 : holder.periodMillis, takesOver);
+  }
+
+  /// Stores a token that the cluster has replicated. Returns false if a takeover needs a higher
+  /// one.
+  public boolean renew(long token, long founding, long millis, long periodMillis, String backup) {
+    var holder = check();
+    if (holder != null && isForeign(holder) && holder.token >= token) {
+      return false;
+    }
+    writer = writer == 0 ? repository.randomId() : writer;
+    store(new Holder(token, writer, founding, millis, periodMillis, backup));
+    return true;
+  }
+
+  /// Lets another schedule or cluster continue at once.
+  public void release() {
+    var last = held;
+    var holder = read(repository);
+    if (last != null && holder != null && holder.writer == writer) {
+      store(new Holder(holder.token, writer, last.founding, last.millis, 0, last.backup));
+    }
+  }
+
+  /// Fails unless this writer has the lease.
+  void require() {
+    var holder = check();
+    if (held == null) {
+      throw new BackupException(
+          BackupException.Kind.TARGET,
+          "the schedule is not yet the writer of " + repository.location() + ". It tries again");
+    } else if (holder == null || holder.writer != writer) {
+      // The target has no conditional writes, so a late write with an older token can replace ours.
+      store(held);
+    }
+  }
+
+  /// Fails if another cluster has the lease.
+  void requireNoOther() {
+    var _ = check();
+  }
+
+  private @Nullable Holder check() {
+    var holder = read(repository);
+    if (holder != null && isForeign(holder) && takeover == Takeover.NEVER) {
+      throw BackupException.refused(
+          "another copy of this cluster was the writer of %s at %s. So this cluster is a clone, or it has lost writes through older disks or an unsafe recovery.%s This schedule saves and prunes nothing. Give a clone another target. Otherwise restore the lost writes, or accept their loss, and run `concord backup schedule NAME --adopt`"
+              .formatted(
+                  repository.location(),
+                  Instant.ofEpochMilli(holder.millis),
+                  holder.backup.isEmpty()
+                      ? ""
+                      : " The backup " + holder.backup + " may have writes that it lacks."));
+    }
+    return holder;
+  }
+
+  private boolean isForeign(Holder holder) {
+    return holder.writer != writer && holder.token > acceptedToken;
+  }
+
+  private void store(Holder holder) {
+    var out = new ByteWriter().varint(holder.token).u64(holder.writer).u64(holder.founding);
+    out.varint(holder.millis).varint(holder.periodMillis).text(holder.backup);
+    var _ = repository.write(NAME, out.finish());
+    held = holder;
+    // From now on, an equal token is that of a clone.
+    acceptedToken = Math.max(acceptedToken, holder.token - 1);
+    takeover = Takeover.NEVER;
+  }
+
+  /// Fails if a schedule of the cluster with this founding has just renewed its lease.
+  static void requireEnded(Repository repository, long founding, long nowMillis) {
+    var holder = read(repository);
+    if (holder != null
+        && holder.founding == founding
+        && holder.periodMillis > 0
+        && Math.abs(nowMillis - holder.millis) < FRESH_MILLIS) {
+      throw BackupException.refused(
+          "the cluster that owns %s was still writing to it at %s. Give a drill another directory or prefix. If that cluster is lost, try again in %d seconds, or take the repository over with --adopt"
+              .formatted(
+                  repository.location(), Instant.ofEpochMilli(holder.millis), FRESH_MILLIS / 1000));
+    }
+  }
+
+  /// Null if the object is missing or damaged. The next renewal replaces it.
+  private static @Nullable Holder read(Repository repository) {
+    var stored = repository.store.get(NAME, 0, BlockSeal.MAX_BYTES);
+    try {
+      return stored == null
+          ? null
+          : repository.decode(
+              NAME,
+              stored,
+              in ->
+                  new Holder(in.varint(), in.u64(), in.u64(), in.varint(), in.varint(), in.text()));
+    } catch (BackupException failed) {
+      if (failed.kind() != BackupException.Kind.DAMAGED) {
+        throw failed;
+      }
+      return null;
+    }
+  }
+}
