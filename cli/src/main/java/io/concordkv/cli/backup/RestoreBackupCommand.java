@@ -14,11 +14,10 @@ import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.cli.copy.RemoteLink;
+import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.print.ShownText;
 import io.concordkv.client.ClientException;
-import io.concordkv.node.cluster.PortableKeyspace;
 import io.concordkv.node.copy.ClusterSink;
-import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.proto.v1.BackupStatusResponse;
 import java.io.IOException;
 import java.time.Duration;
@@ -86,7 +85,9 @@ final class RestoreBackupCommand extends OfRepository {
       description = "accept a --time whose changes are missing, and restore an earlier state")
   private boolean allowGap;
 
-  @Option(names = "--dry-run", description = "only print the state that would be restored")
+  @Option(
+      names = "--dry-run",
+      description = "only print the state that would be restored, and its users")
   private boolean dryRun;
 
   @Option(names = "--cancel", description = "delete the data of an interrupted restore")
@@ -140,11 +141,15 @@ final class RestoreBackupCommand extends OfRepository {
             ? RestoreSink.Scope.EMPTY_CLUSTER
             : replace ? RestoreSink.Scope.REPLACE : RestoreSink.Scope.NEW_KEYSPACES;
     boolean bump = !keepRevision && (replace || name.equals(keyspace));
+    if (!dryRun) {
+      requireProtection(status);
+    }
+    var access = access(new AccessPreview(repository, point, keyspace, scope, users));
+    access.forEach(line -> session().err().println(ShownText.of(line)));
     var progress = new ProgressLine(session().err());
     var notes = new ArrayList<String>();
     try (progress) {
       if (!dryRun) {
-        requireProtection(status);
         var plan = plans.plan(point, point.plan(scope, bump), keyspace, users, revision);
         session()
             .err()
@@ -156,6 +161,9 @@ final class RestoreBackupCommand extends OfRepository {
         notes.addAll(send(repository, point, plan, progress));
         if (!keyspace.isEmpty()) {
           notes.addAll(permissions(repository, point, keyspace));
+        } else if (status.getSchedulesCount() == 0) {
+          notes.add(
+              "Schedules are not restored: this cluster makes no backups until you run `concord backup schedule`");
         }
       }
     }
@@ -174,11 +182,25 @@ final class RestoreBackupCommand extends OfRepository {
         BackupTimes.shown(point.millis()),
         "keyspaces",
         names,
+        "access",
+        access,
         "notes",
         notes);
     if (!json()) {
       notes.forEach(note -> out().line(ShownText.of(note)));
     }
+  }
+
+  /// A dry run needs no cluster.
+  private List<String> access(AccessPreview preview) {
+    if (dryRun) {
+      try {
+        var _ = status();
+      } catch (ClientException | CommandFailure failed) {
+        return AccessPreview.unknown(String.valueOf(failed.getMessage()));
+      }
+    }
+    return preview.ask(cluster());
   }
 
   private void requireProtection(BackupStatusResponse status) {
@@ -203,7 +225,7 @@ final class RestoreBackupCommand extends OfRepository {
   /// The notes about the permissions in a single keyspace, if it is sharded.
   private List<String> permissions(Repository repository, RestorePoint point, String original) {
     var restored = point.catalog().keyspaces().getFirst();
-    if (!CopyErrors.decode(restored.settings(), PortableKeyspace::read).descriptor().isSharded()) {
+    if (!AccessPreview.isSharded(restored)) {
       return List.of();
     }
     try {

@@ -9,6 +9,7 @@ import io.concordkv.node.Node;
 import io.concordkv.node.copy.ClusterCall;
 import io.concordkv.node.copy.CopyContext;
 import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.journal.RestorePreview;
 import io.concordkv.node.journal.SinkState;
 import io.concordkv.server.audit.AuditedCall;
 import io.concordkv.server.call.UnaryCall;
@@ -39,6 +40,7 @@ record GuardedJournalCall(
           send(reply);
       case CATALOG, BACKUP_CATALOG -> after(tenants::checkCatalog, () -> send(reply));
       case RECORDS, BASE, HASH, CONTENT_HASH -> readShard(tenants);
+      case PREVIEW -> preview(tenants);
       case OPEN -> open(tenants);
       case ADOPT -> replace(tenants, peek(GuardedJournalCall::announced));
       case PROMOTE -> replace(tenants, context().copies().keyspaces().values());
@@ -65,6 +67,15 @@ record GuardedJournalCall(
     send(
         reply.after(answer ->
             after(checked -> tenants.checkShard(owner, checked), () -> reply.done(answer))));
+  }
+
+  /// The answer names the present users of the original or of the replaced keyspace.
+  private void preview(ProtectedTenants tenants) {
+    var question = peek(RestorePreview::read);
+    var names = List.of(question.original(), question.keyspace().name());
+    audit(List.of(question.keyspace().name()));
+    after(
+        checked -> tenants.check(each -> names.contains(each.name()), checked), () -> send(reply));
   }
 
   /// A restored copy gets the present users of its original.

@@ -68,6 +68,16 @@ public final class StoredAuth {
     return ALL_ROLES.contains(key) ? decodeRole(value.detached()) : null;
   }
 
+  /// The user in a pair; null: the pair is something else.
+  public static @Nullable AuthUser userIn(Bytes key, Bytes value) {
+    return ALL_USERS.contains(key) ? decodeUser(value.detached()) : null;
+  }
+
+  /// Whether the pair turns authentication on.
+  public static boolean enables(Bytes key, Bytes value) {
+    return key.equals(SWITCH) && decodeSwitch(value).enabled();
+  }
+
   /// The memory for a user or a role; 0 for other rows.
   public static long memoryBytes(Bytes key, Bytes value) {
     if (ALL_USERS.contains(key)) {

@@ -28,7 +28,8 @@ public enum ClusterCall {
   LEAVE(true, 3),
   SWITCHOVER(true, 60),
   PAIR_FACTS(false, 3),
-  PAIR_STATUS(false, 3);
+  PAIR_STATUS(false, 3),
+  PREVIEW(false, 30);
 
   private final boolean writes;
   private final int seconds;

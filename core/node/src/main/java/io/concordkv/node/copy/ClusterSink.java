@@ -10,6 +10,7 @@ import io.concordkv.base.ByteWriter;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
+import io.concordkv.node.journal.RestorePreview;
 import io.concordkv.node.journal.SinkShard;
 import io.concordkv.node.journal.SinkState;
 import java.time.Duration;
@@ -103,7 +104,7 @@ public final class ClusterSink implements RestoreSink {
     }
   }
 
-  /// @param plan null: the sink of a standby, or one that only cancels
+  /// @param plan null: the sink of a standby, or one that only previews or cancels
   public ClusterSink(Env env, ClusterLink link, @Nullable Plan plan) {
     this.env = env;
     this.link = plan == null ? link : DividedStage.dividing(link);
@@ -245,6 +246,11 @@ public final class ClusterSink implements RestoreSink {
           return true;
         },
         reply);
+  }
+
+  /// Replies who would have access to a restored keyspace, or fails as the restore would.
+  public void preview(RestorePreview question, Completion<String> reply) {
+    call(ClusterCall.PREVIEW, question::write, ByteReader::text, reply);
   }
 
   /// Sentences for the operator about the protection of the keyspaces, after [#promote].

@@ -2,8 +2,13 @@ package io.concordkv.node.copy;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.node.auth.AuthCopy;
+import io.concordkv.node.auth.AuthRole;
+import io.concordkv.node.auth.AuthUser;
+import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +25,8 @@ record ProtectionRules(
     @Nullable KeyspaceDescriptor replaced,
     @Nullable KeyspaceDescriptor original,
     boolean guessed) {
+  private static final int MAX_NAMES = 100;
+
   /// The present protection of the keyspace `from`.
   ///
   /// @param users not enabled: only the cluster's root is admitted
@@ -118,6 +125,98 @@ record ProtectionRules(
     return SinkCalls.refusal(
         "%s admits other users than %s. Choose a new name with --as, or give them the data with --users=target"
             .formatted(name, inherited.from));
+  }
+
+  /// Throws if the users of a namesake would gain protected data. A restore gives a keyspace a new
+  /// id, so only a common password hash shows the same owner: each hash has a random salt.
+  ///
+  /// @param namesake the present keyspace with the saved name, whose id is not the saved one
+  /// @param guard the result of [#choose]
+  /// @param like the saved settings
+  void requireOwner(
+      KeyspaceDescriptor namesake, @Nullable Guard guard, KeyspaceDescriptor like, AuthCopy saved) {
+    if (guard == null
+        || !guard.users.enabled()
+        || !(saved.enabled() || like.settings().closed())
+        || guard.users.users().equals(saved.users())) {
+      return;
+    }
+    var hashes = guard.users.users().stream().map(AuthUser::password).collect(Collectors.toSet());
+    if (saved.users().stream()
+        .map(AuthUser::password)
+        .filter(hash -> !hash.equals(PasswordHash.NONE) && !hash.equals(PasswordHash.EXTERNAL))
+        .noneMatch(hashes::contains)) {
+      throw otherOwner(
+          namesake,
+          "they have no password in common. Keep the users of the backup with --users=saved"
+              + (replaced == null
+                  ? ""
+                  : ", or give the data to the present users with --users=target"));
+    }
+  }
+
+  /// Throws if a role has permissions in a sharded namesake that it lacked in the saved keyspace.
+  void requireSavedPermissions(KeyspaceDescriptor namesake, AuthCopy cluster, AuthCopy saved) {
+    for (var role : cluster.roles()) {
+      var had =
+          saved.roles().stream()
+              .filter(each -> each.name().equals(role.name()))
+              .flatMap(each -> each.permissionsIn(namesake.name()).stream())
+              .toList();
+      if (!had.containsAll(role.permissionsIn(name))) {
+        throw otherOwner(
+            namesake,
+            "the role %s would gain access. Choose a new name with --as, or accept that with --users=target"
+                .formatted(role.name()));
+      }
+    }
+  }
+
+  private static ConcordException otherOwner(KeyspaceDescriptor namesake, String reason) {
+    return SinkCalls.refusal(
+        "the present keyspace %s is not the saved one, and may have another owner: %s"
+            .formatted(namesake.name(), reason));
+  }
+
+  /// Names the users of a restored tenant, or of `default`.
+  static String access(@Nullable Guard guard, AuthCopy saved, boolean closed) {
+    if (guard != null) {
+      return guard.users.enabled()
+          ? "the present users of " + guard.from + ": " + names(guard.users.users())
+          : "only the cluster's root";
+    } else if (saved.enabled()) {
+      return "the saved users: " + names(saved.users());
+    }
+    return closed
+        ? "only the cluster's root, while default has authentication"
+        : "everyone, without authentication";
+  }
+
+  /// Names the users of a sharded keyspace that is restored alone.
+  ///
+  /// @param granted the roles whose saved permissions return
+  String shardedAccess(AuthCopy cluster, List<AuthRole> granted) {
+    var roles =
+        Stream.concat(
+                granted.stream(),
+                cluster.roles().stream().filter(role -> !role.permissionsIn(name).isEmpty()))
+            .map(AuthRole::name)
+            .collect(Collectors.toSet());
+    return cluster.enabled()
+        ? "these users of default: "
+            + names(
+                cluster.users().stream()
+                    .filter(
+                        user -> user.isRoot() || user.roles().stream().anyMatch(roles::contains))
+                    .toList())
+        : "everyone, without authentication";
+  }
+
+  private static String names(List<AuthUser> users) {
+    return users.stream()
+        .limit(MAX_NAMES)
+        .map(AuthUser::name)
+        .collect(Collectors.joining(", ", "", users.size() > MAX_NAMES ? " and more" : ""));
   }
 
   /// Tells the operator the result of [#choose].

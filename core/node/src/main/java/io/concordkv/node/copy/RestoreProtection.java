@@ -8,20 +8,25 @@ import io.concordkv.base.ErrorCode;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.auth.AuthStore;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.cluster.PortableKeyspace;
 import io.concordkv.node.cluster.ShardDescriptor;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapDraft;
 import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.journal.RestorePreview;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// Applies the [ProtectionRules] to the hidden keyspaces of a restore. On the loop.
+///
+/// [#preview] applies them to a restore that has not begun. The steps of a restore are:
 ///
 /// 1. [#check] refuses an impossible restore before its data is sent.
 /// 2. [#protect] sets the users before the commit point. Those of `default` can no longer change.
@@ -127,17 +132,107 @@ final class RestoreProtection {
 
   /// Fails with `RESTORE_REFUSED` if the present protection is unknown, or cannot be kept.
   void check(Completion<Boolean> reply) {
-    var refusing =
-        Completion.<Boolean>of(
-            reply::done,
-            error ->
-                reply.failed(
-                    error.code() != ErrorCode.TIMEOUT
-                        ? error
-                        : SinkCalls.refusal(
-                            "the present users of the keyspace are unknown: it has no leader, or one of an older release. Repair that, or accept the users of the backup with --users=saved")));
     ParallelCalls.<ProtectionRules, Optional<ProtectionRules.Guard>>all(
-        rules(context.map()), this::choose, refusing.after(_ -> closeAll(reply)));
+        rules(context.map()), this::choose, refusing(reply).after(_ -> closeAll(reply)));
+  }
+
+  private static <T> Completion<T> refusing(Completion<T> reply) {
+    return Completion.of(
+        reply::done,
+        error ->
+            reply.failed(
+                error.code() != ErrorCode.TIMEOUT
+                    ? error
+                    : SinkCalls.refusal(
+                        "the present users of the keyspace are unknown: it has no leader, or one of an older release. Repair that, or accept the users of the backup with --users=saved")));
+  }
+
+  /// Replies who would have access to a restored keyspace. Fails as [#check] does, and if a
+  /// namesake of the saved keyspace may have another owner.
+  void preview(RestorePreview question, Completion<String> reply) {
+    var map = context.map();
+    var name = question.keyspace().name();
+    var saved = CopiedKeyspaces.settings(question.keyspace());
+    var namesake = map.keyspace(question.original());
+    var choice = question.users();
+    var rules =
+        new ProtectionRules(
+            name,
+            name.equals(KeyspaceDescriptor.DEFAULT.name())
+                ? KeyspaceDescriptor.DEFAULT
+                : PortableKeyspace.named(saved.descriptor(), Integer.MAX_VALUE, name),
+            question.replaces() ? map.keyspace(name) : null,
+            choice == RestoreRequest.Users.TARGET || name.equals(question.original())
+                ? null
+                : namesake,
+            false);
+    boolean sameCluster =
+        question.ids().isKnown()
+            ? question.ids().lineage() == context.ids().lineage()
+            : question.clusterId() == context.clusterId();
+    var stranger = stranger(rules, question.original(), choice, saved, sameCluster);
+    Function<Optional<ProtectionRules.Guard>, String> access =
+        guard -> {
+          if (!rules.target().isSharded()) {
+            if (stranger != null) {
+              rules.requireOwner(
+                  stranger, guard.orElse(null), saved.descriptor(), question.saved());
+            }
+            boolean closed = rules.target().settings().closed() || needsClosing(rules);
+            return ProtectionRules.access(guard.orElse(null), question.saved(), closed);
+          } else if (question.original().isEmpty()) {
+            return "as default, by the permissions of its roles";
+          }
+          var users = cluster().copy();
+          if (stranger != null && users.enabled()) {
+            rules.requireSavedPermissions(stranger, users, question.saved());
+          }
+          return rules.shardedAccess(
+              users, choice == RestoreRequest.Users.SAVED ? question.saved().roles() : List.of());
+        };
+    guard(
+        rules,
+        choice,
+        refusing(reply)
+            .after(guard -> CallPayloads.attempt(reply, () -> reply.done(access.apply(guard)))));
+  }
+
+  /// The keyspace that counts only because it has the saved name; null: none does. The users of
+  /// `default` are those of the cluster, so they stay when a restore replaces it.
+  private @Nullable KeyspaceDescriptor stranger(
+      ProtectionRules rules,
+      String original,
+      RestoreRequest.Users choice,
+      PortableKeyspace saved,
+      boolean sameCluster) {
+    var namesake =
+        rules.models().filter(each -> each.name().equals(original)).findAny().orElse(null);
+    if (namesake == null
+        || choice == RestoreRequest.Users.TARGET
+        || (isDefault(namesake) && isDefault(rules.target()))) {
+      return null;
+    }
+    boolean same =
+        sameCluster
+            && context.map().shardsOf(namesake.id()).stream()
+                .anyMatch(shard -> shard.cursorId() == saved.cursorId());
+    return same ? null : namesake;
+  }
+
+  /// Repeats the check of [#preview]: an older command omits it, and the name may have changed
+  /// hands since. The cluster does not store the ids of the saved cluster.
+  private void requireOwner(
+      ProtectionRules rules, ProtectionRules.@Nullable Guard guard, AuthCopy users) {
+    var request = context.copies().sink().request();
+    for (var source : context.copies().keyspaces().values()) {
+      if (request != null && source.name().equals(rules.name())) {
+        var saved = CopiedKeyspaces.settings(source);
+        var stranger = stranger(rules, request.original(), request.users(), saved, true);
+        if (stranger != null) {
+          rules.requireOwner(stranger, guard, saved.descriptor(), users);
+        }
+      }
+    }
   }
 
   private void closeAll(Completion<Boolean> reply) {
@@ -152,7 +247,7 @@ final class RestoreProtection {
   void protect(long stamp, Completion<List<String>> reply) {
     ParallelCalls.<ProtectionRules, String>all(
         rules(context.map()),
-        (rules, each) -> protect(rules, stamp, each),
+        (rules, each) -> protect(rules, stamp, true, each),
         reply.after(notes ->
             closeAll(
                 reply.after(_ ->
@@ -200,7 +295,7 @@ final class RestoreProtection {
         due.add(new ProtectionRules(rules.name(), rules.target(), old, null, false));
       }
     }
-    ParallelCalls.all(due, (rules, each) -> protect(rules, stamp, each), reply);
+    ParallelCalls.all(due, (rules, each) -> protect(rules, stamp, false, each), reply);
   }
 
   /// 0: the keyspace was dropped.
@@ -219,7 +314,28 @@ final class RestoreProtection {
   }
 
   private void choose(ProtectionRules rules, Completion<Optional<ProtectionRules.Guard>> reply) {
-    if (choice() == RestoreRequest.Users.SAVED) {
+    guard(
+        rules,
+        choice(),
+        reply.after(guard -> {
+          if (choice() != RestoreRequest.Users.SAVED
+              && (guard.isPresent() || needsClosing(rules))
+              && !canSetUsers(rules)) {
+            reply.failed(
+                SinkCalls.refusal(
+                    rules.name()
+                        + " can keep its protection only when all members are upgraded. Complete the upgrade, or accept the state of the backup with --users=saved"));
+          } else {
+            reply.done(guard);
+          }
+        }));
+  }
+
+  private void guard(
+      ProtectionRules rules,
+      RestoreRequest.Users choice,
+      Completion<Optional<ProtectionRules.Guard>> reply) {
+    if (choice == RestoreRequest.Users.SAVED) {
       reply.done(Optional.empty());
       return;
     }
@@ -229,18 +345,12 @@ final class RestoreProtection {
         reply.after(tenants ->
             CallPayloads.attempt(
                 reply,
-                () -> {
-                  var guard = rules.choose(cluster().copy(), tenants);
-                  if ((guard != null || needsClosing(rules)) && !canSetUsers(rules)) {
-                    throw SinkCalls.refusal(
-                        rules.name()
-                            + " can keep its protection only when all members are upgraded. Complete the upgrade, or accept the state of the backup with --users=saved");
-                  }
-                  reply.done(Optional.ofNullable(guard));
-                })));
+                () -> reply.done(Optional.ofNullable(rules.choose(cluster().copy(), tenants))))));
   }
 
-  private void protect(ProtectionRules rules, long stamp, Completion<String> reply) {
+  /// @param mayRefuse false after the commit point
+  private void protect(
+      ProtectionRules rules, long stamp, boolean mayRefuse, Completion<String> reply) {
     choose(
         rules,
         reply.after(guard -> {
@@ -251,7 +361,15 @@ final class RestoreProtection {
           } else {
             shards.users(
                 shardOf(rules.target()),
-                reply.after(saved -> apply(rules, guard.orElse(null), saved, stamp, reply)));
+                reply.after(saved ->
+                    CallPayloads.attempt(
+                        reply,
+                        () -> {
+                          if (mayRefuse) {
+                            requireOwner(rules, guard.orElse(null), saved);
+                          }
+                          apply(rules, guard.orElse(null), saved, stamp, reply);
+                        })));
           }
         }));
   }

@@ -18,6 +18,7 @@ import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.CopyErrors;
 import io.concordkv.node.journal.JournalRecords;
 import io.concordkv.node.journal.PairRole;
+import io.concordkv.node.journal.RestorePreview;
 import io.concordkv.node.journal.SinkShard;
 import io.concordkv.node.journal.SinkState;
 import io.concordkv.node.journal.SinkState.Phase;
@@ -62,6 +63,7 @@ final class SinkCalls {
   }
 
   void register(Map<ClusterCall, ClusterJournals.Handler> handlers) {
+    handlers.put(ClusterCall.PREVIEW, this::preview);
     handlers.put(ClusterCall.OPEN, this::open);
     handlers.put(ClusterCall.ADOPT, this::adopt);
     handlers.put(ClusterCall.STAGE, this::stage);
@@ -79,6 +81,12 @@ final class SinkCalls {
     if (copies.sink().phase() != Phase.COPYING || copies.sink().job() != job) {
       throw new ConcordException(ErrorCode.COPY_OUTDATED);
     }
+  }
+
+  private Runnable preview(ByteReader in, Completion<Bytes> reply) {
+    var question = RestorePreview.read(in);
+    return () ->
+        protection.preview(question, CallPayloads.encoding((who, out) -> out.text(who), reply));
   }
 
   private Runnable open(ByteReader in, Completion<Bytes> reply) {

@@ -1,0 +1,135 @@
+package io.concordkv.cli.backup;
+
+import io.concordkv.backup.journal.ClusterCatalog;
+import io.concordkv.backup.journal.Completion;
+import io.concordkv.backup.journal.RestoreRequest;
+import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.backup.repository.Repository;
+import io.concordkv.backup.repository.RestorePoint;
+import io.concordkv.backup.store.BackupException;
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.CorruptionError;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.cli.copy.RemoteLink;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.node.auth.AuthCopy;
+import io.concordkv.node.auth.AuthRole;
+import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.cluster.PortableKeyspace;
+import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.copy.ClusterSink;
+import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.journal.RestorePreview;
+import io.concordkv.node.journal.SavedUsers;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// Asks the cluster who would have access after a restore. It changes nothing.
+final class AccessPreview {
+  /// Limit of the saved users of one keyspace in a request.
+  private static final int MAX_USERS = 2000;
+
+  /// Stands for unreadable users: the strictest assumption.
+  private static final AuthCopy UNKNOWN = new AuthCopy(true, 1, List.of(), List.of());
+
+  private final List<RestorePreview> questions = new ArrayList<>();
+
+  /// The restore itself reports this failure, unless the cluster refuses to begin.
+  private @Nullable BackupException unreadable;
+
+  /// Reads the saved users.
+  ///
+  /// @param original the saved name of a single keyspace; empty: all keyspaces are restored
+  AccessPreview(
+      Repository repository,
+      RestorePoint point,
+      String original,
+      RestoreSink.Scope scope,
+      RestoreRequest.Users users) {
+    var saved = saved(repository, point, original);
+    var ids = repository.first(point.backup()).evidence().source().ids();
+    for (var each : point.catalog().keyspaces()) {
+      var all = saved.getOrDefault(each.shards().getFirst().id(), UNKNOWN);
+      questions.add(
+          new RestorePreview(
+              original,
+              users,
+              scope == RestoreSink.Scope.REPLACE
+                  || (original.isEmpty() && each.name().equals(KeyspaceDescriptor.DEFAULT.name())),
+              point.catalog().clusterId(),
+              ids,
+              each,
+              new AuthCopy(
+                  all.enabled(), 1, all.users().stream().limit(MAX_USERS).toList(), all.roles())));
+    }
+  }
+
+  private Map<Long, AuthCopy> saved(Repository repository, RestorePoint point, String original) {
+    try {
+      if (original.isEmpty() || !isSharded(point.catalog().keyspaces().getFirst())) {
+        return SavedUsers.of(point);
+      }
+      var whole = RestorePoint.at(repository, point.backup(), point.millis());
+      var roles = new ArrayList<AuthRole>();
+      if (whole.cut().of(ShardMap.DEFAULT_SHARD) != ShardPositions.ABSENT) {
+        ShardedPermissions.saved(whole, original)
+            .forEach((role, permissions) ->
+                roles.add(
+                    new AuthRole(role, List.of(), new TreeMap<>(Map.of(original, permissions)))));
+      }
+      return Map.of(
+          point.catalog().shardIds().getFirst(), new AuthCopy(false, 1, List.of(), roles));
+    } catch (BackupException failed) {
+      unreadable = failed;
+    } catch (CorruptionError malformed) {
+      unreadable = BackupException.damaged(point.backup(), String.valueOf(malformed.getMessage()));
+    }
+    return Map.of();
+  }
+
+  static boolean isSharded(ClusterCatalog.Keyspace keyspace) {
+    return CopyErrors.decode(keyspace.settings(), PortableKeyspace::read).descriptor().isSharded();
+  }
+
+  /// Returns a line for each keyspace. Fails if the cluster would refuse the restore.
+  List<String> ask(ConcordClient client) {
+    var lines = new ArrayList<String>();
+    var errors = new ArrayList<ConcordException>();
+    var _ =
+        OfRepository.<Boolean>await((env, reply) ->
+            askNext(
+                new ClusterSink(env, new RemoteLink(client, env.loop()), null),
+                lines,
+                Completion.of(reply::done, error -> reply.done(!errors.add(error)))));
+    if (errors.isEmpty()) {
+      return unreadable == null ? lines : unknown(unreadable.reason());
+    }
+    var error = errors.getFirst();
+    if (error.code() == ErrorCode.BAD_JOURNAL_CALL) {
+      return unknown("the member runs an older release, which finds the present users by name");
+    }
+    throw unreadable == null ? OfRepository.failure(error) : unreadable;
+  }
+
+  private void askNext(ClusterSink sink, List<String> lines, Completion<Boolean> reply) {
+    if (lines.size() == questions.size()) {
+      reply.done(true);
+      return;
+    }
+    var question = questions.get(lines.size());
+    sink.preview(
+        question,
+        reply.after(who -> {
+          lines.add("Access to " + question.keyspace().name() + ": " + who);
+          askNext(sink, lines, reply);
+        }));
+  }
+
+  static List<String> unknown(String reason) {
+    return List.of("Access after the restore is unknown: " + reason);
+  }
+}

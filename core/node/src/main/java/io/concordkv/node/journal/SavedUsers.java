@@ -1,0 +1,117 @@
+package io.concordkv.node.journal;
+
+import io.concordkv.backup.journal.JournalItem;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.backup.repository.RestorePoint;
+import io.concordkv.base.Bytes;
+import io.concordkv.node.auth.AuthChange;
+import io.concordkv.node.auth.AuthCopy;
+import io.concordkv.node.auth.AuthUser;
+import io.concordkv.node.auth.PasswordHash;
+import io.concordkv.node.auth.StoredAuth;
+import io.concordkv.node.command.Command;
+import io.concordkv.node.command.EnvelopeCodec;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// Finds the names and password hashes of the users in a backup, and whether authentication is on.
+public final class SavedUsers {
+  private final TreeMap<String, PasswordHash> users = new TreeMap<>();
+  private boolean enabled;
+
+  /// The run and the last position of the previous object.
+  private String run = "";
+
+  private long position;
+
+  /// Whether the current base has no further users. They precede its other rows.
+  private boolean afterUsers;
+
+  private SavedUsers() {}
+
+  /// The users of each shard of `point`, without roles. It skips objects that only continue a base.
+  /// Blocks.
+  public static Map<Long, AuthCopy> of(RestorePoint point) {
+    var shards = new TreeMap<Long, SavedUsers>();
+    point.catalog().shardIds().forEach(shard -> shards.put(shard, new SavedUsers()));
+    for (var part : point.parts()) {
+      boolean needed = false;
+      for (var last : part.data().last().byShard().entrySet()) {
+        var shard = shards.get(last.getKey());
+        needed |= shard != null && shard.advance(part.run(), last.getValue());
+      }
+      if (needed) {
+        for (var read : point.history().read(part)) {
+          var shard = shards.get(read.shard());
+          if (shard != null) {
+            read.between(ShardPositions.ABSENT, point.cut().of(read.shard()))
+                .items()
+                .forEach(shard::add);
+          }
+        }
+      }
+    }
+    var found = new TreeMap<Long, AuthCopy>();
+    shards.forEach((id, shard) -> found.put(id, shard.copy()));
+    return found;
+  }
+
+  /// Returns whether the next object may change the users.
+  private boolean advance(String nextRun, long nextPosition) {
+    boolean continues = afterUsers && nextRun.equals(run) && nextPosition == position;
+    run = nextRun;
+    position = nextPosition;
+    return !continues;
+  }
+
+  private void add(JournalItem item) {
+    if (item instanceof JournalItem.BasePiece piece) {
+      if (piece.number() == 0) {
+        users.clear();
+        enabled = false;
+      }
+      BaseRows.forEach(piece, this::add);
+    } else if (item instanceof JournalItem.Change record
+        && EnvelopeCodec.decodeBare(record.command().detached())
+            instanceof Command.Auth(var change)) {
+      add(change);
+    }
+  }
+
+  private void add(Bytes key, Bytes value) {
+    afterUsers = StoredAuth.ROWS.stream().noneMatch(range -> range.contains(key));
+    enabled |= StoredAuth.enables(key, value);
+    var user = StoredAuth.userIn(key, value);
+    if (user != null) {
+      users.put(user.name(), user.password());
+    }
+  }
+
+  private void add(AuthChange change) {
+    switch (change) {
+      case AuthChange.Enable _ -> enabled = true;
+      case AuthChange.Disable _ -> enabled = false;
+      case AuthChange.AddUser(var name, var password, _) -> users.put(name, password);
+      case AuthChange.ChangePassword(var name, var password) -> users.put(name, password);
+      case AuthChange.Enroll(var name, _, _) -> users.putIfAbsent(name, PasswordHash.EXTERNAL);
+      case AuthChange.DeleteUser(var name) -> users.remove(name);
+      case AuthChange.DeleteExternal(var name, _) -> users.remove(name);
+      case AuthChange.ResetRoot(var password) -> {
+        users.put(AuthUser.ROOT, password);
+        enabled = true;
+      }
+      default -> {}
+    }
+  }
+
+  private AuthCopy copy() {
+    return new AuthCopy(
+        enabled,
+        1,
+        users.entrySet().stream()
+            .map(each -> new AuthUser(each.getKey(), each.getValue(), false, List.of(), 0))
+            .toList(),
+        List.of());
+  }
+}

@@ -1,0 +1,161 @@
+package io.concordkv.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A restore gives no data to a keyspace that only has the name of the saved one.
+final class ReusedNamesIT {
+  private static final String ROOT = "--user=root:r ";
+
+  @TempDir Path directory;
+
+  private SingleMember cluster(String name, String... commands) {
+    return withUsers(new SingleMember(directory.resolve(name)), commands);
+  }
+
+  private static SingleMember withUsers(SingleMember member, String... commands) {
+    member.ok("user add root:r");
+    member.ok("auth enable");
+    Stream.of(commands).forEach(each -> member.ok(each.contains("--user=") ? each : ROOT + each));
+    return member;
+  }
+
+  private String restore(String options) {
+    return ROOT + "backup restore " + directory.resolve("backups") + " " + options;
+  }
+
+  private String save() {
+    return "backup save --yes " + directory.resolve("backups");
+  }
+
+  @Test
+  void the_next_owner_of_a_name_gets_no_data_of_the_previous_one() {
+    try (var member =
+        cluster(
+            "data",
+            "keyspace create team --root-password=a",
+            "--keyspace=team --user=root:a put k secret",
+            "--keyspace=team --user=root:a user add left:l",
+            save(),
+            "--keyspace=team --user=root:a user delete left")) {
+      // The successor of a replaced keyspace has the same owner.
+      for (var options : new String[] {"--replace", "--replace", "--as=copy"}) {
+        var ran = member.run(restore("--keyspace=team " + options));
+        assertThat(ran.succeeded()).contains("Kept the present users");
+        assertThat(ran.err()).containsSubsequence("the present users of team: root\n", "Restoring");
+      }
+      member.ok(ROOT + "keyspace drop team");
+      assertThat(member.run(restore("--keyspace=team --dry-run")).err())
+          .contains("Access to team: the saved users: left, root");
+
+      member.ok(ROOT + "keyspace create team --root-password=b");
+      for (var options : new String[] {"--as=archive", "--replace", "--replace --dry-run"}) {
+        assertThat(member.refused(restore("--keyspace=team " + options)))
+            .contains("may have another owner")
+            .doesNotContain("Restoring");
+      }
+      member.ok(restore("--keyspace=team --as=archive --users=saved"));
+      assertThat(member.ok("--keyspace=archive --user=root:a get k")).endsWith("secret");
+      assertThat(member.refused("--keyspace=archive --user=root:b get k"))
+          .contains("authentication failed");
+      member.ok(restore("--keyspace=team --replace --users=target"));
+      assertThat(member.ok("--keyspace=team --user=root:b get k")).endsWith("secret");
+    }
+  }
+
+  @Test
+  void an_equal_name_and_number_in_another_cluster_prove_nothing() {
+    try (var first = cluster("first", "keyspace create team --root-password=a", save());
+        var second = cluster("second", "keyspace create team --root-password=b")) {
+      assertThat(second.refused(restore("--keyspace=team --as=copy"))).contains("another owner");
+      assertThat(second.refused(restore("--keyspace=default --as=copy"))).contains("another owner");
+
+      first.ok(ROOT + "keyspace alter team --root-password=new");
+      first.ok(restore("--keyspace=team --as=copy"));
+      first.ok("--keyspace=copy --user=root:new get k");
+    }
+  }
+
+  @Test
+  void roles_in_a_sharded_namesake_gain_no_data() {
+    try (var member =
+        cluster(
+            "data",
+            "keyspace create wide --shards=2",
+            "role add a",
+            "role add b",
+            "user add ann:p",
+            "user add bob:p",
+            "user grant-role ann a",
+            "user grant-role bob b",
+            "--keyspace=wide role grant-permission a --prefix read k",
+            save())) {
+      for (int i = 0; i < 2; i++) {
+        var ran = member.run(restore("--keyspace=wide --replace"));
+        assertThat(ran.succeeded()).startsWith("Restored");
+        assertThat(ran.err()).contains("Access to wide: these users of default: ann, root");
+      }
+      member.ok(ROOT + "keyspace drop wide");
+      member.ok(ROOT + "keyspace create wide --shards=2");
+      member.ok(ROOT + "--keyspace=wide role grant-permission b --prefix read k");
+      assertThat(member.refused(restore("--keyspace=wide --replace"))).contains("another owner");
+      assertThat(member.refused(restore("--keyspace=wide --replace --users=saved")))
+          .contains("another owner");
+    }
+  }
+
+  @Test
+  void the_preview_has_the_changes_of_users_after_the_full_backup() {
+    var target = "--backup-target=t=" + directory.resolve("backups");
+    try (var member =
+        withUsers(
+            new SingleMember(directory.resolve("data"), target),
+            "keyspace create team",
+            "--keyspace=team user add left:l",
+            "backup schedule t --upload-every=1s --yes",
+            "backup status --wait=1m")) {
+      assertThat(member.run(restore("--keyspace=team --as=copy --dry-run")).err())
+          .contains("Access to copy: everyone");
+      Stream.of(
+              "--keyspace=team user add ann:p",
+              "--keyspace=team user delete left",
+              "keyspace alter team --root-password=a",
+              "backup status --wait=1m")
+          .forEach(each -> member.ok(ROOT + each));
+      assertThat(member.run(restore("--keyspace=team --as=copy --users=saved --dry-run")).err())
+          .contains("Access to copy: the saved users: ann, root\n");
+    }
+  }
+
+  @Test
+  void a_signed_token_is_invalid_for_the_next_user_and_keyspace_of_its_name() throws IOException {
+    var key = Files.writeString(directory.resolve("key"), "s".repeat(32));
+    try (var member =
+        withUsers(
+            new SingleMember(
+                directory.resolve("data"), "--auth-token=jwt,sign-method=HS256,priv-key=" + key),
+            "keyspace create team --root-password=a",
+            "user add ann:p",
+            "user grant-role ann root")) {
+      var team = member.client(member.options(0).withKeyspace("team"));
+      var ofTenant = "--keyspace=team get k --auth-jwt-token=" + team.auth().login("root", "a");
+      var ofUser = "get k --auth-jwt-token=" + member.client.auth().login("ann", "p");
+      Stream.of(ofTenant, ofUser).forEach(member::ok);
+      Stream.of(
+              "keyspace drop team",
+              "keyspace create team --root-password=a",
+              "user delete ann",
+              "user add ann:p",
+              "user grant-role ann root")
+          .forEach(each -> member.ok(ROOT + each));
+      assertThat(member.refused(ofTenant)).contains("invalid auth token");
+      assertThat(member.refused(ofUser)).contains("revision of auth store is old");
+    }
+  }
+}
