@@ -148,13 +148,15 @@ final class RepositoryCommands {
                 verifier.objects());
           },
           () -> {});
-      repository
-          .gaps()
-          .forEach(gap ->
-              warn(
-                  "changes from %s to %s are missing"
-                      .formatted(
-                          BackupTimes.shown(gap.fromMillis()), BackupTimes.shown(gap.toMillis()))));
+      for (var gap : repository.gaps()) {
+        var period =
+            BackupTimes.shown(gap.fromMillis()) + " to " + BackupTimes.shown(gap.toMillis());
+        if (gap.isLong()) {
+          warn("changes from " + period + " are missing");
+        } else {
+          session().err().println("Note: --time cannot select the moment from " + period);
+        }
+      }
       if (replay) {
         replay(repository);
       }

@@ -256,7 +256,9 @@ final class ScheduleCommands {
                             ? "starting"
                             : each.getGapsCount() > 0 ? "ok, with earlier gaps" : "ok");
       }
-      if (status.getSchedulesCount() == 0) {
+      if (status.getSchedulesCount() > 0) {
+        out().line("Not checked: the content of the objects. `concord backup verify` reads it");
+      } else {
         out()
             .line(
                 status.getTargetsCount() == 0

@@ -4,6 +4,7 @@ import static io.concordkv.cli.readiness.CheckResult.failed;
 import static io.concordkv.cli.readiness.CheckResult.passed;
 import static io.concordkv.cli.readiness.CheckResult.unknown;
 
+import io.concordkv.base.Periods;
 import io.concordkv.cli.config.ServerSetting;
 import io.concordkv.proto.v1.BackupStatusResponse;
 import io.concordkv.proto.v1.BackupTargetStatus;
@@ -16,6 +17,14 @@ import java.util.Locale;
 final class RecoveryChecks {
   /// The time that a proof may take, beyond its period.
   private static final Duration PROOF_GRACE = Duration.ofDays(1);
+
+  /// The largest recovery point objective that passes.
+  private static final Duration MAX_LOSS = Duration.ofMinutes(15);
+
+  /// A wrong deletion must stay reversible until someone notices it.
+  private static final Duration MIN_KEEP = Duration.ofDays(1);
+
+  private static final Duration MAX_PROOF_PERIOD = Duration.ofDays(31);
 
   private RecoveryChecks() {}
 
@@ -54,10 +63,29 @@ final class RecoveryChecks {
     var subject = "The schedule " + schedule.getName();
     var look = "Run concord backup status, and correct the cause that it names.";
     long proven = schedule.getProof().getTimeMillis();
-    if (schedule.getProveMillis() == 0) {
+    var change = "Run concord backup schedule " + schedule.getName();
+    long lossMillis =
+        schedule.getUploadMillis() == 0
+            ? schedule.getEveryMillis()
+            : Math.min(schedule.getEveryMillis(), schedule.getUploadMillis());
+    var loss = Periods.format(lossMillis);
+    if (lossMillis > MAX_LOSS.toMillis()) {
       return failed(
-          subject + " never tries a restore.",
-          "Run concord backup schedule %s --prove-every=7d.".formatted(schedule.getName()));
+          subject + " can lose " + loss + " of writes in a disaster.",
+          change + " --upload-every=10s.");
+    } else if (schedule.getKeepMillis() < MIN_KEEP.toMillis()) {
+      return failed(
+          subject + " keeps backups for only " + Periods.format(schedule.getKeepMillis()) + ".",
+          change + " --keep=7d.");
+    } else if (schedule.getProveMillis() == 0) {
+      return failed(subject + " never tries a restore.", change + " --prove-every=7d.");
+    } else if (schedule.getProveMillis() > MAX_PROOF_PERIOD.toMillis()) {
+      return failed(
+          subject
+              + " proves a restore only every "
+              + Periods.format(schedule.getProveMillis())
+              + ".",
+          change + " --prove-every=7d.");
     } else if (status.getPaused()) {
       return unknown(
           subject + " waits for the promotion of this standby, so it has no present proof.",
@@ -74,7 +102,14 @@ final class RecoveryChecks {
     var time = Instant.ofEpochSecond(proven / 1000);
     return status.getTimeMillis() - proven - PROOF_GRACE.toMillis() > schedule.getProveMillis()
         ? failed(subject + " has proven no restore since " + time + ".", look)
-        : passed(subject + " is current, and has proven a restore at " + time + ".");
+        : passed(
+            "%s is current, and has proven a restore at %s, with the hashes of %d of %d shards. A disaster loses about %s of writes."
+                .formatted(
+                    subject,
+                    time,
+                    schedule.getProof().getComparedShards(),
+                    schedule.getProof().getShards(),
+                    loss));
   }
 
   static CheckResult standby(ProductionFacts facts) {

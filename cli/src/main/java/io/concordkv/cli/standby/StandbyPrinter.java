@@ -112,9 +112,9 @@ record StandbyPrinter(ResultOutput out, OutputFormat format) {
                 .forEach(change ->
                     table.row(
                         change.getKeyspace(),
-                        change.getShard(),
-                        change.getRevision(),
-                        Instant.ofEpochMilli(change.getTimeMillis()),
+                        change.getShard() == 0 ? "" : change.getShard(),
+                        change.getShard() == 0 ? "" : change.getRevision(),
+                        change.getShard() == 0 ? "" : Instant.ofEpochMilli(change.getTimeMillis()),
                         ShownText.of(change.getSummary())));
             table.print(out);
           }

@@ -41,6 +41,9 @@ final class ProductionReportTest {
           .setTimeMillis(100 * DAY)
           .addSchedulesBuilder()
           .setName("nightly")
+          .setEveryMillis(DAY)
+          .setKeepMillis(7 * DAY)
+          .setUploadMillis(10_000)
           .setProveMillis(7 * DAY);
 
   ProductionReportTest() {
@@ -237,6 +240,21 @@ final class ProductionReportTest {
     expect(ProductionCheck.BACKUP, FAILED, "never tries");
     cluster.clearBackups();
     expect(ProductionCheck.BACKUP, UNKNOWN, "does not report");
+  }
+
+  @Test
+  void a_backup_must_bound_the_loss() {
+    expect(ProductionCheck.BACKUP, PASSED, "about 10s of writes");
+    schedule.setProveMillis(32 * DAY);
+    expect(ProductionCheck.BACKUP, FAILED, "proves a restore only every");
+    schedule.setKeepMillis(DAY - 1);
+    expect(ProductionCheck.BACKUP, FAILED, "keeps backups for only");
+    schedule.setUploadMillis(3_600_000);
+    expect(ProductionCheck.BACKUP, FAILED, "can lose 1h of writes");
+    schedule.setUploadMillis(0);
+    expect(ProductionCheck.BACKUP, FAILED, "can lose");
+    schedule.setEveryMillis(900_000).setKeepMillis(DAY).setProveMillis(31 * DAY);
+    expect(ProductionCheck.BACKUP, PASSED, "about 15m of writes");
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.backup.schedule.RestoreProof;
+import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import java.util.List;
@@ -189,6 +190,17 @@ final class ScheduleEvidenceTest {
         assertThat(each.state.current()).isNotEmpty().isNotEqualTo(damaged);
         each.restore(each.at(RestorePoint.LATEST));
       }
+    }
+  }
+
+  @Test
+  void an_emptied_object_causes_a_new_backup() {
+    for (var each : List.of(world, scheduled(IDS, 0))) {
+      var damaged = each.state.current();
+      each.store.put(damaged + "/data-0-000000000", Bytes.EMPTY);
+      idle(each, 6000);
+      assertThat(each.state.current()).isNotEmpty().isNotEqualTo(damaged);
+      each.restore(each.at(RestorePoint.LATEST));
     }
   }
 }

@@ -11,6 +11,8 @@ import io.concordkv.base.Bytes;
 /// @param cursorId as [ShardDescriptor#cursorId]
 public record PortableKeyspace(
     KeyspaceDescriptor descriptor, int rank, int cursorId, Bytes declarations) {
+  private static final int KEYSPACE_BITS = 20;
+
   public static PortableKeyspace of(ShardMap map, KeyspaceDescriptor keyspace) {
     var settings = keyspace.settings().withReplicas(keyspace.settings().replicas());
     return new PortableKeyspace(
@@ -31,6 +33,16 @@ public record PortableKeyspace(
         false,
         like.ranked(),
         like.hadTransactions());
+  }
+
+  /// The cursor id of a keyspace that a primary creates in this generation of its pair.
+  public static int newCursorId(long generation, int keyspace) {
+    return generation == 0 ? 0 : (int) (generation << KEYSPACE_BITS ^ keyspace) & Integer.MAX_VALUE;
+  }
+
+  /// Whether the primary of this generation has created the keyspace.
+  public boolean isOfGeneration(long generation) {
+    return cursorId >>> KEYSPACE_BITS == newCursorId(generation, 0) >>> KEYSPACE_BITS;
   }
 
   public Bytes encode() {

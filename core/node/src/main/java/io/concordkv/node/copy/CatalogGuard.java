@@ -3,6 +3,7 @@ package io.concordkv.node.copy;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
+import io.concordkv.node.cluster.PortableKeyspace;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.cluster.ShardMapDraft;
 import io.concordkv.node.cluster.ShardMapUpdate;
@@ -12,8 +13,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Checks the changes of the shard map that users ask for, while the cluster has a copy or a peer.
 record CatalogGuard(ClusterCopies copies) {
-  private static final int KEYSPACE_BITS = 20;
-
   /// Returns the update to apply. Throws if it would disturb the copy.
   ///
   /// @param waiting the refusal of a new cluster that may not serve yet
@@ -57,7 +56,6 @@ record CatalogGuard(ClusterCopies copies) {
 
   /// Both clusters of a pair count their keyspaces. The generation keeps their numbers apart.
   int newCursorId(int keyspace) {
-    long generation = copies.pair().generation();
-    return generation == 0 ? 0 : (int) (generation << KEYSPACE_BITS ^ keyspace) & Integer.MAX_VALUE;
+    return PortableKeyspace.newCursorId(copies.pair().generation(), keyspace);
   }
 }

@@ -317,7 +317,7 @@ public final class ClusterPair implements Standby {
         reply,
         done -> {
           commands.requireRole(PairRole.FENCED);
-          new LostRecords(journals, limit).read(done);
+          new LostRecords(journals, limit).read(new LostSettings(context, watch.link()), done);
         });
   }
 
@@ -331,15 +331,20 @@ public final class ClusterPair implements Standby {
             throw PairCommands.refusal(
                 "the first copy is not complete. Check `concord standby status`");
           }
-          ParallelCalls.<SinkShard, Comparison>all(
-              context.copies().liveShards(),
-              (shard, each) -> compare(shard, HASH_ATTEMPTS, each),
-              done.after(found ->
-                  done.done(
-                      found.values().stream()
-                          .sorted(Comparator.comparingLong(Comparison::shard))
-                          .toList())));
+          new StandbyBacklog(context, StandbyCopy.source(context, watch.link()))
+              .await(done.after(_ -> compareAll(done)));
         });
+  }
+
+  private void compareAll(Completion<List<Comparison>> reply) {
+    ParallelCalls.<SinkShard, Comparison>all(
+        context.copies().liveShards(),
+        (shard, each) -> compare(shard, HASH_ATTEMPTS, each),
+        reply.after(found ->
+            reply.done(
+                found.values().stream()
+                    .sorted(Comparator.comparingLong(Comparison::shard))
+                    .toList())));
   }
 
   private void compare(SinkShard shard, int attempts, Completion<Comparison> reply) {
@@ -356,29 +361,39 @@ public final class ClusterPair implements Standby {
         .hash(
             shard.local(),
             0,
-            reply.after(own ->
-                StandbyCopy.source(context, watch.link())
-                    .hash(
-                        shard.source(),
-                        own.revision(),
-                        Completion.of(
-                            other -> {
-                              if (other.compactRevision() == own.compactRevision()) {
-                                reply.done(
-                                    new Comparison(
-                                        nameOf(shard),
-                                        shard.local(),
-                                        own.revision(),
-                                        other.hash() == own.hash()));
-                              } else {
-                                failed.accept(
-                                    CopyErrors.of(
-                                        ErrorCode.COMPACTED,
-                                        "the standby lacks the last compaction of "
-                                            + nameOf(shard)
-                                            + ". Try again"));
-                              }
-                            },
-                            failed))));
+            reply.after(own -> {
+              if (own.revision() < shard.revision()) {
+                failed.accept(
+                    CopyErrors.of(
+                        ErrorCode.COMPACTED,
+                        "the standby has not applied all changes of "
+                            + nameOf(shard)
+                            + ". Try again"));
+                return;
+              }
+              StandbyCopy.source(context, watch.link())
+                  .hash(
+                      shard.source(),
+                      own.revision(),
+                      Completion.of(
+                          other -> {
+                            if (other.compactRevision() == own.compactRevision()) {
+                              reply.done(
+                                  new Comparison(
+                                      nameOf(shard),
+                                      shard.local(),
+                                      own.revision(),
+                                      other.hash() == own.hash()));
+                            } else {
+                              failed.accept(
+                                  CopyErrors.of(
+                                      ErrorCode.COMPACTED,
+                                      "the standby lacks the last compaction of "
+                                          + nameOf(shard)
+                                          + ". Try again"));
+                            }
+                          },
+                          failed));
+            }));
   }
 }

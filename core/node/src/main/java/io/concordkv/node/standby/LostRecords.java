@@ -39,7 +39,26 @@ final class LostRecords {
     source = new ClusterSource(journals, "", Duration.ZERO);
   }
 
-  void read(Completion<Standby.Loss> reply) {
+  void read(LostSettings settings, Completion<Standby.Loss> reply) {
+    if (cut.byShard().isEmpty()) {
+      // The losses of all keyspaces are unknown.
+      readShards(0, reply);
+      return;
+    }
+    settings.read(
+        Completion.of(
+            found -> {
+              found.stream().limit(limit).forEach(changes::add);
+              readShards(found.size(), reply);
+            },
+            _ -> {
+              var peer = settings.context().copies().pair().peer();
+              unknown.add("drops and settings (" + peer + " does not answer)");
+              readShards(0, reply);
+            }));
+  }
+
+  private void readShards(long lostSettings, Completion<Standby.Loss> reply) {
     ParallelCalls.<Long, Long>all(
         map.shards().stream().map(ShardDescriptor::id).toList(),
         (shard, each) -> read(shard, cut.of(shard), each),
@@ -48,7 +67,7 @@ final class LostRecords {
           reply.done(
               new Standby.Loss(
                   changes,
-                  counts.values().stream().mapToLong(Long::longValue).sum(),
+                  lostSettings + counts.values().stream().mapToLong(Long::longValue).sum(),
                   List.copyOf(unknown)));
         }));
   }

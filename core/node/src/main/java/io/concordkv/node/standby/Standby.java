@@ -16,7 +16,8 @@ import java.util.function.Consumer;
 ///
 /// An accepted command continues if its call ends.
 public interface Standby {
-  /// A record that the old primary has and the new one lacks.
+  /// A change that the old primary has and the new one lacks. For a drop or a setting, the shard,
+  /// the revision and the time are 0.
   ///
   /// @param summary the kind of the change and its first keys, without values
   record LostChange(String keyspace, long shard, long revision, long millis, String summary) {}
@@ -24,7 +25,7 @@ public interface Standby {
   /// @param changes the first ones
   /// @param total the number of all lost records
   /// @param keyspaces those with a shard whose records are unknown: the new primary never had it,
-  ///   or its journal has overflowed
+  ///   or its journal has overflowed. Also a remark if drops and settings could not be compared
   record Loss(List<LostChange> changes, long total, List<String> keyspaces) {}
 
   /// The comparison of a shard in both clusters, at `revision`.
@@ -125,6 +126,7 @@ public interface Standby {
   /// On a fenced cluster: the changes that the failover has lost, at most `limit` and 1,000.
   void lost(int limit, Reply<Loss> reply);
 
-  /// On a standby: compares the hash of each shard with that in the primary.
+  /// On a standby: compares the hash of each shard with that in the primary. Fails if the standby
+  /// does not get the current state of the primary within 5 seconds.
   void verify(Reply<List<Comparison>> reply);
 }
