@@ -44,6 +44,9 @@ public final class RecoverCommand {
       the highest raft index that is left. Make sure that no other member runs or will run again, and
       copy DIR first. Start it afterwards as before, and add new members.
 
+      A backup may have newer writes than DIR, so compare them first. docs/operate/recovery.md has
+      all steps.
+
       Keyspaces continue with the replicas in DIR. A transaction over several of them may have lost a
       part of its writes. Keyspaces without a replica in DIR are lost: drop them.
 

@@ -24,7 +24,8 @@ final class PairChecks {
                     "standby-failing",
                     WARNING,
                     "The pair with " + pair.getPeer() + " has no current copy")
-                .setRemedy("Correct the cause. Until then, a failover loses all further writes.");
+                .setRemedy(
+                    "Correct the cause. Until then, a failover loses all further writes. If the primary is lost for good, follow docs/operate/recovery.md#lost-site.");
     return Stream.of(
         found
             .setCause("The problem is: " + pair.getProblem() + ".")

@@ -48,9 +48,10 @@ final class QuorumChecks {
                         listed(lost),
                         voters / 2 + 1))
             .setRemedy(
-                "Start the missing members, or repair the network. Only if they are lost for good:"
-                    + " stop the member with the highest raft index, copy its directory, and make it"
-                    + " the only member with this command. That can lose the latest writes.")
+                "Start the missing members, or repair the network. Only if they are lost for good,"
+                    + " follow docs/operate/recovery.md#lost-quorum: stop the remaining members, copy"
+                    + " their directories, and compare with the backup. This command comes last, and"
+                    + " can lose the latest writes.")
             .setCommand(
                 "concord recover --unsafe --data-dir DIRECTORY --cluster-id "
                     + Long.toHexString(facts.description().getClusterId())));
@@ -144,7 +145,7 @@ final class QuorumChecks {
                         .formatted(listed(member.getPeerUrlsList())))
                 .setRemedy(
                     "Start it again with its data directory; it then catches up. If its data is"
-                        + " lost, replace it while the cluster has a quorum.")
+                        + " lost, replace it while the cluster has a quorum: docs/operate/recovery.md#lost-member.")
                 .setCommand(
                     "concord member replace %x NEW_NAME --peer-urls=NEW_URL"
                         .formatted(member.getId())));
@@ -258,7 +259,7 @@ final class QuorumChecks {
                                     .distinct()
                                     .toList())))
                 .setRemedy(
-                    "Start these members. If they are lost for good, see \"Lost quorum\" in docs/operate/members.md."));
+                    "Start these members. If they are lost for good, follow docs/operate/recovery.md#lost-quorum."));
   }
 
   static Stream<Finding.Builder> shardsWithoutLeader(ClusterFacts facts) {

@@ -1,0 +1,169 @@
+package io.concordkv.cli.manual;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.programs.InProcessServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Follows the runbook for disaster recovery, in clusters with mutual TLS and users. The test only
+/// causes the disasters, and starts and stops members.
+@Tag("long")
+final class RunbookIT {
+  private static final String READ = "--keyspace=shop get order/1 --print-value-only";
+
+  @TempDir Path directory;
+
+  private Path repository() {
+    return directory.resolve("backups");
+  }
+
+  private TestCluster cluster(String name, int size) throws IOException {
+    return TestCluster.in(
+            Files.createDirectory(directory.resolve(name)),
+            size,
+            "--bcrypt-cost=4",
+            "--close-new-keyspaces",
+            "--backup-target=nightly=" + repository())
+        .withTls();
+  }
+
+  private static void fill(TestCluster cluster) {
+    Stream.of("keyspace create shop", "--keyspace=shop put order/1 paid", "user add web:w")
+        .forEach(cluster::ok);
+  }
+
+  private static void schedule(TestCluster cluster) {
+    cluster.ok("backup schedule nightly --upload-every=1s --yes");
+    cluster.ok("backup status --wait=1m");
+  }
+
+  private static String find(String pattern, String text) {
+    return Pattern.compile(pattern).matcher(text).results().findFirst().orElseThrow().group(1);
+  }
+
+  @Test
+  void a_wrong_deletion_is_undone_in_both_ways() throws IOException {
+    try (var cluster = cluster("east", 1).withUsers().found();
+        var runbook = new Runbook("Wrong deletion", cluster)) {
+      fill(cluster);
+      schedule(cluster);
+      runbook.set("REPOSITORY", repository());
+      runbook.set("FILE", directory.resolve("orders.jsonl"));
+      runbook.set("BEFORE", Instant.now());
+      cluster.ok("backup status --wait=1m");
+      cluster.ok("--keyspace=shop del order/ --prefix");
+      cluster.ok("--keyspace=shop put later 1");
+
+      runbook.step();
+      runbook.step();
+      runbook.step();
+      assertThat(cluster.ok(READ)).isEqualTo("paid");
+      assertThat(cluster.ok("--keyspace=shop get later")).isNotEmpty();
+      runbook.step();
+      assertThat(cluster.ok(READ)).isEqualTo("paid");
+      assertThat(cluster.ok("--keyspace=shop get later")).isEmpty();
+      runbook.step();
+    }
+  }
+
+  @Test
+  void a_lost_member_is_replaced_and_a_lost_quorum_is_recovered() throws IOException {
+    try (var cluster = cluster("east", 4).withUsers().found(3)) {
+      fill(cluster);
+      schedule(cluster);
+      cluster.member(2).stop();
+      try (var runbook = new Runbook("Lost member", cluster)) {
+        var finding = runbook.step();
+        assertThat(finding).contains("recovery.md#lost-member");
+        runbook.set("ID", find("member replace (\\w+)", finding));
+        runbook.set("PEER_URL", cluster.peerUrl(3));
+        var members = find("INITIAL_CLUSTER=\"(.*)\"", runbook.step());
+        cluster.startInProcess(
+            3, "--initial-cluster=" + members, "--initial-cluster-state=existing");
+        runbook.step();
+      }
+
+      var id = Long.toHexString(((InProcessServer) cluster.member(0)).cluster());
+      cluster.member(1).stop();
+      cluster.member(3).stop();
+      Eventually.until(
+          () -> cluster.run("doctor --command-timeout=1s"),
+          ran -> (ran.out() + ran.err()).contains("recovery.md#lost-quorum"));
+      try (var runbook = new Runbook("Lost quorum", cluster)) {
+        runbook.set("REPOSITORY", repository());
+        runbook.set("DATA", cluster.dataDirectory(0));
+        runbook.set("CLUSTER", id);
+        cluster.member(0).stop();
+        runbook.step();
+        runbook.step();
+        runbook.step();
+        cluster.restart(0);
+        runbook.step();
+      }
+      cluster.ok("--keyspace=shop put order/2 paid");
+    }
+  }
+
+  @Test
+  void a_lost_cluster_returns_with_its_users_and_its_schedule() throws IOException {
+    try (var lost = cluster("lost", 1).withUsers().found()) {
+      fill(lost);
+      schedule(lost);
+      try (var runbook = new Runbook("Lost cluster", lost)) {
+        runbook.set("REPOSITORY", repository());
+        lost.member(0).stop();
+        TestCluster.delete(lost.dataDirectory(0));
+        runbook.step();
+        lost.restart(0);
+        lost.member(0).awaitReady(TestCluster.READY);
+        assertThat(runbook.step()).contains("the saved users: root, web");
+        runbook.step();
+      }
+      assertThat(lost.refused("--user=web:w get k")).contains("permission denied");
+    }
+  }
+
+  @Test
+  void the_standby_takes_over_from_a_lost_site() throws IOException {
+    try (var east = cluster("east", 1).withUsers();
+        var west = cluster("west", 1).withUsers();
+        var runbook = new Runbook("Lost site", west)) {
+      startPaired(east, "west", west);
+      east.ok("user add root:" + TestCluster.PASSWORD);
+      east.ok("auth enable");
+      fill(east);
+      startPaired(west, "east", east);
+      west.ok("standby follow east");
+      Eventually.until(() -> west.run("standby verify"), ran -> ran.exit() == 0);
+
+      east.member(0).stop();
+      Eventually.until(
+          () -> west.run("doctor"), ran -> ran.out().contains("recovery.md#lost-site"));
+      runbook.step();
+      west.ok("--keyspace=shop put order/2 paid");
+    }
+  }
+
+  private static void startPaired(TestCluster cluster, String peerName, TestCluster peer) {
+    cluster
+        .startInProcess(
+            0,
+            cluster.all(),
+            "--peer-cluster=" + peerName + "=" + peer.url(0),
+            "--peer-cluster-user=root:" + TestCluster.PASSWORD,
+            "--peer-cluster-ca-file=" + peer.certificates().file("authority.pem"),
+            "--peer-cluster-cert-file=" + peer.certificates().file("client.pem"),
+            "--peer-cluster-key-file=" + peer.certificates().file("client.key"))
+        .awaitReady(TestCluster.READY);
+  }
+}
