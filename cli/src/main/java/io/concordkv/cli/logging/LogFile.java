@@ -44,7 +44,8 @@ final class LogFile implements LogOutput.Target {
   static LogFile open(String path, @Nullable LogRotation rotation) {
     var threads = Thread.ofPlatform().name("log-rotation").daemon(true);
     try {
-      return new LogFile(Path.of(path), rotation, Clock.system(ZoneId.systemDefault()), threads::start);
+      return new LogFile(
+          Path.of(path), rotation, Clock.system(ZoneId.systemDefault()), threads::start);
     } catch (IOException e) {
       var why = "cannot write the log file " + path + " of --log-outputs";
       throw new UncheckedIOException(why, e);

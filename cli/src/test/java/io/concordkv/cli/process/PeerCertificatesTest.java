@@ -70,7 +70,8 @@ final class PeerCertificatesTest {
     tls.members(List.of(peerScheme + "://peer:2380"));
 
     var peer = List.of(InetSocketAddress.createUnresolved("peer", 2380));
-    assertThat(tls.permitsReverse(new InetSocketAddress(InetAddress.getLoopbackAddress(), 2380), peer))
+    assertThat(
+            tls.permitsReverse(new InetSocketAddress(InetAddress.getLoopbackAddress(), 2380), peer))
         .isEqualTo(permitted);
   }
 }

@@ -1,6 +1,5 @@
 package io.concordkv.sim.liveness;
 
-import java.util.Map;
 import io.concordkv.node.Node;
 import io.concordkv.raft.RaftStatus;
 import io.concordkv.raft.Role;
@@ -14,6 +13,7 @@ import io.concordkv.sim.workload.RenewedLease;
 import io.concordkv.sim.workload.SimClients;
 import io.concordkv.testkit.Simulation;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;

@@ -145,7 +145,10 @@ final class GeneratedLoads implements AutoCloseable {
   private void read(Shape shape) {
     assertThat(succeeds(KVGrpc.getRangeMethod(), shape.range().build()).bytes())
         .isGreaterThan((long) shape.keys * shape.valueBytes);
-    var sorted = anyRange(shape).setSortTargetValue(random.nextInt(5)).setSortOrder(RangeRequest.SortOrder.DESCEND);
+    var sorted =
+        anyRange(shape)
+            .setSortTargetValue(random.nextInt(5))
+            .setSortOrder(RangeRequest.SortOrder.DESCEND);
     var _ = calls.run(random.nextInt(1, 4), "default", KVGrpc.getRangeMethod(), one(sorted));
     var _ = calls.run(2, "default", KVGrpc.getRangeStreamMethod(), one(anyRange(shape)));
     var txn = TxnRequest.newBuilder();
