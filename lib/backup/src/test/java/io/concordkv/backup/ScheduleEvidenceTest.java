@@ -140,6 +140,22 @@ final class ScheduleEvidenceTest {
   }
 
   @Test
+  void the_hash_of_a_new_keyspace_survives_a_failure_of_the_target_at_any_moment() {
+    for (int millis = 0; millis < 700; millis += 20) {
+      var each = scheduled(IDS, 300);
+      long shard = each.cluster.add();
+      idle(each, millis);
+      var mount = each.unmount();
+      idle(each, 1000);
+      mount.run();
+      idle(each, 12_000);
+      assertThat(each.at(RestorePoint.LATEST).history().hash(shard))
+          .as("%d ms", millis)
+          .isPresent();
+    }
+  }
+
+  @Test
   void a_late_index_of_an_old_leader_does_not_hide_a_confirmed_one() {
     var old = ChainWriter.resume(world.repository, world.state.current(), 1000);
     world.cluster.put(1);

@@ -88,6 +88,7 @@ public final class BackupUpload {
       copiedBytes += items.stream().mapToLong(JournalItem::sizeBytes).sum();
       if (items.getLast() instanceof JournalItem.BaseEnd) {
         based.add(shard);
+        hashed = false;
       }
     }
 
@@ -101,6 +102,7 @@ public final class BackupUpload {
     @Override
     public void caughtUp(long askedNanos) {
       savedNanos = askedNanos;
+      hashes.savedAt(askedNanos);
       hashed = hashes.wasDoneAt(askedNanos);
       if (continuous || hashed) {
         failures.values().removeIf(each -> each.lastNanos - askedNanos < 0);
@@ -128,6 +130,8 @@ public final class BackupUpload {
       sinkError = error;
       copiedBytes = 0;
       based.clear();
+      hashes.sinkFailed();
+      hashed = false;
     }
   }
 

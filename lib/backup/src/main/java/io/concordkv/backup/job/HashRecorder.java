@@ -31,6 +31,9 @@ final class HashRecorder {
   /// The least position of each hash to ask for, in the order of their turns.
   private final LinkedHashMap<Long, Long> due = new LinkedHashMap<>();
 
+  /// The hashes that the sink has, and may not have stored yet; values as in `due`.
+  private final TreeMap<Long, Long> unsaved = new TreeMap<>();
+
   private long roundNanos;
   private long workNanos;
   private long addedNanos;
@@ -87,6 +90,7 @@ final class HashRecorder {
             complete -> {
               if (complete) {
                 due.remove(shard, least);
+                unsaved.put(shard, least);
               }
               addedNanos = env.clock().nanos();
               busy = false;
@@ -106,6 +110,19 @@ final class HashRecorder {
           workNanos += env.clock().nanos() - start;
           hash.ifPresentOrElse(each -> sink.add(each, added), () -> added.done(false));
         }));
+  }
+
+  /// The sink has stored all that it had at this time.
+  void savedAt(long nanos) {
+    if (nanos - addedNanos > 0) {
+      unsaved.clear();
+    }
+  }
+
+  /// The sink has dropped all that it had not stored.
+  void sinkFailed() {
+    unsaved.forEach(due::putIfAbsent);
+    unsaved.clear();
   }
 
   /// Whether the sink had all due hashes before this time.
