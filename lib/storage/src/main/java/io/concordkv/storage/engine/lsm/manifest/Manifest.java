@@ -48,7 +48,9 @@ public final class Manifest implements AutoCloseable {
 
   private @Nullable StoredFile file;
 
-  private long size;
+  /// Written under the lock, which is held while the disk works.
+  private volatile long size;
+
   private long rewriteAt;
   private boolean closed;
 
@@ -260,14 +262,9 @@ public final class Manifest implements AutoCloseable {
     }
   }
 
-  /// The size of the file in bytes.
+  /// The size of the file in bytes. Does not block.
   public long bytes() {
-    lock.lock();
-    try {
-      return size;
-    } finally {
-      lock.unlock();
-    }
+    return size;
   }
 
   @Override
