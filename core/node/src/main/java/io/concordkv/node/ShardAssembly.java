@@ -102,6 +102,7 @@ final class ShardAssembly {
             stored.engine(),
             site.isDefault(),
             stored.discarded());
+    repair.checkFilesWith(node.disk()::hasLostFiles);
     maintenance = new ShardMaintenance(context, site.directory(), repair.scans(), node.host());
     var quota = maintenance.quota();
     access = new AccessControl(dispatcher, state, reads);
@@ -119,7 +120,7 @@ final class ShardAssembly {
             : new CallerGuard(access, state);
     accounts = new UserAccounts(dispatcher, access, state, reads, writes, quota, headers::latest);
     var keyspaceReads =
-        new KeyspaceReads(env, config, site.keyspace(), state, repair::stateDamaged);
+        new KeyspaceReads(env, config, site.keyspace(), state, repair::readFailed);
     var keyspaceWrites =
         new KeyspaceWrites(
             config.mvcc(),

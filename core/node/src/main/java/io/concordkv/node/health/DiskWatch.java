@@ -2,6 +2,7 @@ package io.concordkv.node.health;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.ExpectedFiles;
 import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.MemberCondition.Kind;
@@ -65,8 +66,18 @@ public final class DiskWatch {
             env.loop(),
             found -> {
               checking = false;
-              found.ifPresent(file -> lose(file.path(), file.missing() ? "deleted" : "replaced"));
+              found.ifPresent(this::lose);
             });
+  }
+
+  /// Checks the files at once. Blocks.
+  public boolean hasLostFiles() {
+    env.files().findLoss(URGENT).ifPresent(this::lose);
+    return loss != null;
+  }
+
+  private void lose(ExpectedFiles.Loss file) {
+    lose(file.path(), file.missing() ? "deleted" : "replaced");
   }
 
   private void lose(String path, String how) {

@@ -10,6 +10,7 @@ import io.concordkv.storage.engine.Engine;
 import io.concordkv.storage.wal.WalDamage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +28,7 @@ public final class CorruptionRepair implements ShardComponent {
   private final Scrubber scrubber;
   private final StateScans scans;
   private final List<Runnable> whenStatePresent = new ArrayList<>();
+  private BooleanSupplier hasLostFiles = () -> false;
   private int reverts;
 
   /// @param checksLog whether this shard checks the log, which all shards of the node share
@@ -42,10 +44,10 @@ public final class CorruptionRepair implements ShardComponent {
     this.host = host;
     this.replica = replica;
     this.engine = engine;
-    scans = new StateScans(env, this::stateDamaged);
+    scans = new StateScans(env, this::readFailed);
     scrubber =
         new Scrubber(
-            env, background, host, engine, checksLog, this::stateDamaged, this::logDamaged);
+            env, background, host, engine, checksLog, this::readFailed, this::logDamaged);
     if (replica.lacksState()) {
       alarms.raise(DamageAlarms.Part.STATE, discarded == null ? "the state is missing" : discarded);
     }
@@ -71,13 +73,34 @@ public final class CorruptionRepair implements ShardComponent {
 
   /// A part of the state cannot be read.
   public void stateDamaged(CorruptionError damage) {
-    if (replica.renewing()) {
-      return;
-    }
-    if (!replica.renewState()) {
+    if (!renew(damage)) {
       throw damage;
     }
+  }
+
+  /// Returns false if no peer can replace the state.
+  private boolean renew(CorruptionError damage) {
+    if (replica.renewing()) {
+      return true;
+    }
+    if (!replica.renewState()) {
+      return false;
+    }
     alarms.raise(DamageAlarms.Part.STATE, String.valueOf(damage.getMessage()));
+    return true;
+  }
+
+  /// As [#stateDamaged], for a read that has changed nothing. A member that has lost files
+  /// continues, since its process may have the only copy of the other data.
+  public void readFailed(CorruptionError damage) {
+    if (!host.isHalted() && !renew(damage) && !hasLostFiles.getAsBoolean()) {
+      throw damage;
+    }
+  }
+
+  /// Sets the check for deleted files. It runs only if the node would otherwise stop.
+  public void checkFilesWith(BooleanSupplier check) {
+    hasLostFiles = check;
   }
 
   private void logDamaged(WalDamage damage) {
@@ -114,7 +137,7 @@ public final class CorruptionRepair implements ShardComponent {
     }
     var damage = engine.damage();
     if (damage != null) {
-      stateDamaged(damage);
+      readFailed(damage);
     }
     if (alarms.raised(DamageAlarms.Part.STATE) && !replica.renewing()) {
       alarms.settle(DamageAlarms.Part.STATE, "the state was built anew from a peer's");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Result;
@@ -11,12 +12,14 @@ import io.concordkv.node.TestNodes;
 import io.concordkv.node.TestNodes.One;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.api.Reply;
+import io.concordkv.storage.engine.lsm.options.LsmOptions;
 import io.concordkv.testkit.OtherProgram;
 import io.concordkv.testkit.SimDisk;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -67,6 +70,38 @@ class ChangedDirectoryTest {
     expectRefusal(nodes, only, " was deleted");
     assertThat(only.node().conditions().getFirst().text()).contains(part);
     assertThat(nodes.keys(only)).isEqualTo(1);
+  }
+
+  /// A single member after a restart, with large values in ten tables that it has not read.
+  private static TestNodes withUnreadTables(int openTables) {
+    var lsm = LsmOptions.of(Map.of("max-open-tables", String.valueOf(openTables)));
+    var nodes = TestNodes.found(1, NodeConfig.DEFAULT.toBuilder().lsm(lsm).build());
+    var first = nodes.leader();
+    for (int i = 0; i < 10; i++) {
+      var value = Bytes.wrap(new byte[20_000]);
+      var put = new Operation.Put(Bytes.of("k" + i), value, 0, false, false, false);
+      nodes.<Result>ask(reply -> first.node().defaultShard().write(put, reply));
+      first.node().defaultShard().stateMachine().flushAlone();
+      nodes.simulation.runFor(NOTICE);
+    }
+    var _ = restart(nodes, first, () -> {});
+    OtherProgram.erase(disk(nodes, nodes.leader()), "");
+    expectRefusal(nodes, nodes.leader(), " was deleted");
+    return nodes;
+  }
+
+  @Test
+  void a_member_without_its_files_reads_values_that_it_had_not_read_before() {
+    var nodes = withUnreadTables(100);
+    assertThat(nodes.keys(nodes.leader())).isEqualTo(10);
+  }
+
+  @Test
+  void a_read_of_a_lost_file_that_was_not_open_fails_and_the_member_continues() {
+    var nodes = withUnreadTables(1);
+    assertThatThrownBy(() -> nodes.keys(nodes.leader()))
+        .hasMessageContaining(ErrorCode.CORRUPT.message());
+    expectRefusal(nodes, nodes.leader(), " was deleted");
   }
 
   @Test

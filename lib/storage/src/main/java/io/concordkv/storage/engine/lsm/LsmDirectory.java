@@ -3,10 +3,12 @@ package io.concordkv.storage.engine.lsm;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileSystem;
+import io.concordkv.storage.engine.lsm.block.BlockCache;
 import io.concordkv.storage.engine.lsm.level.ObsoleteFiles;
 import io.concordkv.storage.engine.lsm.level.TableCaches;
 import io.concordkv.storage.engine.lsm.manifest.Manifest;
 import io.concordkv.storage.engine.lsm.options.LsmOptions;
+import io.concordkv.storage.engine.lsm.table.TableFileCache;
 import java.util.function.Supplier;
 
 /// Opens and deletes the directories of engines, for a process with many of them.
@@ -31,11 +33,15 @@ public final class LsmDirectory {
     return () -> new LsmEngine(env, options, found);
   }
 
-  /// As [LsmEngine#openDeterministic].
+  /// As [LsmEngine#openDeterministic], with an [eager][TableFileCache#eager] cache of files.
   ///
   /// @param valueHeads false: tables keep version 3 until [LsmEngine#allowValueHeads]
   public static LsmEngine open(Env env, String directory, LsmOptions options, boolean valueHeads) {
-    var found = LsmRecovery.of(env, directory, options, true);
+    var cache = options.cache();
+    var caches =
+        new TableCaches(
+            new BlockCache(cache.blockBytes()), TableFileCache.eager(cache.openTables()));
+    var found = LsmRecovery.of(env, directory, options, caches, true);
     found.store().writeValueHeads(valueHeads);
     return new LsmEngine(env, options, found);
   }

@@ -22,10 +22,14 @@ record LsmRecovery(TableStore store, Manifest manifest, Levels levels) {
 
   /// Opens the manifest, removes obsolete files and opens the tables. Blocks.
   static LsmRecovery of(Env env, String directory, LsmOptions options, boolean deterministic) {
+    return of(env, directory, options, TableCaches.of(options.cache()), deterministic);
+  }
+
+  static LsmRecovery of(
+      Env env, String directory, LsmOptions options, TableCaches caches, boolean deterministic) {
     var files = env.files();
     files.createDirectories(directory);
     var manifest = Manifest.open(files, directory);
-    var caches = TableCaches.of(options.cache());
     return open(env, directory, options, caches, deterministic, manifest);
   }
 

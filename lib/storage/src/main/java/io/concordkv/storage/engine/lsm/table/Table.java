@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// A readable table. Thread-safe. All data from the file is checked; damage is a `CorruptionError`
 /// and is never returned as data.
 ///
-/// The file is opened with the first read. Only then a difference from the manifest is detected.
+/// Only the first read of the file detects a difference from the manifest.
 public final class Table {
   /// The result of [#get] for a deleted key, compared by identity.
   private static final Bytes DELETED = Bytes.wrap(new byte[] {0});
@@ -63,10 +63,13 @@ public final class Table {
       TableFileCache open,
       ValueFiles values) {
     var file = new TableFile(open, files, TableFormat.path(directory, info));
-    if (info.extent() != TableExtent.UNKNOWN) {
-      return new Table(info, file, cache, values, null);
-    }
-    return opened(file, cache, values, stored -> TableProperties.of(stored, info));
+    var table =
+        info.extent() == TableExtent.UNKNOWN
+            ? opened(file, cache, values, stored -> TableProperties.of(stored, info))
+            : new Table(info, file, cache, values, null);
+    file.openAhead();
+    table.values.forEach(ValueFile::openAhead);
+    return table;
   }
 
   /// As [#open(FileSystem, String, TableInfo, BlockCache, TableFileCache, ValueFiles)], with a file

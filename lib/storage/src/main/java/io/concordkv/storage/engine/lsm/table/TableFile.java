@@ -40,6 +40,11 @@ final class TableFile {
     }
   }
 
+  /// As [TableFileCache#openAhead].
+  void openAhead() {
+    all.openAhead(this);
+  }
+
   StoredFile open() {
     try {
       return files.open(path, FileSystem.Mode.READ);

@@ -1,6 +1,8 @@
 package io.concordkv.storage.engine.lsm.table;
 
 import io.concordkv.base.Check;
+import io.concordkv.base.CorruptionError;
+import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.StoredFile;
 import java.util.LinkedHashSet;
 import java.util.concurrent.locks.ReentrantLock;
@@ -11,7 +13,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Concurrent reads may exceed the limit by the number of reading threads.
 public final class TableFileCache {
+  /// Limits the time that a start spends on [#openAhead].
+  private static final int MOST_AHEAD = 1024;
+
   private final int most;
+  private final int ahead;
   private final ReentrantLock lock = new ReentrantLock();
 
   /// Open files without readers, the least recently used one first.
@@ -20,7 +26,30 @@ public final class TableFileCache {
   private int open;
 
   public TableFileCache(int most) {
+    this(most, 0);
+  }
+
+  private TableFileCache(int most, int ahead) {
     this.most = most;
+    this.ahead = ahead;
+  }
+
+  /// A cache that opens up to 1,024 files before their first read. They stay readable if another
+  /// program deletes them.
+  public static TableFileCache eager(int most) {
+    return new TableFileCache(most, Math.min(most, MOST_AHEAD));
+  }
+
+  /// Opens a file without a read, if this cache is [#eager] and has room.
+  void openAhead(TableFile wanted) {
+    if (count() < ahead) {
+      try {
+        var _ = acquire(wanted);
+        release(wanted);
+      } catch (FileException | CorruptionError _) {
+        // The first read tries again, and reports the error.
+      }
+    }
   }
 
   /// The number of open files.

@@ -60,6 +60,10 @@ public final class ValueFile {
     return bytes;
   }
 
+  void openAhead() {
+    file.openAhead();
+  }
+
   /// Reads a value.
   Bytes read(ValueReference reference) {
     return Bytes.wrap(load(new BlockHandle(reference.offset(), reference.length())));
