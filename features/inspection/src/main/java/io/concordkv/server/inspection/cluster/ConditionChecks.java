@@ -19,9 +19,9 @@ final class ConditionChecks {
         Kind.FILES_LOST,
         "%s has lost its files, and accepts no writes",
         facts.defaultShard().getVotersCount() == 1
-            ? "Do not stop it yet: its process may have the only copy of the data. Save it with"
-                + " etcdctl snapshot save, and other keyspaces with concord export. Then restore it into"
-                + " a new directory."
+            ? "Do not stop it yet: its process may have the only copy of the data. Save each"
+                + " keyspace with concord --keyspace=NAME snapshot save NAME.db, or a sharded one"
+                + " with concord export. Then restore them into a new directory."
             : "Stop it. If its data directory is complete, start it again. Otherwise replace it with"
                 + " concord member replace.");
   }
