@@ -119,8 +119,7 @@ final class ShardAssembly {
             ? new CallerGuard(node.defaultShard().get().access(), state, () -> name(node, owner))
             : new CallerGuard(access, state);
     accounts = new UserAccounts(dispatcher, access, state, reads, writes, quota, headers::latest);
-    var keyspaceReads =
-        new KeyspaceReads(env, config, site.keyspace(), state, repair::readFailed);
+    var keyspaceReads = new KeyspaceReads(env, config, site.keyspace(), state, repair::readFailed);
     var keyspaceWrites =
         new KeyspaceWrites(
             config.mvcc(),

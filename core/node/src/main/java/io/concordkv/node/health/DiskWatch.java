@@ -9,7 +9,6 @@ import io.concordkv.node.api.MemberCondition.Kind;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.replica.ReplicaHost;
 import java.time.Duration;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Watches the disk and the files of a node. On the loop.
@@ -25,9 +24,6 @@ public final class DiskWatch {
 
   private static final Duration LEAST_STALL = Duration.ofSeconds(3);
   private static final int STALL_TIMEOUTS = 3;
-
-  /// Each check has these files, however many others there are.
-  private static final List<String> URGENT = List.of("identity", "lock", "wal/");
 
   private final WatchedEnv env;
   private final ReplicaHost host;
@@ -62,7 +58,7 @@ public final class DiskWatch {
     env.workers()
         .run(
             Lane.READ,
-            () -> env.files().findLoss(URGENT),
+            env.workers()::findLoss,
             env.loop(),
             found -> {
               checking = false;
@@ -72,7 +68,7 @@ public final class DiskWatch {
 
   /// Checks the files at once. Blocks.
   public boolean hasLostFiles() {
-    env.files().findLoss(URGENT).ifPresent(this::lose);
+    env.workers().findLoss().ifPresent(this::lose);
     return loss != null;
   }
 

@@ -10,13 +10,15 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /// The environment of a node, whose files notice their own loss.
-public record WatchedEnv(Env env, ExpectedFiles files) implements ForwardingEnv {
+public record WatchedEnv(Env env, ExpectedFiles files, WatchedWorkers workers)
+    implements ForwardingEnv {
   /// The files that a restart needs. Operators may delete snapshots, indexes and the rest.
   private static final Predicate<String> NEEDED =
       Pattern.compile("lock|identity|wal/.*|(shards/[^/]+/)?state/.*").asMatchPredicate();
 
   public static WatchedEnv of(Env env) {
-    return new WatchedEnv(env, new ExpectedFiles(env.files(), NEEDED));
+    var files = new ExpectedFiles(env.files(), NEEDED);
+    return new WatchedEnv(env, files, new WatchedWorkers(env.workers(), files));
   }
 
   @Override

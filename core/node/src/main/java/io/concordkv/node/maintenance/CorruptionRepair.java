@@ -46,8 +46,7 @@ public final class CorruptionRepair implements ShardComponent {
     this.engine = engine;
     scans = new StateScans(env, this::readFailed);
     scrubber =
-        new Scrubber(
-            env, background, host, engine, checksLog, this::readFailed, this::logDamaged);
+        new Scrubber(env, background, host, engine, checksLog, this::readFailed, this::logDamaged);
     if (replica.lacksState()) {
       alarms.raise(DamageAlarms.Part.STATE, discarded == null ? "the state is missing" : discarded);
     }

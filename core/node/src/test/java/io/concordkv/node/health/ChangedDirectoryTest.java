@@ -105,6 +105,18 @@ class ChangedDirectoryTest {
   }
 
   @Test
+  void a_flush_into_a_deleted_directory_does_not_stop_the_member() {
+    var nodes = TestNodes.found(1, NodeConfig.DEFAULT);
+    var only = nodes.leader();
+    nodes.put(only, "a");
+    OtherProgram.erase(disk(nodes, only), "");
+    only.env().files().delete("state");
+    only.node().defaultShard().stateMachine().flushAlone();
+    expectRefusal(nodes, only, " was deleted");
+    assertThat(nodes.keys(only)).isEqualTo(1);
+  }
+
+  @Test
   void an_idle_leader_whose_files_are_replaced_by_equal_ones_hands_over() {
     var nodes = TestNodes.found(3, NodeConfig.DEFAULT);
     var old = nodes.leader();

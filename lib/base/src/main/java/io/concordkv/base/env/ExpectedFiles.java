@@ -48,8 +48,8 @@ public final class ExpectedFiles implements FileSystem {
     this.matters = matters;
   }
 
-  /// Checks the files with the prefixes `urgent`, and the next 500 of all files. Blocks.
-  /// Concurrent calls may check the same files.
+  /// Checks the files with the prefixes `urgent`, and the next 500 of all files. Blocks. Concurrent
+  /// calls may check the same files.
   public Optional<Loss> findLoss(List<String> urgent) {
     var first = urgent.stream().flatMap(prefix -> below(prefix).keySet().stream());
     var next = expected.tailMap(cursor, false).keySet().stream().limit(FILES_PER_CHECK).toList();
