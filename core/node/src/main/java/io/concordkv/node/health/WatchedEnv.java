@@ -6,6 +6,8 @@ import io.concordkv.base.env.Env;
 import io.concordkv.base.env.ExpectedFiles;
 import io.concordkv.base.env.ForwardingEnv;
 import io.concordkv.base.env.Measure;
+import io.concordkv.base.env.WatchedWorkers;
+import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
@@ -16,9 +18,12 @@ public record WatchedEnv(Env env, ExpectedFiles files, WatchedWorkers workers)
   private static final Predicate<String> NEEDED =
       Pattern.compile("lock|identity|wal/.*|(shards/[^/]+/)?state/.*").asMatchPredicate();
 
+  /// Each check has these files, however many others there are.
+  private static final List<String> URGENT = List.of("identity", "lock", "wal/");
+
   public static WatchedEnv of(Env env) {
     var files = new ExpectedFiles(env.files(), NEEDED);
-    return new WatchedEnv(env, files, new WatchedWorkers(env.workers(), files));
+    return new WatchedEnv(env, files, new WatchedWorkers(env.workers(), files, URGENT));
   }
 
   @Override

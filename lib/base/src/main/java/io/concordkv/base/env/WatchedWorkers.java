@@ -1,9 +1,5 @@
-package io.concordkv.node.health;
+package io.concordkv.base.env;
 
-import io.concordkv.base.env.ExpectedFiles;
-import io.concordkv.base.env.FileException;
-import io.concordkv.base.env.Scheduler;
-import io.concordkv.base.env.Workers;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -12,25 +8,25 @@ import java.util.function.Supplier;
 /// Workers whose writes do not stop a node that has lost its files.
 ///
 /// A flush or a new log segment fails if its directory is gone. Such work never completes, as on a
-/// disk that hangs, and [DiskWatch] reports the loss.
+/// disk that hangs, and [#findLoss] reports the loss.
 public final class WatchedWorkers implements Workers {
-  /// Each check has these files, however many others there are.
-  private static final List<String> URGENT = List.of("identity", "lock", "wal/");
-
   private final Workers workers;
   private final ExpectedFiles files;
+  private final List<String> urgent;
 
   /// The loss that has ended some work. It counts even if the file returns.
   private volatile Optional<ExpectedFiles.Loss> met = Optional.empty();
 
-  WatchedWorkers(Workers workers, ExpectedFiles files) {
+  /// @param urgent as for [ExpectedFiles#findLoss]
+  public WatchedWorkers(Workers workers, ExpectedFiles files, List<String> urgent) {
+    this.urgent = urgent;
     this.workers = workers;
     this.files = files;
   }
 
   /// Looks for a deleted or replaced file. Blocks.
-  Optional<ExpectedFiles.Loss> findLoss() {
-    return met.or(() -> files.findLoss(URGENT));
+  public Optional<ExpectedFiles.Loss> findLoss() {
+    return met.or(() -> files.findLoss(urgent));
   }
 
   @Override
