@@ -309,7 +309,7 @@ final class KeyspaceRoutes implements KeyspaceMethods.Search {
     if (dueTicks.getAndUpdate(due -> Math.max(0, due - 1)) == 0) {
       return;
     }
-    if (keyspaces.leaderless() > 0) {
+    if (!keyspaces.allFollow()) {
       changed();
     }
     for (var name : routes.keySet()) {

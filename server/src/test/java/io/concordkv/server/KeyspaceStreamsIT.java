@@ -4,9 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.node.api.NodeConfig;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.concordkv.proto.etcdserverpb.LeaseKeepAliveResponse;
+import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.etcdserverpb.StatusRequest;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
@@ -22,6 +26,7 @@ import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +44,7 @@ final class KeyspaceStreamsIT {
   /// A server without changes skips its visits of the keyspaces after this time.
   private static final long QUIET_SECONDS = 3;
 
+  @TempDir private Path directory;
   private List<LiveServer> servers = List.of();
   private ManagedChannel channel;
 
@@ -74,7 +80,7 @@ final class KeyspaceStreamsIT {
   }
 
   @BeforeEach
-  void start(@TempDir Path directory) {
+  void start() {
     servers = LiveServer.pair(directory, NodeConfig.DEFAULT);
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", servers.getFirst().port())
@@ -99,16 +105,44 @@ final class KeyspaceStreamsIT {
         channel, MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
-  @Test
-  void a_watch_that_needs_a_leader_ends_when_the_keyspace_has_none() throws Exception {
+  private Answers<WatchResponse> watchWithLeader() throws Exception {
     var answers = new Answers<WatchResponse>();
     var watch = WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("k"));
     WatchGrpc.newStub(inKeyspace(true))
         .watch(answers)
         .onNext(WatchRequest.newBuilder().setCreateRequest(watch).build());
     answers.expectOpen();
+    return answers;
+  }
+
+  @Test
+  void a_watch_that_needs_a_leader_ends_when_the_keyspace_has_none() throws Exception {
+    var answers = watchWithLeader();
 
     servers.getLast().close();
+
+    assertThat(answers.awaitEnd().getDescription()).isEqualTo("etcdserver: no leader");
+  }
+
+  @Test
+  void a_watch_that_needs_a_leader_ends_at_a_stalled_follower() throws Exception {
+    // A linearizable read waits for the election.
+    var _ =
+        KVGrpc.newBlockingStub(inKeyspace(false))
+            .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build());
+    var status =
+        MaintenanceGrpc.newBlockingStub(inKeyspace(false))
+            .status(StatusRequest.getDefaultInstance());
+    var follower =
+        servers.stream()
+            .filter(each -> each.node().id() != status.getLeader())
+            .findFirst()
+            .orElseThrow();
+    channel.shutdownNow();
+    channel = NettyChannelBuilder.forAddress("127.0.0.1", follower.port()).usePlaintext().build();
+    var answers = watchWithLeader();
+
+    Files.delete(directory.resolve(follower == servers.getFirst() ? "a/lock" : "b/lock"));
 
     assertThat(answers.awaitEnd().getDescription()).isEqualTo("etcdserver: no leader");
   }

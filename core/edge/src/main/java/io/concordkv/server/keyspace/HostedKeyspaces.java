@@ -71,6 +71,9 @@ public final class HostedKeyspaces implements MetricSource {
     private final TokenKeyspace tokens;
     private volatile boolean hasLeader;
 
+    /// False also while a follower is stalled.
+    private volatile boolean follows;
+
     /// False while the replica arrives or leaves. Only the loop uses it.
     private boolean votes;
 
@@ -83,6 +86,10 @@ public final class HostedKeyspaces implements MetricSource {
       votes = shard.memberType() == MemberType.VOTER;
       shard.observeLeader(known -> {
         hasLeader = known;
+        changed.run();
+      });
+      shard.observeFollowing(now -> {
+        follows = now;
         changed.run();
       });
       shard.access().observeResets(() -> revoked.accept(tokens.name()));
@@ -412,6 +419,11 @@ public final class HostedKeyspaces implements MetricSource {
   /// The number of replicas on this node that know no leader.
   public int leaderless() {
     return (int) replicas.values().stream().filter(replica -> !replica.hasLeader).count();
+  }
+
+  /// Whether each replica on this node leads, or follows a leader without a stall.
+  public boolean allFollow() {
+    return replicas.values().stream().allMatch(replica -> replica.follows);
   }
 
   /// Names the keyspaces whose replicas here know no leader; empty if all know one.
