@@ -3,12 +3,13 @@ package io.concordkv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.node.api.NodeConfig;
+import io.concordkv.proto.etcdserverpb.ClusterGrpc;
 import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.concordkv.proto.etcdserverpb.LeaseKeepAliveResponse;
 import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
+import io.concordkv.proto.etcdserverpb.MemberListRequest;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.StatusRequest;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
@@ -81,7 +82,7 @@ final class KeyspaceStreamsIT {
 
   @BeforeEach
   void start() {
-    servers = LiveServer.pair(directory, NodeConfig.DEFAULT);
+    servers = LiveServer.three(directory, (_, _) -> false);
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", servers.getFirst().port())
             .usePlaintext()
@@ -119,7 +120,7 @@ final class KeyspaceStreamsIT {
   void a_watch_that_needs_a_leader_ends_when_the_keyspace_has_none() throws Exception {
     var answers = watchWithLeader();
 
-    servers.getLast().close();
+    servers.subList(1, 3).forEach(LiveServer::close);
 
     assertThat(answers.awaitEnd().getDescription()).isEqualTo("etcdserver: no leader");
   }
@@ -141,8 +142,16 @@ final class KeyspaceStreamsIT {
     channel.shutdownNow();
     channel = NettyChannelBuilder.forAddress("127.0.0.1", follower.port()).usePlaintext().build();
     var answers = watchWithLeader();
+    // The changes that follow the creation of the keyspace must be over.
+    answers.expectOpen();
 
-    Files.delete(directory.resolve(follower == servers.getFirst() ? "a/lock" : "b/lock"));
+    var members =
+        ClusterGrpc.newBlockingStub(channel).memberList(MemberListRequest.getDefaultInstance());
+    for (var member : members.getMembersList()) {
+      if (member.getID() == follower.node().id()) {
+        Files.delete(directory.resolve(member.getName()).resolve("lock"));
+      }
+    }
 
     assertThat(answers.awaitEnd().getDescription()).isEqualTo("etcdserver: no leader");
   }
