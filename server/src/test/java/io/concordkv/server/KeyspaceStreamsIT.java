@@ -3,10 +3,15 @@ package io.concordkv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.concordkv.node.api.NodeConfig;
+import io.concordkv.proto.etcdserverpb.ClusterGrpc;
+import io.concordkv.proto.etcdserverpb.KVGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseGrpc;
 import io.concordkv.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.concordkv.proto.etcdserverpb.LeaseKeepAliveResponse;
+import io.concordkv.proto.etcdserverpb.MaintenanceGrpc;
+import io.concordkv.proto.etcdserverpb.MemberListRequest;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.etcdserverpb.StatusRequest;
 import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
 import io.concordkv.proto.etcdserverpb.WatchGrpc;
 import io.concordkv.proto.etcdserverpb.WatchRequest;
@@ -22,6 +27,7 @@ import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +45,7 @@ final class KeyspaceStreamsIT {
   /// A server without changes skips its visits of the keyspaces after this time.
   private static final long QUIET_SECONDS = 3;
 
+  @TempDir private Path directory;
   private List<LiveServer> servers = List.of();
   private ManagedChannel channel;
 
@@ -74,8 +81,8 @@ final class KeyspaceStreamsIT {
   }
 
   @BeforeEach
-  void start(@TempDir Path directory) {
-    servers = LiveServer.pair(directory, NodeConfig.DEFAULT);
+  void start() {
+    servers = LiveServer.three(directory, (_, _) -> false);
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", servers.getFirst().port())
             .usePlaintext()
@@ -99,16 +106,52 @@ final class KeyspaceStreamsIT {
         channel, MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
-  @Test
-  void a_watch_that_needs_a_leader_ends_when_the_keyspace_has_none() throws Exception {
+  private Answers<WatchResponse> watchWithLeader() throws Exception {
     var answers = new Answers<WatchResponse>();
     var watch = WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("k"));
     WatchGrpc.newStub(inKeyspace(true))
         .watch(answers)
         .onNext(WatchRequest.newBuilder().setCreateRequest(watch).build());
     answers.expectOpen();
+    return answers;
+  }
 
-    servers.getLast().close();
+  @Test
+  void a_watch_that_needs_a_leader_ends_when_the_keyspace_has_none() throws Exception {
+    var answers = watchWithLeader();
+
+    servers.subList(1, 3).forEach(LiveServer::close);
+
+    assertThat(answers.awaitEnd().getDescription()).isEqualTo("etcdserver: no leader");
+  }
+
+  @Test
+  void a_watch_that_needs_a_leader_ends_at_a_stalled_follower() throws Exception {
+    // A linearizable read waits for the election.
+    var _ =
+        KVGrpc.newBlockingStub(inKeyspace(false))
+            .range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build());
+    var status =
+        MaintenanceGrpc.newBlockingStub(inKeyspace(false))
+            .status(StatusRequest.getDefaultInstance());
+    var follower =
+        servers.stream()
+            .filter(each -> each.node().id() != status.getLeader())
+            .findFirst()
+            .orElseThrow();
+    channel.shutdownNow();
+    channel = NettyChannelBuilder.forAddress("127.0.0.1", follower.port()).usePlaintext().build();
+    var answers = watchWithLeader();
+    // The changes that follow the creation of the keyspace must be over.
+    answers.expectOpen();
+
+    var members =
+        ClusterGrpc.newBlockingStub(channel).memberList(MemberListRequest.getDefaultInstance());
+    for (var member : members.getMembersList()) {
+      if (member.getID() == follower.node().id()) {
+        Files.delete(directory.resolve(member.getName()).resolve("lock"));
+      }
+    }
 
     assertThat(answers.awaitEnd().getDescription()).isEqualTo("etcdserver: no leader");
   }

@@ -2,13 +2,13 @@ package io.concordkv.node.health;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.ExpectedFiles;
 import io.concordkv.base.env.Workers.Lane;
 import io.concordkv.node.api.MemberCondition;
 import io.concordkv.node.api.MemberCondition.Kind;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.replica.ReplicaHost;
 import java.time.Duration;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Watches the disk and the files of a node. On the loop.
@@ -24,9 +24,6 @@ public final class DiskWatch {
 
   private static final Duration LEAST_STALL = Duration.ofSeconds(3);
   private static final int STALL_TIMEOUTS = 3;
-
-  /// Each check has these files, however many others there are.
-  private static final List<String> URGENT = List.of("identity", "lock", "wal/");
 
   private final WatchedEnv env;
   private final ReplicaHost host;
@@ -61,12 +58,22 @@ public final class DiskWatch {
     env.workers()
         .run(
             Lane.READ,
-            () -> env.files().findLoss(URGENT),
+            env.workers()::findLoss,
             env.loop(),
             found -> {
               checking = false;
-              found.ifPresent(file -> lose(file.path(), file.missing() ? "deleted" : "replaced"));
+              found.ifPresent(this::lose);
             });
+  }
+
+  /// Checks the files at once. Blocks.
+  public boolean hasLostFiles() {
+    env.workers().findLoss().ifPresent(this::lose);
+    return loss != null;
+  }
+
+  private void lose(ExpectedFiles.Loss file) {
+    lose(file.path(), file.missing() ? "deleted" : "replaced");
   }
 
   private void lose(String path, String how) {
