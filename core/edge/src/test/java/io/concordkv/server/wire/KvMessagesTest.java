@@ -64,7 +64,7 @@ final class KvMessagesTest {
         .isEqualTo(
             "RangeQuery[span=Span[key=key, end=z], limit=1, revision=2, order=DESCEND, target=MOD,"
                 + " keysOnly=true, countOnly=false, minModRevision=3, maxModRevision=4,"
-                + " minCreateRevision=5, maxCreateRevision=6]");
+                + " minCreateRevision=5, maxCreateRevision=6, pageBytes=0]");
   }
 
   @Test

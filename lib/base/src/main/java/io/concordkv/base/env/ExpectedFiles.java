@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Writes to an open file succeed after it has lost its name, but no restart finds them. So this
 /// class remembers each file that its owner has opened and not deleted, and [#findLoss] looks for
-/// it. A file that is open for writing, or locked, must also keep its identity.
+/// it. A file that is open for writing, or locked, must also keep its identity, and must not
+/// shrink.
 ///
 /// Any thread may use it. The owner must rename and delete these files only through it.
 public final class ExpectedFiles implements FileSystem {
@@ -37,6 +38,9 @@ public final class ExpectedFiles implements FileSystem {
   private static final class Expected {
     /// Null if any file with this name will do.
     volatile @Nullable String identity;
+
+    /// Its size at the last check. Only its owner makes it shorter.
+    volatile long leastBytes;
   }
 
   /// @param missing false: another file has its name
@@ -73,15 +77,25 @@ public final class ExpectedFiles implements FileSystem {
       return null;
     }
     var identity = file.identity;
+    long leastBytes = file.leastBytes;
     String found;
+    long bytes;
     try {
       found = files.identity(path);
+      bytes = found == null || identity == null ? leastBytes : files.size(path);
     } catch (FileException _) {
       // Nothing is known. The next read or write of the file reports the error.
       return null;
     }
-    boolean intact = found != null && (identity == null || identity.equals(found));
-    return intact || begun.get() != complete ? null : new Loss(path, found == null);
+    if (found == null || bytes < leastBytes || (identity != null && !identity.equals(found))) {
+      return begun.get() == complete ? new Loss(path, found == null) : null;
+    }
+    file.leastBytes = bytes;
+    if (begun.get() != complete) {
+      // The owner may have truncated it since.
+      file.leastBytes = 0;
+    }
+    return null;
   }
 
   private void change(Runnable change) {
@@ -120,7 +134,7 @@ public final class ExpectedFiles implements FileSystem {
     // Opening may replace the file by an encrypted copy.
     change(() -> expected.remove(path));
     var file = files.open(path, mode);
-    return new Writable(file, expect(path, true));
+    return new Writable(this, file, expect(path, true));
   }
 
   @Override
@@ -129,7 +143,10 @@ public final class ExpectedFiles implements FileSystem {
     if (matters.test(path)) {
       var _ = expect(path, true);
     }
-    return lock;
+    return () -> {
+      change(() -> expected.remove(path));
+      lock.close();
+    };
   }
 
   @Override
@@ -234,7 +251,8 @@ public final class ExpectedFiles implements FileSystem {
   }
 
   /// Some file systems give a closed file another identity, so it counts only until the close.
-  private record Writable(StoredFile file, Expected expected) implements StoredFile {
+  private record Writable(ExpectedFiles owner, StoredFile file, Expected expected)
+      implements StoredFile {
     @Override
     public String path() {
       return file.path();
@@ -262,7 +280,10 @@ public final class ExpectedFiles implements FileSystem {
 
     @Override
     public void truncate(long size) {
-      file.truncate(size);
+      owner.change(() -> {
+        expected.leastBytes = 0;
+        file.truncate(size);
+      });
     }
 
     @Override

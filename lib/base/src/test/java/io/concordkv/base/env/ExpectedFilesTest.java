@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.base.env.ExpectedFiles.Loss;
 import io.concordkv.base.env.FileSystem.Mode;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -34,6 +35,23 @@ class ExpectedFilesTest {
       assertThat(files.findLoss(List.of())).contains(new Loss("log", false));
     }
     assertThat(files.findLoss(List.of())).isEmpty();
+  }
+
+  @Test
+  void an_open_or_locked_file_that_an_older_copy_overwrites_is_replaced() throws Exception {
+    var files = files();
+    try (var manifest = files.open("manifest", Mode.CREATE);
+        var _ = files.lock("lock")) {
+      manifest.write(0, ByteBuffer.allocate(100));
+      assertThat(files.findLoss(List.of())).isEmpty();
+      manifest.truncate(50);
+      assertThat(files.findLoss(List.of())).isEmpty();
+      Files.write(directory.resolve("manifest"), new byte[20]);
+      assertThat(files.findLoss(List.of())).contains(new Loss("manifest", false));
+      // A member that has stopped leaves its lock file empty.
+      Files.write(directory.resolve("lock"), new byte[0]);
+      assertThat(files.findLoss(List.of())).contains(new Loss("lock", false));
+    }
   }
 
   @Test

@@ -41,6 +41,7 @@ final class ClusterDiagnosis {
           QuorumChecks::shardsWithoutLeader,
           QuorumChecks::missingReplicas,
           MemberChecks::slowDisk,
+          ConditionChecks::slowWitness,
           MemberChecks::lag,
           MemberChecks::lowDisk,
           DataChecks::quota,

@@ -11,7 +11,24 @@ import java.util.stream.Stream;
 
 /// The findings about the conditions that members report of themselves.
 final class ConditionChecks {
+  /// Witnesses send no report, so the leader speaks for them.
+  static final String SLOW_WITNESS = "slow_witness";
+
   private ConditionChecks() {}
+
+  static Stream<Finding.Builder> slowWitness(ClusterFacts facts) {
+    return facts
+        .reporting()
+        .flatMap(member -> texts(member, SLOW_WITNESS))
+        .map(names ->
+            finding(
+                    "slow-disk",
+                    Severity.WARNING,
+                    "The witness " + names + " stores entries late or not at all")
+                .setCause(
+                    "It answers heartbeats, but an acknowledgement has taken an election timeout or more.")
+                .setRemedy("Check its disk and its files. Its /health names a stall or a loss."));
+  }
 
   static Stream<Finding.Builder> filesLost(ClusterFacts facts) {
     return of(
@@ -63,12 +80,12 @@ final class ConditionChecks {
   }
 
   static boolean has(MemberDescription member, Kind kind) {
-    return texts(member, kind).findAny().isPresent();
+    return texts(member, kind.label()).findAny().isPresent();
   }
 
-  private static Stream<String> texts(MemberDescription member, Kind kind) {
+  private static Stream<String> texts(MemberDescription member, String kind) {
     return member.getReport().getConditionsList().stream()
-        .filter(each -> each.getKind().equals(kind.label()))
+        .filter(each -> each.getKind().equals(kind))
         .map(each -> each.getText());
   }
 
@@ -77,7 +94,7 @@ final class ConditionChecks {
     return facts
         .reporting()
         .flatMap(member ->
-            texts(member, kind)
+            texts(member, kind.label())
                 .map(text ->
                     finding(
                             kind.label().replace('_', '-'),

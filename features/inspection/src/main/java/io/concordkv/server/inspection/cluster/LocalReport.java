@@ -26,6 +26,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /// The part of one member in `Describe`: its report and its replicas. Any thread may call it.
 public final class LocalReport {
@@ -118,6 +119,15 @@ public final class LocalReport {
     }
     for (var condition : node.conditions()) {
       report.addConditionsBuilder().setKind(condition.kind().label()).setText(condition.text());
+    }
+    var slowWitnesses =
+        node.defaultShard().stateMachine().members().stream()
+            .filter(each ->
+                each.witness() && node.defaultShard().replica().progress().isSlow(each.id()))
+            .map(Member::name)
+            .collect(Collectors.joining(", "));
+    if (!slowWitnesses.isEmpty()) {
+      report.addConditionsBuilder().setKind(ConditionChecks.SLOW_WITNESS).setText(slowWitnesses);
     }
     if (withSettings) {
       settings.forEach(setting -> report.addSettings(message(setting)));

@@ -227,6 +227,12 @@ class ClusterDiagnosisTest {
   }
 
   @Test
+  void the_leader_speaks_for_a_slow_witness() {
+    three.report(1, report -> report.addConditionsBuilder().setKind("slow_witness").setText("w"));
+    assertThat(only(three, "slow-disk", WARNING).getSummary()).startsWith("The witness w ");
+  }
+
+  @Test
   void the_space_that_a_disk_needs_grows_with_the_data() {
     assertThat(kinds(three.report(2, report -> report.setDiskFreeBytes(-1)))).isEmpty();
     assertThat(kinds(three.report(2, report -> report.setDiskFreeBytes(1 << 30)))).isEmpty();
