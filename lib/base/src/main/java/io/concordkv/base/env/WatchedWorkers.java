@@ -45,9 +45,10 @@ public final class WatchedWorkers implements Workers {
       Supplier<Optional<Optional<T>>> guarded =
           () -> {
             var result = attempt(step);
-            return result.isEmpty()
-                ? Optional.of(Optional.empty())
-                : result.get().map(Optional::of);
+            if (result.isEmpty()) {
+              return Optional.of(Optional.empty());
+            }
+            return result.get().isEmpty() ? Optional.empty() : result;
           };
       workers.runSteps(lane, guarded, home, result -> result.ifPresent(then));
     } else {
