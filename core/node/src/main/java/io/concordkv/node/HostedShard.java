@@ -240,6 +240,12 @@ public final class HostedShard implements EtcdStore {
         .with(conditions());
   }
 
+  /// On the leader: whether `member` has recently taken an election timeout to store entries. On
+  /// the loop.
+  public boolean hasSlowFollower(long member) {
+    return replica().progress().isSlow(member);
+  }
+
   /// The problems of this replica and its node. On the loop.
   public List<MemberCondition> conditions() {
     return parts.conditions.list();

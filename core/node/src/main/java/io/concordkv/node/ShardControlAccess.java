@@ -63,7 +63,7 @@ record ShardControlAccess(HostedShards shards, ToLongFunction<LocalShard> commit
   @Override
   public void transferLeadership(long shard, long to) {
     var here = shards.get(shard);
-    if (here != null && !here.replica().progress().isSlow(to)) {
+    if (here != null && !here.hasSlowFollower(to)) {
       here.replica().transferLeadership(to);
     }
   }

@@ -122,8 +122,7 @@ public final class LocalReport {
     }
     var slowWitnesses =
         node.defaultShard().stateMachine().members().stream()
-            .filter(each ->
-                each.witness() && node.defaultShard().replica().progress().isSlow(each.id()))
+            .filter(each -> each.witness() && node.defaultShard().hasSlowFollower(each.id()))
             .map(Member::name)
             .collect(Collectors.joining(", "));
     if (!slowWitnesses.isEmpty()) {
