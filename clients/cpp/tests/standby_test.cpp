@@ -57,6 +57,8 @@ TEST(Standby, calls_follow_the_primary) {
       transaction.put("cpp/idle", "");
       return transaction.get("cpp/busy");
     })));
+    // A write on a connection that a former standby has closed has an unknown outcome. A read is repeated.
+    ASSERT_TRUE(succeeded(busy.get("cpp/busy")));
     const auto invalid = busy.put("number/1", "text");
     ASSERT_FALSE(invalid);
     EXPECT_EQ(invalid.error().kind, ErrorKind::rejected);
