@@ -46,6 +46,7 @@ public final class BackupSchedules {
 
   private final Env env;
   private final long cluster;
+  private final long startedNanos;
   private final ControlledShards shards;
   private final Function<String, JournalSource> readers;
   private final TreeMap<String, RepositoryWorker> targets = new TreeMap<>();
@@ -64,6 +65,7 @@ public final class BackupSchedules {
     this.cluster = cluster;
     this.shards = shards;
     this.readers = readers;
+    startedNanos = env.clock().nanos();
   }
 
   /// Sets the targets of this member, by name. No schedule runs before this call.
@@ -240,9 +242,11 @@ public final class BackupSchedules {
               + schedule.name()
               + "=URL");
     }
+    var uptime = Duration.ofNanos(env.clock().nanos() - startedNanos);
     return runners
         .computeIfAbsent(
-            schedule.name(), _ -> new ScheduleRunner(target, readers, cluster, schedule, state))
+            schedule.name(),
+            _ -> new ScheduleRunner(target, readers, cluster, schedule, state, uptime))
         .sweep(schedule, shards.cluster().tables().identity(), prover, state);
   }
 

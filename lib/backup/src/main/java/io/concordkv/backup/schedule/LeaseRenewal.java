@@ -10,7 +10,8 @@ import java.time.Duration;
 ///
 /// 1. It looks at the repository. A refused cluster ends here, so its token never grows.
 /// 2. At its start, it gives the previous writer the time for a renewal, and looks again. So a
-///    running cluster keeps the lease, although a recent clone has its token.
+///    running cluster keeps the lease, although a recent clone has its token. Disks are copied
+///    before a member starts, so the uptime of a member with the newest token counts as waiting.
 /// 3. It chooses the next token, and waits until the cluster has replicated it.
 /// 4. It stores the token in the repository.
 ///
@@ -29,6 +30,7 @@ final class LeaseRenewal {
   final WriterLease lease;
   private final RepositoryWorker worker;
   private final Runnable onTakeover;
+  private final long uptimeMillis;
   private long count;
 
   /// The token that waits for its replication; 0: none.
@@ -42,9 +44,16 @@ final class LeaseRenewal {
   private String error = "";
 
   /// @param samePlace whether `count` comes from the same target
+  /// @param uptime the time since the start of this member
   /// @param onTakeover runs if the newest backup may have the writes of another cluster
   LeaseRenewal(
-      RepositoryWorker worker, long count, boolean samePlace, boolean adopts, Runnable onTakeover) {
+      RepositoryWorker worker,
+      long count,
+      boolean samePlace,
+      boolean adopts,
+      Duration uptime,
+      Runnable onTakeover) {
+    uptimeMillis = uptime.toMillis();
     this.worker = worker;
     this.count = count;
     this.onTakeover = onTakeover;
@@ -97,8 +106,12 @@ final class LeaseRenewal {
     if (previous.takesOver() && !stopped) {
       onTakeover.run();
     }
-    if (!waited && previous.periodMillis() > 0) {
-      dueIn(Math.min(previous.periodMillis(), LONGEST_PERIOD_MILLIS) + SLACK_MILLIS);
+    long waitMillis =
+        Math.min(previous.periodMillis(), LONGEST_PERIOD_MILLIS)
+            + SLACK_MILLIS
+            - (previous.takesOver() ? 0 : uptimeMillis);
+    if (!waited && previous.periodMillis() > 0 && waitMillis > 0) {
+      dueIn(waitMillis);
     } else {
       long least = Math.max(Math.max(count, replicated), previous.token()) + 1;
       least = Math.max(least, Math.max(nowMillis(), LEAST_TOKEN));

@@ -80,14 +80,26 @@ public final class ScheduleRunner {
   private record Running(
       BackupUpload upload, long startedMillis, long requestedMillis, long history) {}
 
-  /// @param readers the source for the name of a reader
-  /// @param state the last replicated one
+  /// As the other constructor, for a member that has just started.
   public ScheduleRunner(
       RepositoryWorker worker,
       Function<String, JournalSource> readers,
       long cluster,
       BackupSchedule schedule,
       TargetState state) {
+    this(worker, readers, cluster, schedule, state, Duration.ZERO);
+  }
+
+  /// @param readers the source for the name of a reader
+  /// @param state the last replicated one
+  /// @param uptime the time since the start of this member
+  public ScheduleRunner(
+      RepositoryWorker worker,
+      Function<String, JournalSource> readers,
+      long cluster,
+      BackupSchedule schedule,
+      TargetState state,
+      Duration uptime) {
     this.worker = worker;
     this.readers = readers;
     this.cluster = cluster;
@@ -103,7 +115,7 @@ public final class ScheduleRunner {
     upkeep = new TargetUpkeep(worker, known);
     proofs = new ScheduledProofs(worker, known.evidence().proof());
     currentId = known.current();
-    renewal = new LeaseRenewal(worker, state.count(), samePlace, false, this::leaveCurrent);
+    renewal = new LeaseRenewal(worker, state.count(), samePlace, false, uptime, this::leaveCurrent);
     startedMillis = known.startedMillis();
     requestedMillis = known.requestedMillis();
     savedMillis = known.savedMillis();
@@ -189,7 +201,8 @@ public final class ScheduleRunner {
       stopUploads(false);
       resumed = false;
       renewal.stop(false);
-      renewal = new LeaseRenewal(worker, renewal.count(), true, true, this::leaveCurrent);
+      renewal =
+          new LeaseRenewal(worker, renewal.count(), true, true, Duration.ZERO, this::leaveCurrent);
       claim = RepositoryClaim.first(worker.repository(), true).fencedBy(renewal.lease);
     }
     if (reservedBytes == 0) {

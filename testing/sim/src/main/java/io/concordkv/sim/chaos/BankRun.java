@@ -89,7 +89,7 @@ public final class BankRun {
 
   /// Runs the test. Throws [ChaosFailure] if a check fails; then the files stay.
   public Report run() {
-    return run(_ -> {});
+    return run(_ -> {}, _ -> {});
   }
 
   /// Checks the sum and the receipts in a cluster that was restored from a run.
@@ -100,16 +100,17 @@ public final class BankRun {
   /// As [#run()]. Each second fault kills the member that runs the schedules.
   ///
   /// @param opened runs when the accounts exist, before the first transfer
-  public Report runWithBackups(Consumer<ConcordClient> opened) {
+  /// @param ended runs after the last transfer, before the cluster stops
+  public Report runWithBackups(Consumer<ConcordClient> opened, Consumer<ConcordClient> ended) {
     killsLeaders = true;
-    return run(opened);
+    return run(opened, ended);
   }
 
-  private Report run(Consumer<ConcordClient> opened) {
+  private Report run(Consumer<ConcordClient> opened, Consumer<ConcordClient> ended) {
     try {
       RealDirectories.deleteTree(directory);
       Files.createDirectories(directory);
-      var report = runCluster(opened);
+      var report = runCluster(opened, ended);
       RealDirectories.deleteTree(directory);
       return report;
     } catch (IOException e) {
@@ -117,7 +118,7 @@ public final class BankRun {
     }
   }
 
-  private Report runCluster(Consumer<ConcordClient> opened) {
+  private Report runCluster(Consumer<ConcordClient> opened, Consumer<ConcordClient> ended) {
     try (var cluster = new RealCluster(directory, NODES, command, null);
         var client = cluster.client(Duration.ofSeconds(10))) {
       cluster.start();
@@ -143,6 +144,7 @@ public final class BankRun {
         load.forEach(ChaosRun::join);
       }
       transfers.check(client);
+      ended.accept(client);
       return new Report(transfers.transfers(), transfers.refused(), transfers.views(), faults);
     }
   }

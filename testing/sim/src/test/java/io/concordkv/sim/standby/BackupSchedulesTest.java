@@ -12,13 +12,17 @@ import io.concordkv.backup.store.DirectoryStore;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryReservation.WaitResult;
 import io.concordkv.base.budget.MemoryUse;
+import io.concordkv.node.Node;
 import io.concordkv.node.UnsafeRecovery;
+import io.concordkv.node.api.MemberRules;
 import io.concordkv.node.cluster.ShardMap;
 import io.concordkv.node.standby.Standby;
+import io.concordkv.raft.Role;
 import io.concordkv.testkit.SimEnv;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 class BackupSchedulesTest {
@@ -100,6 +104,28 @@ class BackupSchedulesTest {
       assertThat(RestorePoint.at(repository, first, RestorePoint.LATEST).cut()).isEqualTo(cut);
       sites.east.stop();
     }
+  }
+
+  @Test
+  void a_new_leader_that_has_run_for_a_while_continues_without_a_pause() {
+    var three = new TwoSites(4096, MemberRules.DEFAULT, 3);
+    var repository = repository("a");
+    var envs = three.east.envs();
+    var nodes = three.east.nodes();
+    for (int i = 0; i < nodes.size(); i++) {
+      var worker = new RepositoryWorker(envs.get(i), envs.get(i).workers(), repository);
+      nodes.get(i).backups().connect(Map.of("a", worker));
+    }
+    three.<Boolean>ask(reply -> node(three.east).backups().schedule("a", usual -> usual, reply));
+    three.pass(15);
+    Predicate<Node> leads = node -> node.defaultShard().replica().status().role() == Role.LEADER;
+    three.east.crash("east" + nodes.indexOf(nodes.stream().filter(leads).findAny().orElseThrow()));
+    var others = three.east.nodes();
+    three.until(() -> others.stream().anyMatch(leads));
+    var backups = others.stream().filter(leads).findAny().orElseThrow().backups();
+    long elected = backups.nowMillis();
+    three.until(() -> backups.table().state("a").count() >= elected);
+    assertThat(backups.nowMillis() - elected).isLessThan(1000);
   }
 
   @Test

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.programs.ServerUnderTest;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.proto.v1.BackupTargetStatus;
 import io.concordkv.proto.v1.DescribeRequest;
 import io.concordkv.proto.v1.ScheduleBackupRequest;
 import io.concordkv.proto.v1.ShardDescription;
@@ -21,6 +23,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,37 +42,49 @@ final class RestoredBankIT {
       S3Server.CREDENTIALS.forEach((name, value) -> command.add(name + "=" + value));
       command.addAll(ServerUnderTest.command(List.of("server", "--backup-target=bank=" + url)));
       var from = new AtomicLong();
+      var to = new AtomicLong();
       var run =
           new BankRun(
               Path.of("target", "restored-bank"),
               command,
               Long.getLong("bank.seed", 1),
               Duration.ofSeconds(Long.getLong("bank.seconds", 10)));
+      var schedule =
+          ScheduleBackupRequest.newBuilder()
+              .setName("bank")
+              .setEveryMillis(20_000)
+              .setUploadMillis(1000)
+              .build();
       System.out.println(
-          run.runWithBackups(client -> {
-            client
-                .backups()
-                .schedule(
-                    ScheduleBackupRequest.newBuilder()
-                        .setName("bank")
-                        .setEveryMillis(20_000)
-                        .setUploadMillis(1000)
-                        .build());
-            Eventually.holds(
-                "the first backup",
-                Duration.ofMinutes(3),
-                () -> client.backups().status().getSchedules(0).getBackupsCount() > 0);
-            from.set(System.currentTimeMillis());
-          }));
+          run.runWithBackups(
+              client -> {
+                client.backups().schedule(schedule);
+                awaitStatus(client, status -> status.getBackupsCount() > 0);
+                from.set(System.currentTimeMillis());
+                awaitStatus(client, status -> status.getSavedMillis() > from.get());
+              },
+              client -> {
+                to.set(System.currentTimeMillis());
+                awaitStatus(client, status -> status.getSavedMillis() > to.get());
+              }));
+      // Other times may all lie in a gap. The first is before all transfers, the last after them.
       var states = new HashSet<Long>();
       int restores = Integer.getInteger("bank.restores", Repetitions.of(2, 10));
-      new SplittableRandom(1)
-          .longs(restores, from.get(), System.currentTimeMillis())
+      LongStream.concat(
+              LongStream.of(from.get(), to.get()),
+              new SplittableRandom(1).longs(Math.max(0, restores - 2), from.get(), to.get()))
           .forEach(millis -> states.add(restore(url, millis)));
       System.out.println(
           restores + " restores have the right sum, in " + states.size() + " different states");
       assertThat(states).hasSizeGreaterThan(1);
     }
+  }
+
+  private static void awaitStatus(ConcordClient client, Predicate<BackupTargetStatus> reached) {
+    Eventually.holds(
+        "the backup",
+        Duration.ofMinutes(3),
+        () -> reached.test(client.backups().status().getSchedules(0)));
   }
 
   /// Returns the number of restored keys.
