@@ -145,7 +145,7 @@ public final class ConcordServer implements AutoCloseable {
     var ports = new ClientPorts(loop, gate);
     var interceptors = new ArrayList<ServerInterceptor>(List.of(others.clients()));
     features.reversed().forEach(feature -> interceptors.addAll(feature.interceptors().reversed()));
-    var limits = limits(config, node.memory(), loop.threads());
+    var limits = limits(config, node.memory());
     var tls = config.tls();
     try {
       for (var listen : config.http()) {
@@ -187,15 +187,16 @@ public final class ConcordServer implements AutoCloseable {
     return new ConcordServer(config, services, features, routes, others, ports, ticks);
   }
 
-  /// Headers are decoded before they are admitted, and then take up to four times their size. Netty
-  /// decodes them without a pause for a reservation, so the threads divide the memory for that.
-  private static GrpcService.Limits limits(ServerConfig config, MemoryBudget memory, int threads) {
+  /// Headers are decoded before they are admitted, and then take up to four times their size. Only
+  /// one thread at a time decodes large ones.
+  private static GrpcService.Limits limits(ServerConfig config, MemoryBudget memory) {
     var rules = config.connections();
-    long ofAllThreads =
-        Math.max(memory.limitBytes(MemoryUse.REQUESTS) / 4, NetworkLimits.GRPC_HEADER_BYTES / 8);
     return new GrpcService.Limits(
         config.limits().receiveBytes(),
-        (int) Math.min(ofAllThreads / threads, NetworkLimits.GRPC_HEADER_BYTES),
+        Math.clamp(
+            memory.limitBytes(MemoryUse.REQUESTS) / 4,
+            NetworkLimits.GRPC_HEADER_BYTES / 8,
+            NetworkLimits.GRPC_HEADER_BYTES),
         rules.maxStreams(),
         rules.shortestPing(),
         rules.pings() ? rules.pingInterval() : Duration.ZERO,

@@ -50,13 +50,11 @@ public final class IoLoop implements Scheduler, AutoCloseable {
 
   private final EventLoopGroup group;
   private final EventExecutor thread;
-  private final int threads;
   private final boolean epoll = Epoll.isAvailable();
   private final Consumer<Throwable> fatal;
 
   private IoLoop(int threads, Consumer<Throwable> fatal) {
     this.fatal = fatal;
-    this.threads = threads;
     IoHandlerFactory handlers = epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
     group = new Threads(threads, handlers);
     thread = group.next();
@@ -120,11 +118,6 @@ public final class IoLoop implements Scheduler, AutoCloseable {
   /// The thread of the posted tasks.
   EventExecutor thread() {
     return thread;
-  }
-
-  /// The number of threads.
-  int threads() {
-    return threads;
   }
 
   EventLoopGroup group() {

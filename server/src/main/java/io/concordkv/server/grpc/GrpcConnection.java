@@ -2,6 +2,7 @@ package io.concordkv.server.grpc;
 
 import io.concordkv.server.arrival.ArrivingRequest;
 import io.concordkv.server.arrival.ConnectionArrivals;
+import io.concordkv.server.arrival.LargeHeaders;
 import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.http.ClientHttp2Handler;
 import io.concordkv.server.wire.NetworkLimits;
@@ -207,7 +208,12 @@ public final class GrpcConnection extends ClientHttp2Handler {
       // Further headers of a stream are its trailers, which only end it.
       if (id > latestStream) {
         latestStream = id;
-        starts.start(connection().stream(id), headers, last);
+        var stream = connection().stream(id);
+        if (headers.size() > LargeHeaders.MANY_FIELDS) {
+          LargeHeaders.decode(() -> starts.start(stream, headers, last));
+        } else {
+          starts.start(stream, headers, last);
+        }
       }
       var call = last ? call(id) : null;
       if (call != null) {

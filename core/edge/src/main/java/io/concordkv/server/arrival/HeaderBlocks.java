@@ -39,6 +39,12 @@ public final class HeaderBlocks extends ChannelInboundHandlerAdapter {
   private int headerBytes;
   private boolean refused;
 
+  /// Whether the payload that is arriving continues a header block.
+  private boolean continuation;
+
+  /// Whether the current read has a part of such a payload.
+  private boolean large;
+
   /// @deprecated use the overload with the last stream, so that clients can retry later calls
   @Deprecated
   @SuppressWarnings("InlineMeSuggester")
@@ -55,6 +61,7 @@ public final class HeaderBlocks extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
+    large = continuation && skipBytes > 0;
     if (message instanceof ByteBuf in && (refused || !admits(in))) {
       in.release();
       if (!refused) {
@@ -64,9 +71,11 @@ public final class HeaderBlocks extends ChannelInboundHandlerAdapter {
             () -> ClientConnection.disconnect(context.channel(), "no memory for its headers");
         var _ = context.executor().schedule(end, CLOSE_DELAY_SECONDS, TimeUnit.SECONDS);
       }
-      return;
+    } else if (large) {
+      LargeHeaders.decode(() -> context.fireChannelRead(message));
+    } else {
+      context.fireChannelRead(message);
     }
-    context.fireChannelRead(message);
   }
 
   private boolean admits(ByteBuf in) {
@@ -90,6 +99,8 @@ public final class HeaderBlocks extends ChannelInboundHandlerAdapter {
   }
 
   private boolean admitsFrame(int type, int flags) {
+    continuation = type == CONTINUATION;
+    large |= continuation;
     if (type != HEADERS && type != CONTINUATION) {
       return true;
     }

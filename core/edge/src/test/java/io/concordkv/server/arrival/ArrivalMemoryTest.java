@@ -6,6 +6,8 @@ import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -123,6 +125,26 @@ final class ArrivalMemoryTest {
     channel.runPendingTasks();
     assertThat(channel.isOpen()).isFalse();
     assertThat(connection.bytes()).isZero();
+  }
+
+  @Test
+  void only_headers_of_many_frames_are_decoded_by_one_thread_at_a_time() {
+    var exclusive = new ArrayList<Boolean>();
+    var decoder =
+        new SimpleChannelInboundHandler<ByteBuf>() {
+          @Override
+          protected void channelRead0(ChannelHandlerContext context, ByteBuf read) {
+            exclusive.add(LargeHeaders.isDecoding());
+          }
+        };
+    var channel = new EmbeddedChannel(new HeaderBlocks(connection("http2"), () -> 1), decoder);
+    channel.writeInbound(Unpooled.wrappedBuffer(new byte[24]), frame(HEADERS, END_HEADERS, 200));
+    channel.writeInbound(frame(HEADERS, 0, 200));
+    var last = frame(CONTINUATION, END_HEADERS, 200);
+    channel.writeInbound(last.readRetainedSlice(100));
+    channel.writeInbound(Unpooled.wrappedBuffer(last, frame(HEADERS, END_HEADERS, 200)));
+    channel.writeInbound(frame(HEADERS, END_HEADERS, 200));
+    assertThat(exclusive).containsExactly(false, false, false, true, true, false);
   }
 
   @Test
