@@ -32,11 +32,12 @@ import org.apache.lucene.util.IOUtils;
 /// Its files record no revision. Instead, a [Comparison] with the pairs follows each opening. So no
 /// crash, restoration or repair of the store can leave it with other content.
 public final class ReplicaIndex implements AutoCloseable {
-  /// Changes with the fields of documents and with the analysis of words.
+  /// Changes with the fields of documents. Members with different numbers cannot share a query.
   public static final int FORMAT_NUMBER = 2;
 
+  /// Files with other data are built again. `words` is the version of the analysis of texts.
   private static final Map<String, String> FORMAT =
-      Map.of("format", Integer.toString(FORMAT_NUMBER));
+      Map.of("format", Integer.toString(FORMAT_NUMBER), "words", "2");
 
   private static final double MIB = 1 << 20;
 

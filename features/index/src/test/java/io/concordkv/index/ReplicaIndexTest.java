@@ -3,12 +3,16 @@ package io.concordkv.index;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
+import io.concordkv.base.env.RealEnv;
 import io.concordkv.proto.v1.IndexQuery;
 import io.concordkv.proto.v1.SearchRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
+import org.apache.lucene.index.IndexWriter;
+import org.apache.lucene.index.IndexWriterConfig;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,6 +49,23 @@ final class ReplicaIndexTest {
         assertThat(found(pairs, "blue")).containsExactly("a");
         assertThat(before.keys()).isEqualTo(2);
       }
+    }
+  }
+
+  @Test
+  void an_index_with_an_older_analysis_of_words_starts_empty() throws IOException {
+    try (var pairs = open()) {
+      pairs.put("a", "red");
+      pairs.index.commit();
+    }
+    var files = new IndexFiles(RealEnv.filesIn(directory), 16, () -> 0);
+    try (var stored = new StoredDirectory(files, "index");
+        var writer = new IndexWriter(stored, new IndexWriterConfig())) {
+      assertThat(writer.getDocStats().numDocs).isOne();
+      writer.setLiveCommitData(Map.of("format", "2").entrySet());
+    }
+    try (var pairs = open()) {
+      assertThat(found(pairs, "red")).isEmpty();
     }
   }
 

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.Reader;
 import java.io.UncheckedIOException;
 import java.text.Normalizer;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.lucene.analysis.TokenFilter;
 import org.apache.lucene.analysis.TokenStream;
@@ -15,12 +16,21 @@ import org.apache.lucene.analysis.tokenattributes.OffsetAttribute;
 ///
 /// NFKC of the whole text would also join `Acme™` and `1½` into other words.
 final class ExpandedSymbols extends TokenFilter {
-  /// Group 1 is a part of a word, and group 2 stands alone. The rest is an invisible space in a
-  /// script without spaces.
+  /// The groups, in order:
+  /// - a footnote after three letters, or an exponent after a digit;
+  /// - a part of a word;
+  /// - a symbol that stands alone;
+  /// - a space. The rules of Unicode would join words at a narrow no-break space;
+  /// - the apostrophe that is a letter.
+  ///
+  /// The rest is an invisible space in a script without spaces.
   private static final Pattern SYMBOL =
       Pattern.compile(
-          "([²³¹⁰⁴-⁹₀-₉㋿-㏿])|([\\p{No}℃℉№㈀-㋾🈀-🉑])|\\u200b(?=\\u200b{0,8}%s)"
-              .formatted(CharacterSplitter.UNSPACED));
+          "(?<raised>[²³¹⁰⁴-⁹](?<=(?:[\\p{L}\\p{M}]{3}|\\d).)[²³¹⁰⁴-⁹]*+)|(?<part>[²³¹⁰⁴-⁹₀-₉㋿-㏿])|(?<alone>[\\p{No}℃℉№㈀-㋾🈀-🉑])"
+              + "|(?<space>[\\p{Zs}&&[^ ]])|(?<apostrophe>\\u02bc)|\\u200b(?=\\u200b{0,8}%s)"
+                  .formatted(CharacterSplitter.UNSPACED));
+
+  private static final char NO_BREAK_SPACE = 0xa0;
 
   private final OffsetAttribute offsets = addAttribute(OffsetAttribute.class);
   private Edits.Iterator spans = new Edits().getFineIterator();
@@ -45,7 +55,7 @@ final class ExpandedSymbols extends TokenFilter {
   }
 
   static String expand(String text, Edits edits) {
-    if (CharacterSplitter.isBelow(text, '²')) {
+    if (CharacterSplitter.isBelow(text, NO_BREAK_SPACE)) {
       edits.addUnchanged(text.length());
       return text;
     }
@@ -53,8 +63,7 @@ final class ExpandedSymbols extends TokenFilter {
     int copied = 0;
     var symbol = SYMBOL.matcher(text);
     while (symbol.find()) {
-      var plain = Normalizer.normalize(symbol.group(), Normalizer.Form.NFKC);
-      var spelled = symbol.start(1) >= 0 ? plain : symbol.start(2) >= 0 ? " " + plain + " " : "";
+      var spelled = spelled(symbol);
       expanded.append(text, copied, symbol.start()).append(spelled);
       edits.addUnchanged(symbol.start() - copied);
       edits.addReplace(symbol.end() - symbol.start(), spelled.length());
@@ -62,6 +71,16 @@ final class ExpandedSymbols extends TokenFilter {
     }
     edits.addUnchanged(text.length() - copied);
     return expanded.append(text, copied, text.length()).toString();
+  }
+
+  private static String spelled(Matcher symbol) {
+    var plain = Normalizer.normalize(symbol.group(), Normalizer.Form.NFKC);
+    if (symbol.start("part") >= 0) {
+      return plain;
+    } else if (symbol.start("raised") >= 0 || symbol.start("alone") >= 0) {
+      return " " + plain + " ";
+    }
+    return symbol.start("space") >= 0 ? " " : symbol.start("apostrophe") >= 0 ? "'" : "";
   }
 
   @Override

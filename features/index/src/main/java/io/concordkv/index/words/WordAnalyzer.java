@@ -110,7 +110,7 @@ public final class WordAnalyzer extends Analyzer {
     var stemmer = STEMMERS.get(language);
     return new TokenStreamComponents(
         text -> source.setReader(symbols.read(text)),
-        new WordForms(words, stemmer == null ? null : stemmer.get(), AccentedEndings.of(language)));
+        new WordForms(words, stemmer == null ? null : stemmer.get(), language));
   }
 
   /// The text with symbols such as `㎏` spelled out.

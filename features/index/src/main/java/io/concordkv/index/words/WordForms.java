@@ -17,8 +17,8 @@ import org.tartarus.snowball.SnowballStemmer;
 
 /// Folds case, accents and Unicode forms of each word, and adds its stems at the same position.
 ///
-/// A word has up to two stems: that of the folded word, and that with [AccentedEndings]. Neither
-/// depends on the written accents, so all spellings have the same hits.
+/// A word has up to three stems. Those of the folded word and of its [AccentedEndings] join all
+/// spellings. That of the written word joins the forms that folding would give different stems.
 final class WordForms extends TokenFilter {
   /// Begins each stem. It is longer than two typing errors, so no prefix and no typo finds a stem.
   private static final String STEM = "\1\1\1";
@@ -31,11 +31,13 @@ final class WordForms extends TokenFilter {
   private final Queue<String> stems = new ArrayDeque<>();
   private final @Nullable SnowballStemmer stemmer;
   private final UnaryOperator<String> accents;
+  private final Locale letterCase;
 
-  WordForms(TokenStream words, @Nullable SnowballStemmer stemmer, UnaryOperator<String> accents) {
+  WordForms(TokenStream words, @Nullable SnowballStemmer stemmer, String language) {
     super(words);
     this.stemmer = stemmer;
-    this.accents = accents;
+    accents = AccentedEndings.of(language);
+    letterCase = language.equals("turkish") ? Locale.of("tr") : Locale.ROOT;
   }
 
   @Override
@@ -59,6 +61,10 @@ final class WordForms extends TokenFilter {
         var accented = accents.apply(folded);
         if (!accented.equals(folded)) {
           addStem(stemmer, accented);
+        }
+        if (!CharacterSplitter.isBelow(written, ASCII_END)) {
+          addStem(
+              stemmer, Normalizer2.getNFKCInstance().normalize(written).toLowerCase(letterCase));
         }
       }
       term.setEmpty().append(folded);
