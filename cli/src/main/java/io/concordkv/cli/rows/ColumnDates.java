@@ -18,6 +18,7 @@ final class ColumnDates {
   private boolean dots = true;
 
   private CellReadings.@Nullable Example unclearYear;
+  private CellReadings.@Nullable Example period;
   private boolean dayFirst;
 
   ColumnDates(RowOptions options) {
@@ -38,6 +39,9 @@ final class ColumnDates {
     dots &= date.hasDots() || date.beginsWithYear();
     if (unclearYear == null && date.hasUnclearYear()) {
       unclearYear = new CellReadings.Example(line, cell);
+    }
+    if (period == null && !options.utcOffsets && date.mayBePeriod()) {
+      period = new CellReadings.Example(line, cell);
     }
     return true;
   }
@@ -70,7 +74,9 @@ final class ColumnDates {
   /// Chooses the order of day and month. Returns null if that succeeds.
   CellReadings.@Nullable Doubt decide() {
     var ambiguous = readings.ambiguous;
-    if (options.dateOrder == DateOrder.DMY || options.dateOrder == DateOrder.MDY) {
+    if (period != null) {
+      return new CellReadings.Doubt(period, "--utc-offsets if it is no period");
+    } else if (options.dateOrder == DateOrder.DMY || options.dateOrder == DateOrder.MDY) {
       dayFirst = options.dateOrder == DateOrder.DMY;
     } else if (unclearYear != null) {
       return new CellReadings.Doubt(unclearYear, OPTIONS + " for the years 1969 to 2068");

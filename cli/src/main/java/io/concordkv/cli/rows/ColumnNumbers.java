@@ -25,12 +25,11 @@ final class ColumnNumbers {
   /// A version, a phone number, or millions in a country with a decimal comma.
   private static final Pattern DOTTED = Pattern.compile("\\+?\\d+\\.\\d+\\.[\\d.]+");
 
-  private static final Pattern PAIR = Pattern.compile("\\d+,(0|[1-9]\\d*)");
-
   private final CellReadings readings = new CellReadings();
   private final RowOptions options;
   private final char separator;
   private final DigitGroups groups = new DigitGroups();
+  private final CommaPairs lists = new CommaPairs();
   private boolean hasSpaces;
   private boolean codes;
   private boolean doubtful;
@@ -41,7 +40,7 @@ final class ColumnNumbers {
   /// Whether a cell is negative or certainly has a fraction.
   private boolean measured;
 
-  /// The cells such as `1,2` between commas, which have a decimal comma or are a list.
+  /// The cells such as `1,2`, which have a decimal comma or are a list.
   private long pairs;
 
   /// The first cell that has a point or a comma.
@@ -58,7 +57,9 @@ final class ColumnNumbers {
   boolean observe(long line, String cell) {
     var withPoint = NumberCells.literal(cell, true);
     var withComma = NumberCells.literal(cell, false);
-    if (!readings.add(withPoint, withComma, line, cell)) {
+    boolean number = readings.add(withPoint, withComma, line, cell);
+    lists.observe(cell, number);
+    if (!number) {
       return false;
     }
     groups.observe(cell);
@@ -70,7 +71,7 @@ final class ColumnNumbers {
     measured |= isMeasure(withPoint) && isMeasure(withComma);
     if (withPoint == null && DOTTED.matcher(cell).matches()) {
       dotted++;
-    } else if (withPoint == null && separator == ',' && PAIR.matcher(cell).matches()) {
+    } else if (withPoint == null && CommaPairs.isPair(cell)) {
       pairs++;
     }
     if ((hasPoints || hasCommas) && marked == null) {
@@ -118,8 +119,10 @@ final class ColumnNumbers {
     point = readings.onlyFirst >= readings.onlySecond;
     if (point) {
       return hasPoints || !hasCommas || declared || groups.byCommas();
-    } else if (pairs + dotted == readings.onlySecond) {
+    } else if (dotted == readings.onlySecond) {
       return separator == ';' && groups.byPoints();
+    } else if (pairs + dotted == readings.onlySecond) {
+      return separator != ',' && (declared || !lists.mayBeLists(separator == ';'));
     }
     return separator != ',' || readings.ambiguous == null || !hasPoints;
   }

@@ -48,6 +48,11 @@ final class CsvColumn {
   private Type type = Type.TEXT;
   private CellReadings.@Nullable Doubt doubt;
 
+  /// The example for [#change]. Removed spaces are one only if nothing else has changed.
+  private @Nullable String example;
+
+  private boolean converted;
+
   /// @param exact the columns that are text in any case
   CsvColumn(
       String name,
@@ -149,6 +154,25 @@ final class CsvColumn {
       case BOOLEAN -> require(BOOLEANS.get(cell.toLowerCase(Locale.ROOT)), cell);
       case DATE, TIME -> StringNode.valueOf(require(dates.value(cell), cell));
     };
+  }
+
+  /// Remembers whether the text of an accepted cell has changed.
+  ///
+  /// @param stored null: the row has no such field
+  void noteStored(String raw, @Nullable JsonNode stored) {
+    if (converted) {
+      return;
+    }
+    var text = stored == null ? "" : RowFields.text(stored);
+    converted = !text.equals(raw) && !text.equals(RowFields.trimmed(raw));
+    if (converted || (example == null && !text.equals(raw))) {
+      example = "\"%.60s\" became %.60s".formatted(raw, stored == null ? "no field" : stored);
+    }
+  }
+
+  /// Null: all cells have kept their text.
+  @Nullable String change() {
+    return example == null ? null : "Changed in the column " + name + ": " + example;
   }
 
   private <T> T require(@Nullable T value, String cell) {

@@ -14,6 +14,9 @@ import java.util.stream.Stream;
 /// @param number of its first line
 /// @param quoted the positions of the cells in quotes
 record CsvLine(long number, List<String> cells, BitSet quoted) {
+  /// A low surrogate, with which no cell begins.
+  private static final char NO_QUOTE = 0xdfff;
+
   /// Returns all records, also empty ones. The caller closes the stream.
   static Stream<CsvLine> read(RowFile file, char separator) throws IOException {
     var quoted = new BitSet();
@@ -27,6 +30,7 @@ record CsvLine(long number, List<String> cells, BitSet quoted) {
         };
     return CsvReader.builder()
         .fieldSeparator(separator)
+        .quoteCharacter(file.hasQuotes() ? '"' : NO_QUOTE)
         .extraFieldStrategy(FieldMismatchStrategy.IGNORE)
         .missingFieldStrategy(FieldMismatchStrategy.IGNORE)
         .skipEmptyLines(false)
@@ -60,6 +64,22 @@ record CsvLine(long number, List<String> cells, BitSet quoted) {
 
   boolean fits(int columns) {
     return cells.size() >= columns && width() <= columns;
+  }
+
+  /// Adds empty cells up to this number.
+  CsvLine padded(int columns) {
+    var empty = Stream.generate(() -> "").limit(Math.max(0, columns - cells.size()));
+    return new CsvLine(number, Stream.concat(cells.stream(), empty).toList(), quoted);
+  }
+
+  /// Whether a cell has a line end and the separators of a row. Its quotes may then be text of
+  /// different rows.
+  boolean mayContainRows(char separator, int columns) {
+    return columns > 1
+        && cells.stream()
+            .anyMatch(cell ->
+                (cell.contains("\n") || cell.contains("\r"))
+                    && cell.chars().filter(sign -> sign == separator).count() >= columns - 1);
   }
 
   /// Whether a cell is a number or a date, which is rare in a header.

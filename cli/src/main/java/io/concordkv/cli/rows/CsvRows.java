@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -22,7 +23,10 @@ final class CsvRows {
   /// A name such as `place.lat`, which makes an inner object.
   private static final Pattern PATH = Pattern.compile("[^. ]+(\\.\\p{L}[^. ]*){1,8}");
 
+  private static final int NAMED_JOINED_ROWS = 20;
+
   private final RowFile file;
+  private final RowOptions options;
   private final CsvHeader header;
 
   /// Whether a row of spaces, or one like the header, is data: all columns are exact.
@@ -34,6 +38,7 @@ final class CsvRows {
   private final boolean headerGuessed;
   private final List<CsvColumn> columns = new ArrayList<>();
   private final List<List<String>> paths = new ArrayList<>();
+  private long joinedRows;
 
   /// @param exact columns that are text in any case
   CsvRows(
@@ -44,6 +49,7 @@ final class CsvRows {
       List<String> measurements)
       throws IOException {
     this.file = file;
+    this.options = options;
     var named =
         Stream.of(needed, options.text, options.numbers)
             .flatMap(List::stream)
@@ -72,6 +78,9 @@ final class CsvRows {
       paths.add(nested ? List.of(name.split("\\.", -1)) : List.of(name));
     }
     visit(row -> {
+      if (isData(row) && options.quotes == null && !(ofExport && header.separator() == ',')) {
+        checkQuotes(row);
+      }
       if (isData(row) && row.fits(columns.size())) {
         for (int i = 0; i < columns.size(); i++) {
           columns.get(i).observe(row.number(), row.cells().get(i), row.quoted().get(i));
@@ -79,6 +88,26 @@ final class CsvRows {
       }
     });
     CsvColumn.decide(columns);
+  }
+
+  /// Programs that separate cells with tabs or bars often write no quotes, and their cells hardly
+  /// ever contain the separator.
+  private void checkQuotes(CsvLine row) {
+    if (!row.mayContainRows(header.separator(), columns.size())) {
+      return;
+    }
+    var doubt =
+        "a cell in quotes has several lines that look like rows. Add --quotes=false if its quotes are text, or else --quotes=true";
+    if (header.separator() == '\t' || header.separator() == '|') {
+      throw RowFile.invalid("line " + row.number() + ": " + doubt);
+    } else if (++joinedRows <= NAMED_JOINED_ROWS) {
+      file.note(row.number(), "warning: " + doubt);
+    }
+  }
+
+  /// A line for each column whose text has changed in [#read].
+  List<String> changes() {
+    return columns.stream().flatMap(each -> Stream.ofNullable(each.change())).toList();
   }
 
   /// The columns with their types.
@@ -129,12 +158,12 @@ final class CsvRows {
 
   private void visit(Consumer<CsvLine> visitor) throws IOException {
     try (var lines = CsvLine.read(file, header.separator())) {
-      lines.forEach(visitor);
+      lines.map(row -> options.shortRows ? row.padded(columns.size()) : row).forEach(visitor);
     } catch (CsvParseException e) {
       throw RowFile.invalid(
           e.getMessage()
               + (e.getCause() == null ? "" : ": " + e.getCause().getMessage())
-              + ". Check its quotes: a quote inside a cell is written twice");
+              + ". Check its quotes: a quote inside a cell is written twice. Add --quotes=false if all quotes are text");
     }
   }
 
@@ -145,18 +174,29 @@ final class CsvRows {
   private FileRow convert(CsvLine row) {
     if (!row.fits(columns.size())) {
       throw new RefusedRow(
-          "the header has " + columns.size() + " cells, but this row has " + row.cells().size());
+          "the header has %d cells, but this row has %d%s"
+              .formatted(
+                  columns.size(),
+                  row.cells().size(),
+                  row.cells().size() < columns.size()
+                      ? "; add --short-rows if the missing ones are the last"
+                      : ""));
     }
     var value = RowFields.JSON.createObjectNode();
     var source = RowFields.JSON.createObjectNode();
+    var fields = new ArrayList<@Nullable JsonNode>();
     for (int i = 0; i < columns.size(); i++) {
       var column = columns.get(i);
       var cell = unescaped(column.text(row.cells().get(i), row.quoted().get(i)));
       source.put(column.name(), cell);
       var field = column.value(cell);
+      fields.add(field);
       if (field != null) {
         set(value, paths.get(i), field);
       }
+    }
+    for (int i = 0; i < columns.size(); i++) {
+      columns.get(i).noteStored(row.cells().get(i), fields.get(i));
     }
     return new FileRow(value, source);
   }

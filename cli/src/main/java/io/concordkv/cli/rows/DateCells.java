@@ -34,7 +34,13 @@ final class DateCells {
               + "(?: *(?:(?<am>上午|午前|오전)|(?<pm>下午|午後|오후))? ?(?<hour>\\d\\d?)[:时時点](?<minute>\\d\\d?)(?:[:分](?<second>\\d\\d?)秒?|分)?)?");
 
   /// `10:00-12:00` is a time with an offset, or two hours.
-  private static final Pattern PERIOD = Pattern.compile(" \\d+:\\d\\d ?-[\\d:]+$");
+  private static final Pattern PERIOD =
+      Pattern.compile("(?i) \\d+:\\d\\d\\h?([ap]m)? ?-\\d\\d(:\\d\\d)?$");
+
+  /// The offsets of all time zones lie between these.
+  private static final ZoneOffset LEAST_OFFSET = ZoneOffset.ofHours(-12);
+
+  private static final ZoneOffset GREATEST_OFFSET = ZoneOffset.ofHours(14);
 
   /// Years of two digits begin here, as in POSIX.
   private static final int FIRST_SHORT_YEAR = 1969;
@@ -108,12 +114,21 @@ final class DateCells {
     return first.length() == 4 && !isName(first);
   }
 
-  /// Whether versions, identifiers or periods look the same: `2024.1.2`, `6.1.7601`, `4711-1-2`.
+  /// Whether versions or identifiers look the same: `2024.1.2`, `6.1.7601`, `4711-1-2`.
   boolean isDoubtful() {
-    if (hasTime()) {
-      return parts.group("offset") != null && PERIOD.matcher(parts.group()).find();
-    }
-    return !hasName() && ((beginsWithYear() && hasDots()) || year() < 1800 || year() > 2099);
+    return !hasTime()
+        && !hasName()
+        && ((beginsWithYear() && hasDots()) || year() < 1800 || year() > 2099);
+  }
+
+  /// Whether the offset may be the end of a period, or is that of no time zone. Call it only for a
+  /// cell that has a reading.
+  boolean mayBePeriod() {
+    var offset = offset();
+    return offset != null
+        && (offset.getTotalSeconds() < LEAST_OFFSET.getTotalSeconds()
+            || offset.getTotalSeconds() > GREATEST_OFFSET.getTotalSeconds()
+            || PERIOD.matcher(parts.group()).find());
   }
 
   /// Whether a year of two digits leaves its place or its century open.

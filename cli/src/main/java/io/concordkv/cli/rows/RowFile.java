@@ -121,6 +121,7 @@ public final class RowFile implements AutoCloseable {
           }
         };
 
+    List<String> changes = List.of();
     try {
       if (options.format == RowOptions.Format.CSV
           || (options.format == null
@@ -130,6 +131,7 @@ public final class RowFile implements AutoCloseable {
         var rows = new CsvRows(this, options, needed, exact, measurements);
         err.println("Columns: " + ShownText.of(rows.describe()));
         rows.read(reporting);
+        changes = rows.changes();
       } else if (document) {
         JsonRows.readDocument(this, collection, reporting);
       } else {
@@ -138,6 +140,7 @@ public final class RowFile implements AutoCloseable {
     } finally {
       progress.end();
     }
+    changes.forEach(each -> err.println(ShownText.of(each)));
     if (emptyLines > 0) {
       err.println(
           "Skipped as empty: line "
@@ -186,6 +189,10 @@ public final class RowFile implements AutoCloseable {
       }
     }
     return Math.max(1, length > 1 ? line : line - 1);
+  }
+
+  boolean hasQuotes() {
+    return !Boolean.FALSE.equals(options.quotes);
   }
 
   /// Returns the text without its byte order mark.

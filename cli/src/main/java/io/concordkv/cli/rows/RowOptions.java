@@ -12,10 +12,11 @@ import picocli.CommandLine.Option;
 
 /// The options that describe a file. Most files need none.
 public final class RowOptions {
-  /// The defaults, with a zone for times without one.
+  /// The rules for a single time, with a zone for times without one.
   public static RowOptions inZone(ZoneId zone) {
     var options = new RowOptions();
     options.zone = zone;
+    options.utcOffsets = true;
     return options;
   }
 
@@ -51,6 +52,17 @@ public final class RowOptions {
       paramLabel = "SIGN",
       description = "between cells: one character, or tab; default: by the header")
   @Nullable String separator;
+
+  @Option(
+      names = "--quotes",
+      arity = "1",
+      paramLabel = "true|false",
+      description =
+          "whether quotes enclose cells; false: they are text. Default: true, if no doubt remains")
+  @Nullable Boolean quotes;
+
+  @Option(names = "--short-rows", description = "rows may omit empty cells at their end")
+  boolean shortRows;
 
   @Option(
       names = "--header-line",
@@ -97,6 +109,11 @@ public final class RowOptions {
       description = "of times without one, such as Europe/Paris; indexes and series assume UTC")
   @Nullable ZoneId zone;
 
+  @Option(
+      names = "--utc-offsets",
+      description = "read 10:00-05:00 as a time with an offset, not as a period")
+  boolean utcOffsets;
+
   /// Reads a date or a time. Returns null if it is none, or if it has two readings.
   public @Nullable Instant time(String cell) {
     var date = DateCells.of(cell);
@@ -106,7 +123,7 @@ public final class RowOptions {
     var first = date.local(dateOrder != DateOrder.MDY);
     var second =
         date.local(dateOrder == DateOrder.DMY || (dateOrder != DateOrder.MDY && date.hasDots()));
-    return first != null && first.equals(second)
+    return first != null && first.equals(second) && (utcOffsets || !date.mayBePeriod())
         ? date.instant(first, Objects.requireNonNullElse(zone, ZoneOffset.UTC))
         : null;
   }

@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -82,15 +81,7 @@ final class SeriesImportCommand extends OfSeries {
         file.readMeasurements(needed, labels, (_, row) -> add(row, batch));
         batch.flush();
       } finally {
-        out().line("Points imported: " + (batch.sent - batch.expired)).flush();
-      }
-      if (batch.repeated > 0) {
-        session()
-            .err()
-            .println(
-                "warning: at least "
-                    + batch.repeated
-                    + " points replaced others with their time. Does --labels lack a column?");
+        report(batch);
       }
       if (batch.rounded > 0) {
         session()
@@ -104,12 +95,30 @@ final class SeriesImportCommand extends OfSeries {
     }
   }
 
+  private void report(Batch batch) {
+    long replaced = batch.times.replaced(batch.expired);
+    out().line("Points imported: " + (batch.sent - batch.expired - replaced)).flush();
+    var err = session().err();
+    if (replaced > 0) {
+      err.println(
+          "warning: "
+              + replaced
+              + " further points were replaced by others with their time. Does --labels lack a column?");
+    }
+    if (!batch.times.isComplete()) {
+      err.println(
+          "warning: only the first "
+              + batch.times.points()
+              + " points were checked for repeated times, so fewer may be stored");
+    }
+  }
+
   private void add(JsonNode row, Batch batch) {
     var text = RowFields.requirePlain(row, time);
     var millis = SeriesTimes.absolute(text, rows, timeFormat);
     if (millis == null) {
       throw new RefusedRow(
-          "\"%.60s\" is no time, or needs --date-order or --time-format=seconds|milliseconds|digits"
+          "\"%.60s\" is no time, or needs --date-order, --utc-offsets or --time-format=seconds|milliseconds|digits"
               .formatted(text));
     }
     var points = new LinkedHashMap<SeriesName, String>();
@@ -141,10 +150,10 @@ final class SeriesImportCommand extends OfSeries {
 
   private final class Batch {
     private final Map<SeriesName, SeriesPoints.Builder> all = new LinkedHashMap<>();
+    private final ImportedTimes times = new ImportedTimes(Runtime.getRuntime().maxMemory() / 2);
     private long bytes;
     private long sent;
     private long expired;
-    private long repeated;
     private long rounded;
     private String lastRounded = "";
 
@@ -170,10 +179,7 @@ final class SeriesImportCommand extends OfSeries {
       var points = all.values().stream().map(SeriesPoints.Builder::build).toList();
       expired += RepeatedWrites.run(() -> series().append(points)).getExpired();
       sent += points.stream().mapToLong(SeriesPoints::getTimesCount).sum();
-      repeated +=
-          points.stream()
-              .mapToLong(each -> each.getTimesCount() - Set.copyOf(each.getTimesList()).size())
-              .sum();
+      all.forEach((series, each) -> times.add(series, each.getTimesList()));
       all.clear();
       bytes = 0;
     }

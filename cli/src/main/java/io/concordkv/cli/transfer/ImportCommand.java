@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -54,7 +55,7 @@ public final class ImportCommand extends ClientCommand {
   @Mixin private final RowOptions rows = new RowOptions();
 
   private interface PairReceiver {
-    void accept(long line, ByteString key, ByteString value);
+    void accept(long line, ByteString key, ByteString value, boolean repeated);
   }
 
   @Override
@@ -66,7 +67,7 @@ public final class ImportCommand extends ClientCommand {
     var template = arguments.size() == 2 ? new KeyTemplate(arguments.getLast()) : null;
     try (var file = new RowFile(arguments.getFirst(), rows, session())) {
       if (dryRun) {
-        read(file, template, (_, key, value) -> out().line(PairRow.row(key, value).toString()));
+        read(file, template, (_, key, value, _) -> out().line(PairRow.row(key, value).toString()));
       } else {
         var batches = new PairBatches(client().kv(), file);
         try {
@@ -92,18 +93,25 @@ public final class ImportCommand extends ClientCommand {
     var seen = new HashMap<ByteString, Long>();
     var seenBytes = new AtomicLong();
     var ignored = new HashSet<String>();
+    var warned = new HashSet<String>();
     file.readRows(
         needed,
         exact,
         (line, both) -> {
           var row = both.value();
+          Consumer<String> warn =
+              text -> {
+                if (warned.add(text)) {
+                  file.note(line, "warning: " + text);
+                }
+              };
           if (template == null) {
             checkPair(file, line, row, ignored);
           }
           var key =
               template == null
                   ? PairRow.bytes(row, PairRow.KEY)
-                  : ByteText.encode(template.key(both.source(), file.rows()));
+                  : ByteText.encode(template.key(both.source(), file.rows(), warn));
           var stored =
               value == null
                   ? ByteString.copyFromUtf8(PairRow.unicode(row.toString()))
@@ -124,7 +132,7 @@ public final class ImportCommand extends ClientCommand {
               || seenBytes.addAndGet(SEEN_KEY_BYTES + key.size()) < MAX_SEEN_BYTES) {
             seen.put(key, line);
           }
-          receiver.accept(line, key, stored);
+          receiver.accept(line, key, stored, earlier != null);
         });
     if (seenBytes.get() >= MAX_SEEN_BYTES) {
       session()

@@ -5,6 +5,7 @@ import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.rows.RefusedRow;
 import io.concordkv.cli.rows.RowFields;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 
@@ -31,12 +32,13 @@ record KeyTemplate(String text) {
         .toList();
   }
 
-  String key(JsonNode row, long number) {
+  /// @param warn gets a text for each name with two meanings
+  String key(JsonNode row, long number, Consumer<String> warn) {
     return FIELD
         .matcher(text)
         .replaceAll(each -> {
           var name = each.group(1);
-          var value = name.equals(NUMBER) ? Long.toString(number) : text(row, name);
+          var value = name.equals(NUMBER) ? Long.toString(number) : text(row, name, warn);
           if (value.isEmpty()) {
             throw new RefusedRow("the row has no " + name);
           }
@@ -44,9 +46,27 @@ record KeyTemplate(String text) {
         });
   }
 
-  /// A feature of GeoJSON has its own fields in `properties`.
-  private static String text(JsonNode row, String name) {
-    boolean property = RowFields.find(row, name) == null && row.has("geometry");
+  private static String text(JsonNode row, String name, Consumer<String> warn) {
+    boolean property = row.has("geometry") && isProperty(row, name, warn);
     return PairRow.unicode(RowFields.require(property ? row.path("properties") : row, name));
+  }
+
+  /// A feature of GeoJSON has its own fields in `properties`. Its `type` is always `Feature`.
+  private static boolean isProperty(JsonNode row, String name, Consumer<String> warn) {
+    var own = RowFields.find(row, name);
+    var property = RowFields.find(row.path("properties"), name);
+    if (own == null) {
+      return true;
+    } else if (RowFields.same(name, "type") && RowFields.text(own).equals("Feature")) {
+      if (property == null) {
+        warn.accept("{%s} is Feature for each feature without this property".formatted(name));
+      }
+      return property != null;
+    } else if (property != null && !RowFields.text(property).equals(RowFields.text(own))) {
+      warn.accept(
+          "{%1$s} is the field of the feature; write {properties.%1$s} for its property"
+              .formatted(name));
+    }
+    return false;
   }
 }

@@ -6,8 +6,10 @@ import io.concordkv.client.ClientException;
 import io.concordkv.client.KvClient;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.proto.etcdserverpb.PutRequest;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 
 /// Writes the pairs of an import in transactions. If the cluster refuses one, its pairs go as
 /// single puts at the same time: that finds the wrong rows, and serves sharded keyspaces.
@@ -16,12 +18,17 @@ final class PairBatches {
   private static final int MAX_PAIRS = 128;
 
   private static final int MAX_BYTES = 512 << 10;
+  private static final int MAX_REFUSED_KEYS = 10_000;
 
-  private record Row(long line, PutRequest put) {}
+  private record Row(long line, PutRequest put, boolean replaces) {}
 
   private final KvClient kv;
   private final RowFile report;
   private final Map<ByteString, Row> batch = new LinkedHashMap<>();
+
+  /// The keys that have only refused rows.
+  private final Set<ByteString> refusedKeys = new HashSet<>();
+
   private long bytes;
   private long written;
   private boolean sharded;
@@ -31,17 +38,20 @@ final class PairBatches {
     this.report = report;
   }
 
-  void add(long line, ByteString key, ByteString value) {
+  /// @param repeated whether an earlier row had this key
+  void add(long line, ByteString key, ByteString value, boolean repeated) {
     if (batch.size() == MAX_PAIRS
         || bytes + key.size() + value.size() > MAX_BYTES
         || batch.containsKey(key)) {
       flush();
     }
-    batch.put(key, new Row(line, PutRequest.newBuilder().setKey(key).setValue(value).build()));
+    var put = PutRequest.newBuilder().setKey(key).setValue(value).build();
+    boolean neverStored = refusedKeys.remove(key);
+    batch.put(key, new Row(line, put, repeated && !neverStored));
     bytes += key.size() + value.size();
   }
 
-  /// The number of stored rows.
+  /// The number of stored keys.
   long written() {
     return written;
   }
@@ -55,7 +65,9 @@ final class PairBatches {
               .iterator();
       for (var row : batch.values()) {
         if (sent.next().join() || put(row)) {
-          written++;
+          written += row.replaces ? 0 : 1;
+        } else if (!row.replaces && refusedKeys.size() < MAX_REFUSED_KEYS) {
+          refusedKeys.add(row.put.getKey());
         }
       }
     }
@@ -68,7 +80,7 @@ final class PairBatches {
     batch.forEach((key, row) -> all.put(key, row.put.getValue()));
     try {
       var _ = RepeatedWrites.run(() -> kv.txn(all));
-      written += batch.size();
+      written += batch.values().stream().filter(row -> !row.replaces).count();
       return true;
     } catch (ClientException.Rejected e) {
       sharded = e.errorName().equals("KEYSPACE_IS_SHARDED");

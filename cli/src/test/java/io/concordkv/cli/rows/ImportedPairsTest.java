@@ -89,6 +89,93 @@ final class ImportedPairsTest {
     }
   }
 
+  @Test
+  void cells_that_may_be_lists_keep_their_commas() {
+    for (var each :
+        List.of(
+            "\t 2,2&2&0 -> '2,2'",
+            "; 2,2&2&0 -> '2,2'",
+            "| 1,2&3&4,7 -> '1,2'",
+            "; 80,443&22&8080,8443 -> '80,443'",
+            "; 1,1024&22 -> '1,1024'",
+            "; 2019,2020&2021,2022 -> '2019,2020'",
+            "; 1,2&3,4&1,2,3 -> '1,2'",
+            "; 1,2&3,4&1, 2 -> '1,2'",
+            "; 4,5 -> 4.5",
+            "; 7,5&8&4&8 -> 7.5",
+            "; 4,99&12&15&20 -> 4.99",
+            "; 2,2&3,4&2 -> 2.2",
+            "; 1,125&0,75&2 -> 1.125",
+            "; 52,52&13,405&48,8566 -> 52.52",
+            "; 2,2&2&0&1,05 -> 2.2",
+            "\t 12,50&3,99 -> 12.50",
+            "\t 12,4&11,8&13,1&13 -> 12.4")) {
+      var parts = each.substring(2).split(" -> ", -1);
+      var end = each.charAt(0) + "x\n";
+      var file = "a" + each.charAt(0) + "b\n" + parts[0].replace("&", end) + end;
+      assertThat(pairs(file, "{#}").getFirst()).as(file).startsWith("1 {'a':" + parts[1] + ",'b'");
+    }
+    var ports = "a;b\n80,443;x\n22;y\n8080,8443;z";
+    hints(ports, "--decimal=comma");
+    assertThat(pairs(ports, "{#}", "--decimal=comma")).startsWith("1 {'a':80.443,'b':'x'}");
+    assertThat(pairs(ports, "{#}", "--number=a")).startsWith("1 {'a':80.443,'b':'x'}");
+  }
+
+  @Test
+  void one_cell_that_may_be_a_period_keeps_its_column_text() {
+    for (var last : List.of(" 14:00-16:00", " 10:00 -11:00", " 9:00am-10", "T14:00:00-16:00")) {
+      var file = "t\n2026-03-02 09:00\n2026-03-03 09:00\n2026-03-04" + last;
+      assertThat(pairs(file, "{#}", "--date-order=ymd"))
+          .endsWith("3 {'t':'2026-03-04" + last + "'}");
+      hints(file, "--utc-offsets");
+    }
+    assertThat(pairs("t\n2026-03-04 10:00-05:00", "{#}", "--utc-offsets"))
+        .containsExactly("1 {'t':'2026-03-04T10:00:00-05:00'}");
+    assertThat(pairs("t\n2026-03-04 10:00 -0500", "{#}"))
+        .containsExactly("1 {'t':'2026-03-04T10:00:00-05:00'}");
+    assertThat(new RowOptions().time("2026-03-01 10:00-11:00")).isNull();
+  }
+
+  @Test
+  void quotes_swallow_no_rows_silently() {
+    var file = "n\ttitle\n1\t'Weird Al\n2\tUp\n3\tVinyl 12'\n";
+    stops(file, "line 2: a cell in quotes has several lines");
+    stops(file.replace("\t", "|"), "--quotes=false");
+    hints(file.replace("\t", ","), "line 2: warning: a cell in quotes");
+    assertThat(pairs(file, "{n}", "--quotes=false", "--value=title"))
+        .containsExactly("1 'Weird Al", "2 Up", "3 Vinyl 12'");
+    assertThat(pairs(file, "{n}", "--quotes=true")).hasSize(1);
+    assertThat(run("n\ttitle\n1\t'two\nlines'\n", "{n}").err()).doesNotContain("quotes");
+  }
+
+  @Test
+  void rows_may_omit_their_last_cells_with_an_option() {
+    var file = "id,name,end\n1,Buzz,1997-06-05\n2,Rex,1998-06-05\n3,Sid";
+    assertThat(run(file, "{id}").err()).contains("line 4", "--short-rows");
+    assertThat(pairs(file, "{id}", "--short-rows")).endsWith("3 {'id':3,'name':'Sid'}");
+  }
+
+  @Test
+  void each_column_whose_text_changes_is_listed_with_an_example() {
+    var file =
+        "id;price;day;open;name;n;zip\n1; 2;2026-01-31;true;a ;NA;01\n2;1.234,5;31.01.2026;TRUE;b;4;02";
+    assertThat(run(file, "{id}").err().lines().filter(line -> line.startsWith("Changed")))
+        .containsExactly(
+            "Changed in the column price: \"1.234,5\" became 1234.5",
+            "Changed in the column day: \"31.01.2026\" became \"2026-01-31\"",
+            "Changed in the column open: \"TRUE\" became true",
+            "Changed in the column name: \"a \" became \"a\"",
+            "Changed in the column n: \"NA\" became no field");
+  }
+
+  @Test
+  void a_name_of_both_a_feature_and_its_properties_is_not_chosen_silently() {
+    var cafe = "{'type':'Feature','id':0,'properties':{'type':'cafe','id':7},'geometry':null}";
+    assertThat(pairs(cafe, "poi/{type}/{id}")).containsExactly("poi/cafe/0 " + cafe);
+    assertThat(run(cafe + "\n" + cafe, "{#}/{id}").err()).containsOnlyOnce("{properties.id}");
+    assertThat(run(cafe.replace("'type':'cafe',", ""), "{type}").err()).contains("is Feature");
+  }
+
   private static void hints(String file, String hint) {
     var ran = run(file, "{#}");
     assertThat(ran.exit()).as(file).isZero();

@@ -42,7 +42,7 @@ final class RowFileTest {
       print.println(e.getMessage());
     }
     return out.toString(StandardCharsets.UTF_8)
-        .replaceAll("(Columns: |Skipped as empty|line \\d+: skipped).*\n", "");
+        .replaceAll("(Columns: |Changed in |Skipped as empty|line \\d+: skipped).*\n", "");
   }
 
   private static String read(String text, String... flags) throws IOException {

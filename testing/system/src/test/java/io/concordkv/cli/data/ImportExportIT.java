@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -118,6 +120,23 @@ final class ImportExportIT {
     server.run("time,v\n1.7e+09,5", "series", "import", "points", "-", "--values=v").succeeded();
     assertThat(server.run("", "series", "range", "points", "v").succeeded())
         .contains("2023-11-14T22:13:20Z 5");
+  }
+
+  @Test
+  void counts_are_those_of_the_stored_keys_and_points() {
+    var keys = server.run("id,n\n1,5\n2,6\n1,7", "import", "-", "twice/{id}", "--last-wins");
+    assertThat(keys.succeeded()).isEqualTo("Rows imported: 2\n");
+
+    server.run("", "series", "create", "twice").succeeded();
+    // More points than one request holds.
+    var rows =
+        IntStream.range(0, 30_000)
+            .mapToObj(i -> (1_700_000_000 + i) + ",1\n")
+            .collect(Collectors.joining());
+    var points =
+        server.run("time,v\n" + rows + rows, "series", "import", "twice", "-", "--values=v");
+    assertThat(points.succeeded()).isEqualTo("Points imported: 30000\n");
+    assertThat(points.err()).contains("30000 further points were replaced");
   }
 
   @Test
