@@ -145,11 +145,15 @@ clean: ## delete all build results
 
 ##@ Run
 
-server: cache ## run a single node in the foreground, with data in ./data
-	@bin/concord server
+hash := \#
+# Not empty if config.env has a setting of servers. It may be in UTF-16.
+describes-nodes = $(shell cat config.env 2>/dev/null | tr -d '\000' | tr '\r' '\n' | cut -d '$(hash)' -f 1 | grep -aiE 'SERVER_[A-Z_]+ *=')
+
+server: cache ## run the nodes of config.env in the foreground, or else a single node with data in ./data
+	@exec bin/concord $(if $(describes-nodes),cluster run,server)
 
 client: build ## open an interactive prompt to a running node
-	@bin/concord shell
+	@$(if $(describes-nodes),CLIENT_SERVERS="$$(bin/concord cluster endpoints)") bin/concord shell
 
 cluster: cache ## start nodes in the background, three or as config.env says; DATACENTERS=3 or STANDBY=true for several sites
 	@bin/concord cluster start $(if $(DATACENTERS),'--datacenters=$(DATACENTERS)') $(if $(STANDBY),'--standby=$(STANDBY)') \
@@ -165,7 +169,7 @@ stop: stop-cluster ## same as stop-cluster
 
 clean-data: ## stop the cluster, and delete its data and that of the single node
 	@if [ -r $(jar) ]; then bin/concord cluster delete; fi
-	rm -rf .cluster data
+	rm -rf .cluster data data-node1 data-node2 data-node3
 
 ##@ Test
 

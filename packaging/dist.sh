@@ -32,7 +32,7 @@ cp -R plugins/target/shipped "$tree/plugins"
 cp -R bin deploy "$tree/"
 cp LICENSE CHANGELOG.md packaging/README.md config.example.env "$tree/"
 mkdir "$tree/conf"
-cp conf/config.yaml "$tree/conf/"
+cp conf/*.yaml "$tree/conf/"
 
 # The client libraries for other languages are sources, which need the definitions of the messages.
 mkdir -p "$tree/proto/src/main"

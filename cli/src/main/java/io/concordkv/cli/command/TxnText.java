@@ -130,7 +130,7 @@ public final class TxnText {
     var rest = words.stream().skip(1).toArray(String[]::new);
     try {
       return switch (name) {
-        case "put" -> {
+        case "put", "set" -> {
           var arguments = parsed(new PutArguments(), rest);
           yield RequestOp.newBuilder().setRequestPut(arguments.request(null)).build();
         }
@@ -138,7 +138,7 @@ public final class TxnText {
           var arguments = parsed(new GetArguments(), rest);
           yield RequestOp.newBuilder().setRequestRange(arguments.request()).build();
         }
-        case "del" -> {
+        case "del", "delete" -> {
           var arguments = parsed(new DelArguments(), rest);
           yield RequestOp.newBuilder().setRequestDeleteRange(arguments.request()).build();
         }

@@ -16,9 +16,7 @@ final class UsageErrors {
   /// Command names of other tools, and their equivalents.
   private static final Map<String, String> OTHER_NAMES =
       Map.ofEntries(
-          entry("set", "put"),
           entry("insert", "put"),
-          entry("delete", "del"),
           entry("remove", "del"),
           entry("rm", "del"),
           entry("read", "get"),

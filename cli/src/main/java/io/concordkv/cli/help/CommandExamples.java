@@ -13,6 +13,7 @@ public final class CommandExamples {
   private static final String ALL =
       """
       concord put greeting hello
+      concord put session/7 active --ttl=30s
       concord put workers/7 alive --lease=694d77aa9e38260f
       concord get greeting
       concord get workers/ --prefix --keys-only

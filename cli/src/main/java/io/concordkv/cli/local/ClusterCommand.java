@@ -23,10 +23,11 @@ public final class ClusterCommand {
 
   private static String usage() {
     return """
-    Usage: concord cluster start|stop|delete [FLAGS]
+    Usage: concord cluster start|run|stop|delete|endpoints [FLAGS]
            concord cluster cut DATACENTER... | heal
 
     Runs some nodes on this machine for trials. delete also deletes their data.
+    run is start in the foreground, until Ctrl-C. endpoints prints CLIENT_SERVERS, or else those of the nodes.
     cut ends the links of datacenters, until heal. stop east stops one cluster of a standby pair.
 
       --config=FILE             file with settings (default: config.env beside the directory of this program)
@@ -58,7 +59,8 @@ public final class ClusterCommand {
     if (operands.isEmpty()) {
       throw bad();
     }
-    var plan = new ClusterPlan(settings(words));
+    var settings = settings(words);
+    var plan = new ClusterPlan(settings);
     var links = new TrialLinks(plan.directory());
     var cluster = new LocalCluster(plan, _ -> List.of());
     var pair = new TrialPair(plan);
@@ -67,16 +69,52 @@ public final class ClusterCommand {
     if (sites.isEmpty() == verb.equals("cut") && !(verb.equals("stop") && pair.exists())) {
       throw bad();
     }
+    Runnable start = pair.exists() || plan.isPair() ? pair::start : cluster::start;
+    Runnable stop =
+        () -> {
+          if (pair.exists()) {
+            pair.stop(sites);
+          } else {
+            cluster.stop();
+          }
+        };
     Runnable action =
         switch (verb) {
-          case "start" -> pair.exists() || plan.isPair() ? pair::start : cluster::start;
-          case "stop" -> pair.exists() ? () -> pair.stop(sites) : cluster::stop;
+          case "start" -> start;
+          case "run" -> () -> runInForeground(start, stop);
+          case "stop" -> stop;
+          case "endpoints" -> () -> System.out.println(endpoints(settings, cluster));
           case "delete" -> pair.exists() ? pair::delete : cluster::delete;
           case "cut", "heal" -> () -> links.cut(sites);
           case "relay" -> () -> links.serve(plan.roundTripMillis());
           default -> throw bad();
         };
     action.run();
+  }
+
+  /// Nodes that ran before this call keep running.
+  private static void runInForeground(Runnable start, Runnable stop) {
+    var self = ProcessHandle.current();
+    Runnable stopOwn =
+        () -> {
+          if (self.children().findAny().isPresent()) {
+            stop.run();
+          }
+        };
+    Runtime.getRuntime().addShutdownHook(new Thread(stopOwn));
+    start.run();
+    var started = self.children().toList();
+    if (!started.isEmpty()) {
+      System.out.println("Ctrl-C stops the nodes.");
+    }
+    started.forEach(each -> each.onExit().join());
+  }
+
+  private static String endpoints(LocalSettings settings, LocalCluster cluster) {
+    var nodes = cluster.exists() ? cluster.known() : List.<LocalNode>of();
+    return settings
+        .text(LocalSetting.CLIENT_SERVERS)
+        .orElse(nodes.stream().map(LocalNode::address).collect(Collectors.joining(",")));
   }
 
   private static int run(List<String> arguments, String usage, Consumer<CommandWords> command) {

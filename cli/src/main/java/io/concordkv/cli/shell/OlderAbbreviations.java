@@ -14,7 +14,20 @@ final class OlderAbbreviations implements IParameterPreprocessor {
   /// The shortest abbreviation of each such command.
   private static final Map<String, String> SHORTEST =
       Map.of(
-          "put", "p", "version", "v", "watch", "w", "downgrade", "do", "status", "st", "user", "u");
+          "put",
+          "p",
+          "version",
+          "v",
+          "watch",
+          "w",
+          "downgrade",
+          "do",
+          "status",
+          "st",
+          "user",
+          "u",
+          "series",
+          "se");
 
   /// @param words the first one is on top
   @Override

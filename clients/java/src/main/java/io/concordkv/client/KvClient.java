@@ -134,8 +134,16 @@ public final class KvClient {
   ///
   /// @param timeToLive rounded up to seconds; the cluster may grant more
   public PutResponse put(ByteString key, ByteString value, Duration timeToLive) {
-    var request = PutRequest.newBuilder().setKey(key).setValue(value);
-    return new LeaseClient(calls).expiring(timeToLive, id -> put(request.setLease(id).build()));
+    return put(PutRequest.newBuilder().setKey(key).setValue(value).build(), timeToLive);
+  }
+
+  /// As [#put(ByteString, ByteString, Duration)], for a request without a lease.
+  public PutResponse put(PutRequest request, Duration timeToLive) {
+    if (request.getLease() != 0 || request.getIgnoreLease()) {
+      throw new IllegalArgumentException("a put with a time to live gets a lease of its own");
+    }
+    return new LeaseClient(calls)
+        .expiring(timeToLive, id -> put(request.toBuilder().setLease(id).build()));
   }
 
   public PutResponse put(String key, String value, Duration timeToLive) {

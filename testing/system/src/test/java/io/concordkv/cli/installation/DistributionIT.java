@@ -3,6 +3,7 @@ package io.concordkv.cli.installation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.cli.LocalCommand;
+import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.programs.Ran;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
@@ -16,6 +17,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The content of the archive of `make dist`, in a directory of its own.
 final class DistributionIT {
@@ -24,6 +27,8 @@ final class DistributionIT {
 
   private static final Pattern LINK = Pattern.compile("]\\((?!http)([^)#]+)[^)]*\\)");
   private static final Pattern CODE = Pattern.compile("(?s)```.*?```");
+
+  private static final Pattern PORT = Pattern.compile("(?<=127\\.0\\.0\\.1:)\\d+");
 
   @TempDir private static Path directory;
 
@@ -77,6 +82,70 @@ final class DistributionIT {
     } finally {
       run(Map.of(), "concord", "cluster", "delete");
       Files.delete(home.resolve("config.env"));
+    }
+  }
+
+  private static Process start(String... arguments) throws IOException {
+    var command = new ArrayList<>(List.of(home.resolve("bin/concord").toString()));
+    command.addAll(List.of(arguments));
+    return new ProcessBuilder(command)
+        .directory(directory.toFile())
+        .redirectErrorStream(true)
+        .redirectOutput(ProcessBuilder.Redirect.appendTo(directory.resolve("log").toFile()))
+        .start();
+  }
+
+  private static void awaitPut(String endpoint) {
+    Eventually.until(
+        () -> LocalCommand.run("--endpoints=" + endpoint, "put", "k", "v"), ran -> ran.exit() == 0);
+  }
+
+  @Tag("long")
+  @Test
+  void a_cluster_in_the_foreground_stops_its_nodes_at_its_end() throws Exception {
+    var endpoint = "127.0.0.1:" + configureOneNode();
+    var file = home.resolve("config.env");
+    Files.writeString(file, Files.readString(file).replace("CLIENT_SERVERS=", "# "));
+    var foreground = start("cluster", "run");
+    try {
+      awaitPut(endpoint);
+      Eventually.until(
+          () -> run(Map.of(), "concord", "cluster", "endpoints").succeeded(),
+          (endpoint + "\n")::equals);
+      var nodes = foreground.children().toList();
+      foreground.destroy();
+      foreground.waitFor();
+      assertThat(nodes).isNotEmpty().noneMatch(ProcessHandle::isAlive);
+    } finally {
+      foreground.destroyForcibly();
+      run(Map.of(), "concord", "cluster", "delete");
+      Files.delete(file);
+    }
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @ValueSource(strings = {"single_node", "node1 node2 node3"})
+  void the_shipped_settings_start_their_nodes(String names) throws Exception {
+    var usualPorts = List.of(2379, 22379, 32379, 2380, 22380, 32380);
+    var ports = LoopbackPorts.free(usualPorts.size());
+    var nodes = new ArrayList<Process>();
+    try {
+      for (var name : names.split(" ", -1)) {
+        var text =
+            PORT.matcher(Files.readString(home.resolve("conf").resolve(name + ".yaml")))
+                .replaceAll(each ->
+                    ports.get(usualPorts.indexOf(Integer.valueOf(each.group()))).toString());
+        var file = Files.writeString(directory.resolve(name + ".yaml"), text);
+        nodes.add(start("server", "--config-file=" + file));
+      }
+      ports.subList(0, nodes.size()).forEach(port -> awaitPut("127.0.0.1:" + port));
+      var members = LocalCommand.run("--endpoints=127.0.0.1:" + ports.getFirst(), "member", "list");
+      assertThat(members.succeeded()).hasLineCount(nodes.size());
+    } finally {
+      for (var node : nodes) {
+        node.destroyForcibly().waitFor();
+      }
     }
   }
 

@@ -1,0 +1,17 @@
+# One node on this machine. `concord server --help` lists all settings. The variable allows the rollback of an upgrade:
+#   CONCORD_AUTO_FINALIZE_UPGRADES=false bin/concord server --config-file=conf/single_node.yaml
+name: default
+data-dir: data
+listen-client-urls: http://127.0.0.1:2379
+listen-peer-urls: http://127.0.0.1:2380
+
+# Keyspaces of tenants: a new one admits only the cluster's root, and the port of one serves no other.
+close-new-keyspaces: true
+keyspace-listen-exclusive: true
+# Watches end when their user is deleted or loses the permission.
+end-revoked-streams: true
+# A primary and its standby never serve together.
+strict-detach: true
+strict-peer-cluster: true
+# Only the console may call this server from a browser.
+cors: none
