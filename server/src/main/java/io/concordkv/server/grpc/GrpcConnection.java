@@ -64,7 +64,10 @@ public final class GrpcConnection extends ClientHttp2Handler {
   private static final int MAX_CALLS_OF_READ = 10_000;
 
   private static final long FAREWELL_PING = 0x627965;
-  private static final long FAREWELL_SECONDS = 5;
+
+  /// An idle client of gRPC's C core reads nothing, and so answers no ping. It repeats its next write
+  /// only if it finds the last stream named. So this must end before a drain aborts the connection.
+  private static final long FAREWELL_SECONDS = 1;
 
   private final GrpcService service;
   private final ConnectionArrivals arrivals;

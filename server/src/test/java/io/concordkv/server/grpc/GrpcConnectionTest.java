@@ -184,7 +184,8 @@ class GrpcConnectionTest {
   @Test
   void a_closing_connection_does_not_wait_long_for_a_silent_client() {
     var closed = client.server.pipeline().close();
-    client.pass(Duration.ofSeconds(5));
+    client.pass(Duration.ofSeconds(1));
+    assertThat(client.frames()).endsWith("goaway 0 NO_ERROR");
     client.pass(Duration.ofSeconds(1));
     assertThat(closed.isSuccess()).isTrue();
   }
