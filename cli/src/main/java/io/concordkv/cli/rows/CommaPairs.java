@@ -1,5 +1,7 @@
 package io.concordkv.cli.rows;
 
+import java.util.HashSet;
+import java.util.Set;
 import java.util.regex.Pattern;
 
 /// The cells of a column such as `4,5`. They are fractions with a decimal comma, or lists of two
@@ -9,6 +11,7 @@ final class CommaPairs {
   private static final Pattern INTEGER = Pattern.compile("\\d{1,18}");
   private static final Pattern LONGER_LIST = Pattern.compile("\\d++(?:, ?\\d++)++");
   private static final int LONG_FRACTION_DIGITS = 3;
+  private static final int MAX_DISTINCT = 1000;
 
   private long pairs;
   private long integers;
@@ -22,10 +25,10 @@ final class CommaPairs {
   /// Whether a cell is like `0,75`.
   private boolean belowOne;
 
-  private long largestFirst;
-  private long smallestFirst = Long.MAX_VALUE;
-  private long smallestSecond = Long.MAX_VALUE;
-  private long largestSecond;
+  /// The items of the pairs, and the integers: each up to one more than [#MAX_DISTINCT].
+  private final Set<String> items = new HashSet<>();
+
+  private final Set<String> alone = new HashSet<>();
 
   static boolean isPair(String cell) {
     return PAIR.matcher(cell).matches();
@@ -42,20 +45,20 @@ final class CommaPairs {
       similarItems |= second.length() > LONG_FRACTION_DIGITS && first.length() == second.length();
       onlyHalves &= second.equals("5");
       belowOne |= first.equals("0") && second.length() > 1;
-      smallestSecond = Math.min(smallestSecond, Long.parseLong(second));
-      largestSecond = Math.max(largestSecond, Long.parseLong(second));
-      observeFirst(first);
+      remember(items, first);
+      remember(items, second);
     } else if (INTEGER.matcher(cell).matches()) {
       integers++;
-      observeFirst(cell);
+      remember(alone, cell);
     } else {
       longerLists |= !number && LONGER_LIST.matcher(cell).matches();
     }
   }
 
-  private void observeFirst(String digits) {
-    smallestFirst = Math.min(smallestFirst, Long.parseLong(digits));
-    largestFirst = Math.max(largestFirst, Long.parseLong(digits));
+  private static void remember(Set<String> seen, String digits) {
+    if (seen.size() <= MAX_DISTINCT) {
+      seen.add(digits);
+    }
   }
 
   /// Whether lists are plausible. Many lists have one item, but few measurements are integers.
@@ -67,7 +70,7 @@ final class CommaPairs {
     } else if (integers == 0 || onlyHalves || belowOne) {
       return false;
     }
-    boolean sameRange = smallestSecond <= largestFirst && largestSecond >= smallestFirst;
-    return longFractions || (semicolons ? pairs < integers && sameRange : pairs <= 2 * integers);
+    return longFractions
+        || (semicolons ? pairs < integers && alone.containsAll(items) : pairs <= 2 * integers);
   }
 }
