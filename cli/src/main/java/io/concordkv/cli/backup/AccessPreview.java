@@ -73,7 +73,7 @@ final class AccessPreview {
       if (original.isEmpty() || !isSharded(point.catalog().keyspaces().getFirst())) {
         return SavedUsers.of(point);
       }
-      var whole = RestorePoint.at(repository, point.backup(), point.millis());
+      var whole = RestorePoint.at(repository, point.branch(), point.millis());
       var roles = new ArrayList<AuthRole>();
       if (whole.cut().of(ShardMap.DEFAULT_SHARD) != ShardPositions.ABSENT) {
         ShardedPermissions.saved(whole, original)

@@ -1,6 +1,7 @@
 package io.concordkv.cli.backup;
 
 import io.concordkv.backup.job.RepositoryWorker;
+import io.concordkv.backup.repository.BackupForks;
 import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.ChainVerifier;
 import io.concordkv.backup.repository.Repository;
@@ -62,6 +63,7 @@ final class RepositoryCommands {
           new TextTable("id", "restorable from", "saved up to", "keyspaces", "size", "missing");
       var objects = new ArrayList<String>();
       var between = repository.gaps();
+      BackupForks.of(repository).problem().ifPresent(this::warn);
       forEach(
           repository.backups(),
           id -> {
@@ -120,7 +122,7 @@ final class RepositoryCommands {
       name = "verify",
       description = "Read all backups of a repository, and check that they are complete and intact")
   static final class Verify extends OfEach {
-    @Option(names = "--backup", paramLabel = "ID", description = "only this backup")
+    @Option(names = "--backup", paramLabel = "ID", description = "only this backup, or this branch of a fork")
     private String backup = "";
 
     @Option(
@@ -131,8 +133,10 @@ final class RepositoryCommands {
 
     @Override
     void runOn(Repository repository) throws IOException {
+      var ids = repository.select(backup.strip());
+      var forks = BackupForks.of(repository);
       forEach(
-          repository.select(backup.strip()),
+          ids.stream().flatMap(id -> forks.branches(id).stream()).toList(),
           id -> {
             var verifier = new ChainVerifier(repository, id);
             try (var progress = new ProgressLine(session().err())) {
@@ -157,8 +161,14 @@ final class RepositoryCommands {
           session().err().println("Note: --time cannot select the moment from " + period);
         }
       }
+      forks.history().ifPresent(text -> session().err().println("Note: " + ShownText.of(text)));
       if (replay) {
         replay(repository);
+        out().flush();
+      }
+      var fork = forks.problem();
+      if (fork.isPresent()) {
+        throw failure(fork.get());
       }
     }
 
@@ -234,6 +244,7 @@ final class RepositoryCommands {
           progress.show("pruning: " + counted(done, "object"));
         }
       }
+      BackupForks.of(repository).problem().ifPresent(this::warn);
       var ids = pruner.expired();
       result(
           (dryRun ? "Would delete " : "Deleted ")

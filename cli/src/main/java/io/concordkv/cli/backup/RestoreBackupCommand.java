@@ -42,7 +42,7 @@ final class RestoreBackupCommand extends OfRepository {
   @Option(
       names = "--backup",
       paramLabel = "ID",
-      description = "the backup to use (default: the one that fits the time)")
+      description = "the backup, or the branch of a fork (default: the one that fits the time)")
   private String backup = "";
 
   @Option(
@@ -130,7 +130,7 @@ final class RestoreBackupCommand extends OfRepository {
             status, backup, time, revision, keyspace, name, replace, keepRevision, users);
     var interrupted = plans.interrupted();
     if (interrupted != null) {
-      backup = interrupted.backup();
+      backup = backup.isBlank() ? interrupted.backup() : backup;
       // The first command has accepted this state.
       continues = true;
       time = revision == null ? BackupTimes.shown(interrupted.millis()) : null;
@@ -174,7 +174,7 @@ final class RestoreBackupCommand extends OfRepository {
                 dryRun ? "Would restore" : "Restored",
                 keyspace.isEmpty() ? counted(names.size(), "keyspace") : "the keyspace " + name,
                 BackupTimes.shown(point.millis()),
-                point.backup(),
+                point.branch(),
                 dryRun ? "" : ", in " + progress.elapsed()),
         "id",
         point.backup(),
@@ -231,7 +231,7 @@ final class RestoreBackupCommand extends OfRepository {
     try {
       var saved =
           ShardedPermissions.saved(
-              RestorePoint.at(repository, point.backup(), point.millis()), original);
+              RestorePoint.at(repository, point.branch(), point.millis()), original);
       var roles = cluster().auth().roles().getRolesList();
       var client = session().client(options().client(session()).withKeyspace(restored.name()));
       return new ShardedPermissions(restored.name(), client.auth())

@@ -58,7 +58,8 @@ record RestorePlans(RestoreSink.@Nullable Plan stored, List<String> options) {
                 point.catalog().shardIds(),
                 plain.scope(),
                 plain.bump(),
-                String.valueOf(revision)));
+                // Two branches have other items at the same positions.
+                revision + point.branch().substring(point.backup().length())));
     Function<String, RestoreRequest> wanted =
         typed -> new RestoreRequest(point.backup(), point.millis(), original, users, typed, shards);
     var earlier = request();

@@ -7,10 +7,13 @@ import io.concordkv.backup.job.RepositoryWorker;
 import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RepositoryClaim;
+import io.concordkv.backup.repository.SingleSaveCheck;
+import io.concordkv.backup.store.BackupException;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.cli.copy.RemoteLink;
+import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.client.ClientException;
 import io.concordkv.node.copy.ClusterSource;
@@ -21,6 +24,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -58,7 +62,7 @@ final class SaveBackupCommand extends OfRepository {
       description = "time to wait for a shard without a leader (default: 30s)")
   private String wait = "30s";
 
-  @Option(names = "--adopt", description = "take over the repository of another cluster")
+  @Option(names = "--adopt", description = "take over the repository of another cluster, accept lost writes, or end a fork")
   private boolean adopt;
 
   @Option(
@@ -98,7 +102,10 @@ final class SaveBackupCommand extends OfRepository {
                 RepositorySink.create(
                     new RepositoryWorker(env, env.workers(), repository),
                     OBJECT_BYTES,
-                    RepositoryClaim.first(repository, adopt),
+                    RepositoryClaim.first(repository, adopt)
+                        .checkedBy(
+                            new SingleSaveCheck(
+                                this::schedules, time -> LockSupport.parkNanos(time.toNanos()))),
                     left);
             follow(
                 env,
@@ -149,6 +156,21 @@ final class SaveBackupCommand extends OfRepository {
           "the backup is partial. Transactions that were open in "
               + String.join(", ", left)
               + " may be incomplete in the other keyspaces");
+    }
+  }
+
+  /// A member of an older release tells no token, so its schedules count as the writer.
+  private List<SingleSaveCheck.Schedule> schedules() {
+    try {
+      return status().getSchedulesList().stream()
+          .map(each ->
+              new SingleSaveCheck.Schedule(
+                  each.hasWriterToken() ? each.getWriterToken() : Long.MAX_VALUE,
+                  each.getLocation(),
+                  each.getBackupsList().stream().map(ListedBackup::getId).toList()))
+          .toList();
+    } catch (ClientException | CommandFailure failed) {
+      throw BackupException.refused("the schedules cannot be read: " + failed.getMessage());
     }
   }
 

@@ -101,6 +101,11 @@ public final class MemberTargets implements AutoCloseable {
     }
 
     @Override
+    public boolean replace(String name, @Nullable Bytes expected, Bytes content) {
+      return store().replace(name, expected, content);
+    }
+
+    @Override
     public @Nullable Bytes get(String name, long offset, int length) {
       return store().get(name, offset, length);
     }

@@ -8,22 +8,34 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.utils.Md5Utils;
 
 /// Objects below a prefix of an S3 bucket.
 final class S3Store implements ObjectStore {
+  private static final int BAD_REQUEST = 400;
+  private static final int NOT_FOUND = 404;
+  private static final int CONFLICT = 409;
+  private static final int PRECONDITION_FAILED = 412;
   private static final int RANGE_NOT_SATISFIABLE = 416;
+  private static final int NOT_IMPLEMENTED = 501;
 
   private final S3Client client;
   private final String bucket;
   private final String prefix;
   private final String location;
+
+  /// False once the server has refused a condition that held, and accepted the plain write.
+  private boolean conditional = true;
+
+  private record Version(Bytes content, @Nullable String entityTag) {}
 
   private S3Store(S3Client client, TargetUrl.Bucket url) {
     this.client = client;
@@ -43,6 +55,59 @@ final class S3Store implements ObjectStore {
 
   @Override
   public void put(String name, Bytes content) {
+    var _ = call(() -> upload(name, content, _ -> {}));
+  }
+
+  /// Sends `If-None-Match` or `If-Match`. Servers without them ignore or refuse these headers.
+  @Override
+  public boolean replace(String name, @Nullable Bytes expected, Bytes content) {
+    return conditional
+        ? call(() -> replaceConditionally(name, expected, content))
+        : ObjectStore.super.replace(name, expected, content);
+  }
+
+  private boolean replaceConditionally(String name, @Nullable Bytes expected, Bytes content) {
+    var current = version(name);
+    if (!Objects.equals(expected, current == null ? null : current.content)) {
+      return false;
+    }
+    try {
+      return upload(
+          name,
+          content,
+          put -> {
+            if (current == null) {
+              put.ifNoneMatch("*");
+            } else {
+              put.ifMatch(current.entityTag);
+            }
+          });
+    } catch (S3Exception refused) {
+      return switch (refused.statusCode()) {
+        case CONFLICT, NOT_FOUND -> false;
+        case PRECONDITION_FAILED, BAD_REQUEST, NOT_IMPLEMENTED -> {
+          // An unchanged object shows that the server cannot evaluate the condition.
+          conditional = !ObjectStore.super.replace(name, expected, content);
+          yield !conditional;
+        }
+        default -> throw refused;
+      };
+    }
+  }
+
+  private @Nullable Version version(String name) {
+    try {
+      var read = client.getObjectAsBytes(get -> get.bucket(bucket).key(prefix + name));
+      return new Version(Bytes.wrap(read.asByteArrayUnsafe()), read.response().eTag());
+    } catch (S3Exception refused) {
+      if (code(refused).equals("NoSuchKey")) {
+        return null;
+      }
+      throw refused;
+    }
+  }
+
+  private boolean upload(String name, Bytes content, Consumer<PutObjectRequest.Builder> condition) {
     var bytes = content.toArray();
     var body =
         RequestBody.fromContentProvider(
@@ -50,8 +115,9 @@ final class S3Store implements ObjectStore {
     // The server checks this digest, and buckets with Object Lock require it.
     var md5 = Md5Utils.md5AsBase64(bytes);
     var _ =
-        call(() ->
-            client.putObject(put -> put.bucket(bucket).key(prefix + name).contentMD5(md5), body));
+        client.putObject(
+            put -> condition.accept(put.bucket(bucket).key(prefix + name).contentMD5(md5)), body);
+    return true;
   }
 
   @Override
@@ -106,6 +172,8 @@ final class S3Store implements ObjectStore {
   private <T> T call(Supplier<T> request) {
     try {
       return request.get();
+    } catch (BackupException explained) {
+      throw explained;
     } catch (S3Exception refused) {
       throw failure(
           "answers %d %s. %s".formatted(refused.statusCode(), code(refused), advice(refused)));

@@ -33,7 +33,7 @@ final class ScheduledCluster {
   final SimDisk disk;
   final ObjectStore store;
   final Repository repository;
-  private final RepositoryWorker worker;
+  final RepositoryWorker worker;
   BackupSchedule schedule = new BackupSchedule("test", 3000, 1_000_000, 300, 1);
   RestoreProof.@Nullable Prover prover;
   TargetState state = TargetState.NONE;

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.concordkv.backup.job.RepositoryWorker;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.journal.SourceIdentity;
+import io.concordkv.backup.repository.Repository;
 import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.RestorePoint;
+import io.concordkv.backup.repository.WriterLease;
 import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.backup.schedule.ScheduleRunner;
 import io.concordkv.backup.schedule.TargetState;
@@ -122,6 +124,25 @@ final class WriterLeaseTest {
         .hasMessageContaining("still writing");
     owner.simulation.runFor(Duration.ofSeconds(31));
     claim.take(ModelCluster.ID, drill);
+  }
+
+  @Test
+  void of_two_simultaneous_renewals_only_the_first_succeeds() {
+    long token = owner.state.count();
+    var first = new WriterLease(owner.repository, token, WriterLease.Takeover.NEVER);
+    // The second writer takes the random bytes for its id between its read and its write.
+    var racing =
+        new Repository(
+            owner.store,
+            null,
+            count -> {
+              assertThat(first.renew(token + 2, 2, 0, 1000, "")).isTrue();
+              return env.entropy(count);
+            });
+    var second = new WriterLease(racing, token, WriterLease.Takeover.NEVER);
+    assertThat(second.renew(token + 4, 2, 0, 1000, "")).isFalse();
+    assertThatThrownBy(second::look).hasMessageContaining(REFUSAL);
+    assertThat(first.look().token()).isEqualTo(token + 2);
   }
 
   @Test

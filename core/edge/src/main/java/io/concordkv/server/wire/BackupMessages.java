@@ -47,6 +47,7 @@ public final class BackupMessages {
               .setKeepMillis(schedule.keepMillis())
               .setUploadMillis(schedule.uploadMillis())
               .setProveMillis(schedule.proveMillis())
+              .setWriterToken(state.count())
               .setNextMillis(schedule.nextMillis(state))
               .setOverdue(backups.isPrimary() && schedule.isOverdue(state, now)));
     }

@@ -24,6 +24,10 @@ public final class BackupHistory {
   public record Part(BackupIndex.Data data, String run, long indexMillis) {}
 
   final String id;
+
+  /// The id, or the name of the chosen branch.
+  final String branch;
+
   final List<Part> parts = new ArrayList<>();
   final TreeSet<Long> indexTimes = new TreeSet<>();
 
@@ -60,19 +64,22 @@ public final class BackupHistory {
   private final List<IndexChain.Receipt> receipts = new ArrayList<>();
   private ClusterCatalog catalog;
 
-  BackupHistory(Repository repository, String id, long millis) {
-    this(repository, id, millis, repository.chain(id));
+  BackupHistory(Repository repository, String branch, long millis) {
+    this(repository, branch, millis, repository.chain(branch));
   }
 
-  BackupHistory(Repository repository, String id, long millis, IndexChain chain) {
+  BackupHistory(Repository repository, String branch, long millis, IndexChain chain) {
     this.repository = repository;
-    this.id = id;
-    newest = repository.first(id);
+    this.branch = branch;
+    id = Repository.backupOf(branch);
+    var stored = repository.storedIndex(id, IndexChain.Link.FIRST);
+    newest = stored.index();
     reached = newest;
     catalog = newest.catalogs().getLast();
     try {
       for (var link : chain.links()) {
-        add(link.run(), link.number() == 0 ? newest : repository.index(id, link), millis);
+        stored = link.number() == 0 ? stored : successor(stored, link);
+        add(link.run(), stored.index(), millis);
       }
       var _ = chain.whole(id);
       receipts.addAll(chain.receipts());
@@ -84,6 +91,15 @@ public final class BackupHistory {
     }
     askedMillis = millis;
     savedMillis = damage == null ? chain.savedMillis(newest) : newest.evidence().savedMillis();
+  }
+
+  private StoredIndex successor(StoredIndex previous, IndexChain.Link link) {
+    var next = repository.storedIndex(id, link);
+    if (!next.previous().isEmpty() && !next.previous().equals(previous.digest())) {
+      throw BackupException.damaged(
+          link.name(id), "its predecessor has another SHA-256, so two writers have used one name");
+    }
+    return next;
   }
 
   private void add(String run, BackupIndex index, long millis) {

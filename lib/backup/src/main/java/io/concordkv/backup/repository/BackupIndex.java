@@ -63,9 +63,8 @@ public record BackupIndex(
     }
   }
 
-  Bytes encode() {
-    var out = new ByteWriter().varint(millis);
-    cut.write(out);
+  ByteWriter write(ByteWriter out) {
+    cut.write(out.varint(millis));
     out.list(catalogs, (w, each) -> each.write(w));
     out.list(
         data,
@@ -79,7 +78,7 @@ public record BackupIndex(
     out.list(skipped, ByteWriter::text);
     gaps.forEach(gap -> out.list(gap.shards, ByteWriter::varint));
     evidence.write(out);
-    return out.finish();
+    return out;
   }
 
   static BackupIndex read(ByteReader in) {

@@ -9,6 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Deletes the backups that no time of the retained period needs, and interrupted ones after a day.
+/// It keeps all backups from an open [fork][BackupForks] on.
 ///
 /// The first index of a backup goes first and its marker last. So a listed backup is always whole,
 /// and a later pruning completes an interrupted one.
@@ -44,6 +45,9 @@ public final class BackupPruner {
         covering = id;
         covered = Math.min(since, summary.savedMillis());
       }
+    }
+    if (!expired.isEmpty()) {
+      expired.removeIf(BackupForks.of(repository)::keeps);
     }
     successor = expired.isEmpty() ? null : ChainVerifier.ofFirstState(repository, covering);
     backups.addAll(expired);

@@ -39,6 +39,7 @@ public final class ChainWriter {
   private IndexChain.@Nullable Link link;
 
   private BackupIndex previous;
+  private Bytes previousDigest = Bytes.EMPTY;
   private long fromMillis;
   private boolean mayBeComplete;
   private long totalBytes;
@@ -122,18 +123,19 @@ public final class ChainWriter {
     return resume(RepositoryClaim.again(repository, 0), id, objectBytes, true);
   }
 
-  /// Continues a complete backup behind its last index.
+  /// Continues a complete backup after its last index. One with a fork counts as damaged.
   public static ChainWriter resume(
       RepositoryClaim claim, String id, int objectBytes, boolean continuous) {
     claim.requirePresent();
     var chain = claim.repository().chain(id).whole(id);
-    return new ChainWriter(
-        claim,
-        id,
-        objectBytes,
-        continuous,
-        chain,
-        claim.repository().index(id, chain.links().getLast()));
+    var fork = BackupForks.within(claim.repository(), id, chain).problem();
+    if (fork.isPresent()) {
+      throw new BackupException(BackupException.Kind.DAMAGED, fork.get());
+    }
+    var last = claim.repository().storedIndex(id, chain.links().getLast());
+    var writer = new ChainWriter(claim, id, objectBytes, continuous, chain, last.index());
+    writer.previousDigest = last.digest();
+    return writer;
   }
 
   public String id() {
@@ -262,6 +264,9 @@ public final class ChainWriter {
       return;
     }
     requireChain();
+    if (link == null) {
+      claim.requireNoLoss(cut);
+    }
     if (content.size() > 0) {
       flush();
     }
@@ -295,7 +300,13 @@ public final class ChainWriter {
             previous.skipped(),
             evidence);
     mayBeComplete = true;
-    var _ = repository.write(next.name(id), index.encode());
+    var encoded =
+        StoredIndex.encode(index, previousDigest, claim.id(), link == null && claim.isAdopting());
+    var _ = repository.write(next.name(id), encoded);
+    if (link == null) {
+      claim.endAdoption();
+    }
+    previousDigest = BlockSeal.digest(encoded);
     link = next;
     inventory.add(run, index);
     previous = index;

@@ -11,12 +11,14 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A *run* is the work of one writer without a failure. An old and a new leader may continue the
 /// same index, so the indexes form a tree. Each path is a valid backup. The longest one through the
-/// index of the newest [Receipt] counts.
+/// index of the newest [Receipt] counts, unless [BackupForks] finds that the paths disagree.
 ///
 /// @param links from the first index on
 /// @param broken whether a later index or a receipt names a missing index
 /// @param receipts oldest first
-record IndexChain(List<Link> links, boolean broken, List<Receipt> receipts) {
+/// @param levels the indexes of all paths, by their number
+record IndexChain(
+    List<Link> links, boolean broken, List<Receipt> receipts, List<List<Link>> levels) {
   /// The run that writes the first index.
   static final String FIRST_RUN = "0";
 
@@ -32,6 +34,11 @@ record IndexChain(List<Link> links, boolean broken, List<Receipt> receipts) {
           ? Repository.COMPLETE + "/" + backup
           : String.format(Locale.ROOT, "%s/index-%09d-%s-%s", backup, number, run, previousRun);
     }
+
+    /// The name of the path that ends here, for `--backup`.
+    String branch(String backup) {
+      return backup + "/" + number + "-" + run;
+    }
   }
 
   /// States that an index has each write that was acknowledged before a time.
@@ -42,8 +49,12 @@ record IndexChain(List<Link> links, boolean broken, List<Receipt> receipts) {
       return String.format(Locale.ROOT, "%s/saved-%015d-%09d-%s", backup, millis, number, run);
     }
 
+    boolean names(Link link) {
+      return number == link.number && run.equals(link.run);
+    }
+
     boolean isOn(List<Link> path) {
-      return number < path.size() && path.get(number).run.equals(run);
+      return number < path.size() && names(path.get(number));
     }
   }
 
@@ -75,11 +86,32 @@ record IndexChain(List<Link> links, boolean broken, List<Receipt> receipts) {
       for (var end : levels.get(number).reversed()) {
         var path = path(levels, end);
         if (newest.isOn(path)) {
-          return new IndexChain(path, highest >= levels.size(), receipts);
+          return new IndexChain(path, highest >= levels.size(), receipts, levels);
         }
       }
     }
-    return new IndexChain(path(levels, levels.getLast().getLast()), true, List.of());
+    return new IndexChain(path(levels, levels.getLast().getLast()), true, List.of(), levels);
+  }
+
+  /// The path up to an index, with the receipts on it.
+  IndexChain endingAt(Link end) {
+    var path = path(levels, end);
+    return new IndexChain(
+        path, false, receipts.stream().filter(each -> each.isOn(path)).toList(), levels);
+  }
+
+  /// The other indexes at which a writer has stopped: those without a successor, or with a receipt.
+  List<Link> otherEnds() {
+    return levels.stream()
+        .flatMap(List::stream)
+        .filter(link -> !link.equals(links.getLast()))
+        .filter(link -> isLeaf(link) || receipts.stream().anyMatch(each -> each.names(link)))
+        .toList();
+  }
+
+  private boolean isLeaf(Link link) {
+    return link.number + 1 == levels.size()
+        || levels.get(link.number + 1).stream().noneMatch(next -> next.previousRun.equals(link.run));
   }
 
   private static List<Link> path(List<List<Link>> levels, Link end) {

@@ -123,16 +123,23 @@ public final class Repository {
     return ids;
   }
 
-  /// The backup `id`, or all if it is empty. Fails if there is none.
+  /// The backup or the [branch][BackupForks] `id`, or all backups if it is empty. Fails if there is
+  /// none.
   public List<String> select(String id) {
-    var ids = backups().stream().filter(each -> id.isEmpty() || each.equals(id)).toList();
+    var ids = backups().stream().filter(each -> id.isEmpty() || each.equals(backupOf(id))).toList();
     if (ids.isEmpty()) {
       throw BackupException.refused(
           id.isEmpty()
               ? location() + " has no complete backup: a save is still running, or was interrupted"
               : location() + " has no backup " + id + "; `concord backup list` prints the ids");
     }
-    return ids;
+    return id.isEmpty() ? ids : List.of(id);
+  }
+
+  /// The id of the backup in the name of a branch.
+  static String backupOf(String branch) {
+    int slash = branch.indexOf('/');
+    return slash < 0 ? branch : branch.substring(0, slash);
   }
 
   public Summary summary(String id) {
@@ -198,7 +205,25 @@ public final class Repository {
     return new ByteReader(Bytes.wrap(entropy.apply(Long.BYTES))).u64() | 1;
   }
 
-  IndexChain chain(String id) {
+  /// @param branch the id of a backup, or the name of one of its branches
+  IndexChain chain(String branch) {
+    var id = backupOf(branch);
+    var chain = listedChain(id);
+    if (id.equals(branch)) {
+      return chain;
+    }
+    return chain.levels().stream()
+        .flatMap(List::stream)
+        .filter(link -> link.branch(id).equals(branch))
+        .findAny()
+        .map(chain::endingAt)
+        .orElseThrow(() ->
+            BackupException.refused(
+                "%s has no branch %s; `concord backup verify` prints the branches"
+                    .formatted(location(), branch)));
+  }
+
+  private IndexChain listedChain(String id) {
     var names = new TreeSet<>(store.list(id));
     var chain = IndexChain.of(List.copyOf(names));
     if (!chain.broken()) {
@@ -210,7 +235,12 @@ public final class Repository {
   }
 
   BackupIndex index(String id, IndexChain.Link link) {
-    return decode(link.name(id), stored(link.name(id)), BackupIndex::read);
+    return storedIndex(id, link).index();
+  }
+
+  StoredIndex storedIndex(String id, IndexChain.Link link) {
+    var name = link.name(backupOf(id));
+    return decode(name, stored(name), StoredIndex::read);
   }
 
   /// Returns the stored bytes.
@@ -218,6 +248,11 @@ public final class Repository {
     var stored = seal.seal(name, content);
     store.put(name, stored);
     return stored;
+  }
+
+  /// As [ObjectStore#replace].
+  boolean replace(String name, @Nullable Bytes expected, Bytes content) {
+    return store.replace(name, expected, seal.seal(name, content));
   }
 
   /// The objects of a backup without a first index, in the order of their deletion.

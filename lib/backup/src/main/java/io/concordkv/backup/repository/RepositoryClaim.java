@@ -1,5 +1,6 @@
 package io.concordkv.backup.repository;
 
+import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.backup.store.BlockSeal;
@@ -18,6 +19,11 @@ public final class RepositoryClaim {
   private long id;
   private boolean used;
   private boolean adopts;
+
+  /// Whether the backup of an adoption is still to come.
+  private boolean adopting;
+
+  private @Nullable SingleSaveCheck saveCheck;
   private @Nullable WriterLease lease;
   private @Nullable Clock clock;
 
@@ -30,6 +36,7 @@ public final class RepositoryClaim {
     this.id = id;
     this.used = used;
     this.adopts = adopts;
+    adopting = adopts;
   }
 
   /// A claim that creates a missing repository.
@@ -58,6 +65,28 @@ public final class RepositoryClaim {
     return this;
   }
 
+  /// Refuses a single backup of a clone, or of a cluster that has lost writes. Call it before the
+  /// first use.
+  public RepositoryClaim checkedBy(SingleSaveCheck check) {
+    saveCheck = adopts ? null : check;
+    return this;
+  }
+
+  boolean isAdopting() {
+    return adopting;
+  }
+
+  void endAdoption() {
+    adopting = false;
+  }
+
+  /// Fails if the first cut of a single backup lacks writes of the newest backup.
+  void requireNoLoss(ShardPositions cut) {
+    if (saveCheck != null) {
+      saveCheck.requireNoLoss(repository, cut);
+    }
+  }
+
   Repository repository() {
     return repository;
   }
@@ -72,6 +101,9 @@ public final class RepositoryClaim {
     var header = header();
     var owner = check(header, cluster, source);
     requireLease();
+    if (saveCheck != null && !used) {
+      saveCheck.begin(repository, source.ids());
+    }
     long next = owner == null || owner.id == 0 ? repository.randomId() : owner.id;
     var wanted = new Owner(cluster, source.ids().founding(), next);
     if (!wanted.equals(header)) {

@@ -38,11 +38,14 @@ public record RestorePoint(
 
   private static final int MAX_WAITING_STEPS = 200_000;
 
-  /// The newest state at or before a time.
+  /// The newest state at or before a time. Fails if that needs a choice between the branches of a
+  /// [fork][BackupForks].
   ///
-  /// @param backup an id; empty: any backup
+  /// @param backup an id or a branch; empty: any backup
   public static RestorePoint at(Repository repository, String backup, long millis) {
-    var history = new BackupHistory(repository, choose(repository, backup, millis), millis);
+    var chosen = choose(repository, backup, millis);
+    BackupForks.choices(repository, backup).requireOneState(millis);
+    var history = new BackupHistory(repository, chosen, millis);
     if (history.damage != null && history.newest.millis() < millis) {
       throw history.damage;
     }
@@ -147,7 +150,9 @@ public record RestorePoint(
   /// The state of a keyspace with one shard when it reached a revision.
   public static RestorePoint atRevision(
       Repository repository, String backup, String keyspace, long revision) {
-    for (var id : repository.select(backup).reversed()) {
+    var ids = repository.select(backup);
+    var forks = BackupForks.choices(repository, backup);
+    for (var id : ids.reversed()) {
       var history = new BackupHistory(repository, id, LATEST);
       for (var shards : history.shardsNamed(keyspace).reversed()) {
         if (shards.size() > 1) {
@@ -156,6 +161,7 @@ public record RestorePoint(
         }
         var found = search(history, shards.getFirst().id(), revision);
         if (found != null) {
+          forks.requireOneState(found.millis);
           return found;
         }
       }
@@ -163,6 +169,7 @@ public record RestorePoint(
         throw history.damage;
       }
     }
+    forks.requireOneState(LATEST);
     throw BackupException.refused(
         "no backup has a keyspace %s at revision %d. Restore a later state with --as, and read it with `get --rev`"
             .formatted(keyspace, revision));
@@ -226,6 +233,11 @@ public record RestorePoint(
   /// The id of its backup.
   public String backup() {
     return history.id;
+  }
+
+  /// The name that selects this branch of its backup again; without a choice, the id.
+  public String branch() {
+    return history.branch;
   }
 
   /// The keyspaces that its backup leaves out.
@@ -311,6 +323,9 @@ public record RestorePoint(
     var out = new ByteWriter();
     catalog.keyspaces().forEach(each -> out.u32(each.id()).text(each.name()));
     catalog.shardIds().forEach(shard -> out.varint(shard).varint(cut.of(shard)));
+    if (!branch().equals(backup())) {
+      out.text(branch());
+    }
     return backup()
         + "/"
         + HexFormat.of().formatHex(BlockSeal.digest(out.finish()).toArray(), 0, 8);

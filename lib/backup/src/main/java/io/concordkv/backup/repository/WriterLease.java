@@ -3,6 +3,7 @@ package io.concordkv.backup.repository;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.backup.store.BlockSeal;
 import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +14,12 @@ import org.jspecify.annotations.Nullable;
 /// token, first in its cluster and then in the repository. A new leader of that cluster has the
 /// token. A clone or a reverted cluster has an older one, and is refused.
 public final class WriterLease {
+  /// Tokens are at least the time in milliseconds. A lower count has never been a token.
+  public static final long LEAST_TOKEN = 1L << 32;
+
+  /// The time for the steps of a renewal.
+  public static final long SLACK_MILLIS = 2000;
+
   private static final String NAME = "WRITER";
 
   /// A cluster that was restored from a repository cannot take it for this time after a renewal.
@@ -36,7 +43,7 @@ public final class WriterLease {
 
   /// @param periodMillis the time between two renewals; 0: the schedule has ended
   /// @param backup the id of the writer's newest backup; empty: none
-  private record Holder(
+  record Holder(
       long token, long writer, long founding, long millis, long periodMillis, String backup) {}
 
   private final Repository repository;
@@ -44,6 +51,9 @@ public final class WriterLease {
   private long acceptedToken;
   private Takeover takeover;
   private @Nullable Holder held;
+
+  /// The stored bytes at the last read, which each write expects; null: there was no object.
+  private @Nullable Bytes seen;
 
   /// @param token the last one that the cluster has stored
   public WriterLease(Repository repository, long token, Takeover takeover) {
@@ -72,36 +82,33 @@ public final class WriterLease {
   }
 
   /// Stores a token that the cluster has replicated. Returns false if a takeover needs a higher
-  /// one.
+  /// one, or if another writer was faster.
   public boolean renew(long token, long founding, long millis, long periodMillis, String backup) {
     var holder = check();
     if (holder != null && isForeign(holder) && holder.token >= token) {
       return false;
     }
     writer = writer == 0 ? repository.randomId() : writer;
-    store(new Holder(token, writer, founding, millis, periodMillis, backup));
-    return true;
+    return store(new Holder(token, writer, founding, millis, periodMillis, backup));
   }
 
   /// Lets another schedule or cluster continue at once.
   public void release() {
     var last = held;
-    var holder = read(repository);
+    var holder = readForUpdate();
     if (last != null && holder != null && holder.writer == writer) {
-      store(new Holder(holder.token, writer, last.founding, last.millis, 0, last.backup));
+      var _ = store(new Holder(holder.token, writer, last.founding, last.millis, 0, last.backup));
     }
   }
 
   /// Fails unless this writer has the lease.
   void require() {
     var holder = check();
-    if (held == null) {
+    // Without conditional writes, a late write with an older token can replace ours.
+    if (held == null || ((holder == null || holder.writer != writer) && !store(held))) {
       throw new BackupException(
           BackupException.Kind.TARGET,
           "the schedule is not yet the writer of " + repository.location() + ". It tries again");
-    } else if (holder == null || holder.writer != writer) {
-      // The target has no conditional writes, so a late write with an older token can replace ours.
-      store(held);
     }
   }
 
@@ -111,7 +118,7 @@ public final class WriterLease {
   }
 
   private @Nullable Holder check() {
-    var holder = read(repository);
+    var holder = readForUpdate();
     if (holder != null && isForeign(holder) && takeover == Takeover.NEVER) {
       throw BackupException.refused(
           "another copy of this cluster was the writer of %s at %s. So this cluster is a clone, or it has lost writes through older disks or an unsafe recovery.%s This schedule saves and prunes nothing. Give a clone another target. Otherwise restore the lost writes, or accept their loss, and run `concord backup schedule NAME --adopt`"
@@ -129,14 +136,18 @@ public final class WriterLease {
     return holder.writer != writer && holder.token > acceptedToken;
   }
 
-  private void store(Holder holder) {
+  /// Returns false if the object has changed since the last read.
+  private boolean store(Holder holder) {
     var out = new ByteWriter().varint(holder.token).u64(holder.writer).u64(holder.founding);
     out.varint(holder.millis).varint(holder.periodMillis).text(holder.backup);
-    var _ = repository.write(NAME, out.finish());
+    if (!repository.replace(NAME, seen, out.finish())) {
+      return false;
+    }
     held = holder;
     // From now on, an equal token is that of a clone.
     acceptedToken = Math.max(acceptedToken, holder.token - 1);
     takeover = Takeover.NEVER;
+    return true;
   }
 
   /// Fails if a schedule of the cluster with this founding has just renewed its lease.
@@ -153,9 +164,17 @@ public final class WriterLease {
     }
   }
 
+  private @Nullable Holder readForUpdate() {
+    seen = repository.store.get(NAME, 0, BlockSeal.MAX_BYTES);
+    return decode(repository, seen);
+  }
+
   /// Null if the object is missing or damaged. The next renewal replaces it.
-  private static @Nullable Holder read(Repository repository) {
-    var stored = repository.store.get(NAME, 0, BlockSeal.MAX_BYTES);
+  static @Nullable Holder read(Repository repository) {
+    return decode(repository, repository.store.get(NAME, 0, BlockSeal.MAX_BYTES));
+  }
+
+  private static @Nullable Holder decode(Repository repository, @Nullable Bytes stored) {
     try {
       return stored == null
           ? null

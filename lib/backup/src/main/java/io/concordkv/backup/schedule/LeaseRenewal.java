@@ -17,14 +17,8 @@ import java.time.Duration;
 /// The token is [TargetState#count], which all releases store and never decrease. A renewal keeps
 /// its parity, which selects the reader of the journals.
 final class LeaseRenewal {
-  /// Tokens are at least the time in milliseconds. A lower count has never been a token.
-  private static final long LEAST_TOKEN = 1L << 32;
-
   private static final long SHORTEST_PERIOD_MILLIS = 1000;
   private static final long LONGEST_PERIOD_MILLIS = 5000;
-
-  /// The time for the steps of a renewal.
-  private static final long SLACK_MILLIS = 2000;
 
   final WriterLease lease;
   private final RepositoryWorker worker;
@@ -49,7 +43,7 @@ final class LeaseRenewal {
     this.count = count;
     this.onTakeover = onTakeover;
     var usual =
-        samePlace && count >= LEAST_TOKEN
+        samePlace && count >= WriterLease.LEAST_TOKEN
             ? WriterLease.Takeover.NEVER
             : WriterLease.Takeover.IF_IDLE;
     lease =
@@ -98,10 +92,10 @@ final class LeaseRenewal {
       onTakeover.run();
     }
     if (!waited && previous.periodMillis() > 0) {
-      dueIn(Math.min(previous.periodMillis(), LONGEST_PERIOD_MILLIS) + SLACK_MILLIS);
+      dueIn(Math.min(previous.periodMillis(), LONGEST_PERIOD_MILLIS) + WriterLease.SLACK_MILLIS);
     } else {
       long least = Math.max(Math.max(count, replicated), previous.token()) + 1;
-      least = Math.max(least, Math.max(nowMillis(), LEAST_TOKEN));
+      least = Math.max(least, Math.max(nowMillis(), WriterLease.LEAST_TOKEN));
       count = least + (least - count) % 2;
       proposed = count;
     }

@@ -44,6 +44,7 @@ public final class ScheduleRunner {
   private final int objectBytes;
   private final TargetUpkeep upkeep;
   private final ScheduledProofs proofs;
+  private final ForkWatch forks;
 
   /// Only the worker uses it.
   private @Nullable ChainInventory inventory;
@@ -102,6 +103,7 @@ public final class ScheduleRunner {
     var known = samePlace ? state : TargetState.NONE;
     upkeep = new TargetUpkeep(worker, known);
     proofs = new ScheduledProofs(worker, known.evidence().proof());
+    forks = new ForkWatch(worker, known.error());
     currentId = known.current();
     renewal = new LeaseRenewal(worker, state.count(), samePlace, false, this::leaveCurrent);
     startedMillis = known.startedMillis();
@@ -221,6 +223,7 @@ public final class ScheduleRunner {
     }
     if (!currentId.isEmpty()) {
       probe();
+      forks.sweep(currentId);
       if (prover != null && (current == null || current.isHashed())) {
         proofs.sweep(schedule.proveMillis(), currentId, prover);
       }
@@ -380,7 +383,7 @@ public final class ScheduleRunner {
         next == null ? -1 : next.upload.copiedBytes(),
         problem != null
             ? String.valueOf(problem.getMessage())
-            : Stream.of(renewal.error(), standingError, upkeep.error(), proofs.error())
+            : Stream.of(renewal.error(), standingError, forks.error(), upkeep.error(), proofs.error())
                 .filter(each -> !each.isEmpty())
                 .findFirst()
                 .orElse(""),

@@ -4,7 +4,9 @@ import io.concordkv.base.Bytes;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
 import java.nio.ByteBuffer;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Objects as files. A file gets its name only after its content is synced.
@@ -19,15 +21,61 @@ public final class DirectoryStore implements ObjectStore {
   @Override
   public void put(String name, Bytes content) {
     var partial = name + ".partial";
+    var _ =
+        write(
+            partial,
+            content,
+            () -> {
+              files.rename(partial, name);
+              return true;
+            });
+  }
+
+  /// Creates the object exclusively, by a hard link. File systems have no conditional rename, so an
+  /// existing object is compared after the sync, just before the rename.
+  @Override
+  public boolean replace(String name, @Nullable Bytes expected, Bytes content) {
+    // Competing writers must not share a file.
+    var digest = HexFormat.of().formatHex(BlockSeal.digest(content).toArray(), 0, 8);
+    var partial = name + "." + digest + ".partial";
+    return write(
+        partial,
+        content,
+        () -> {
+          if (expected != null && expected.equals(get(name, 0, expected.length() + 1))) {
+            files.rename(partial, name);
+            return true;
+          }
+          boolean created = expected == null && link(partial, name);
+          files.delete(partial);
+          return created;
+        });
+  }
+
+  private boolean link(String from, String to) {
     try {
-      files.createDirectories(folderOf(name));
+      files.link(from, to);
+      return true;
+    } catch (FileException failed) {
+      if (failed.kind() != FileException.Kind.EXISTS) {
+        throw failed;
+      }
+      return false;
+    }
+  }
+
+  /// @param publish gives the synced file its name, or deletes it and returns false
+  private boolean write(String partial, Bytes content, BooleanSupplier publish) {
+    try {
+      files.createDirectories(folderOf(partial));
       try (var file = files.open(partial, FileSystem.Mode.WRITE)) {
         file.truncate(0);
         file.write(0, content.toByteBuffer());
         file.sync();
       }
-      files.rename(partial, name);
-      files.syncDirectory(folderOf(name));
+      boolean published = publish.getAsBoolean();
+      files.syncDirectory(folderOf(partial));
+      return published;
     } catch (FileException failed) {
       try {
         files.delete(partial);

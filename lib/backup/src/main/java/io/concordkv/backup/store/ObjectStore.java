@@ -2,15 +2,30 @@ package io.concordkv.backup.store;
 
 import io.concordkv.base.Bytes;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Named objects that never change. A name is `NAME` or `FOLDER/NAME`.
+/// Named objects, of which only a few small ones ever change. A name is `NAME` or `FOLDER/NAME`.
 ///
 /// All methods block, and fail with a [BackupException]. A failed `put` or `delete` may have taken
 /// effect.
 public interface ObjectStore extends AutoCloseable {
   /// Stores an object durably. Readers see it completely or not at all.
   void put(String name, Bytes content);
+
+  /// Stores a small object only if it still has the `expected` content. Returns false if it does
+  /// not, or if the outcome is unknown.
+  ///
+  /// This is atomic only if the target has conditional writes. The default compares, then writes.
+  ///
+  /// @param expected null: the object must not exist
+  default boolean replace(String name, @Nullable Bytes expected, Bytes content) {
+    if (!Objects.equals(expected, get(name, 0, expected == null ? 1 : expected.length() + 1))) {
+      return false;
+    }
+    put(name, content);
+    return true;
+  }
 
   /// Reads `length` bytes from `offset` on, or fewer at the end. Null: there is no such object.
   @Nullable Bytes get(String name, long offset, int length);

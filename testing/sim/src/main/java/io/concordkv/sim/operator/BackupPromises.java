@@ -1,6 +1,7 @@
 package io.concordkv.sim.operator;
 
 import io.concordkv.backup.journal.RestoreSink;
+import io.concordkv.backup.repository.BackupForks;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.base.ConcordException;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Collects the reports of one site about its backups, and checks them by restores.
 final class BackupPromises {
+  static final String FORK = "operator.fork";
   private static final String SAVED = "operator.saved";
   private static final String POINT = "operator.point";
 
@@ -137,6 +139,23 @@ final class BackupPromises {
     if (!promises.isEmpty()) {
       check(promises.getLast());
     }
+  }
+
+  /// Commands without a copy of the disks cause no fork.
+  void checkNoFork() {
+    for (var volume : cluster.target.volumes) {
+      if (!volume.store.list("backups").isEmpty()) {
+        var fork = BackupForks.of(volume.repository()).problem();
+        Violation.unless(fork.isEmpty(), FORK, "without a clone, " + fork.orElse(""));
+      }
+    }
+  }
+
+  /// Fails unless a branch restores all writes of this cluster from before a time.
+  void checkBranch(String branch, long millis) {
+    var volume = cluster.target.mounted();
+    var point = RestorePoint.at(volume.repository(), branch, RestorePoint.LATEST);
+    compare(FORK, "the branch " + branch + " is that of the owner", volume, point, millis);
   }
 
   /// Checks an earlier report, and some listed times.

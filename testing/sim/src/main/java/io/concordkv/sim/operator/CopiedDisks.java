@@ -1,7 +1,12 @@
 package io.concordkv.sim.operator;
 
+import io.concordkv.backup.repository.BackupForks;
+import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.backup.schedule.TargetState;
+import io.concordkv.backup.store.BackupException;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.sim.standby.SimSite;
 import io.concordkv.sim.violation.Violation;
@@ -10,10 +15,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /// The end of a run without a pair: the operator copies the disks of a cluster and its repository.
-/// The copy of the disks runs as a clone, and then one of the copies replaces its original.
+/// The copy of the disks runs as a clone. Then one of the copies replaces its original, or a clone
+/// writes to the copy of the repository, which is then copied into the original.
 final class CopiedDisks {
   private static final String ONE_WRITER = "operator.one-writer";
   private static final String LOST_WRITES = "operator.lost-writes";
@@ -53,7 +60,9 @@ final class CopiedDisks {
     var saved = new TreeMap<>(objects);
     simulation.runFor(Duration.ofMillis(random.nextBoolean() ? 0 : random.nextInt(3000)));
     runClone(disks);
-    if (random.nextBoolean()) {
+    if (simulation.random("forks").nextInt(3) == 0) {
+      fork(disks, saved);
+    } else if (random.nextBoolean()) {
       revertDisks(disks);
     } else {
       story.accept("the repository is reverted");
@@ -64,6 +73,7 @@ final class CopiedDisks {
     }
     work.accept(Duration.ofSeconds(2));
     site.promises.checkNewest();
+    site.promises.checkNoFork();
   }
 
   private void adopt() {
@@ -98,12 +108,12 @@ final class CopiedDisks {
   }
 
   /// The clone has the addresses of its original, so it runs in a simulation of its own.
-  private void runClone(SimSite.DiskImage disks) {
+  private OperatedCluster runBeside(SimSite.DiskImage disks, MountedTarget target) {
     story.accept("a clone of " + cluster.site.name + " starts");
     var other = new Simulation(random.nextLong()).withoutFaultSites();
     other.runFor(Duration.ofNanos(simulation.nanos()));
     var clone =
-        new OperatedCluster(other, cluster.site.name, disks.files().size(), config, cluster.target);
+        new OperatedCluster(other, cluster.site.name, disks.files().size(), config, target);
     clone.site.startFrom(disks);
     var writers = new KeyWriters(other, List.of(clone));
     writers.active = true;
@@ -112,14 +122,60 @@ final class CopiedDisks {
       other.runFor(STEP);
       simulation.runFor(STEP);
     }
+    writers.pause();
+    return clone;
+  }
+
+  private void runClone(SimSite.DiskImage disks) {
+    var clone = runBeside(disks, cluster.target);
     var ofClone = state(clone).error();
     var ofOwner = state(cluster).error();
     Violation.unless(ofOwner.isEmpty(), ONE_WRITER, "beside a clone, the owner fails: " + ofOwner);
     Violation.unless(
         ofClone.contains("another copy"), ONE_WRITER, "the clone is not stopped: " + ofClone);
+    Violation.unless(
+        refusal(clone::save).contains("another copy"), ONE_WRITER, "the clone saves a backup");
     work.accept(Duration.ofSeconds(2));
     site.promises.checkNewest();
     simulation.reached("operator/cloned");
+  }
+
+  /// Empty if the call succeeds.
+  private static String refusal(Supplier<?> call) {
+    try {
+      var _ = call.get();
+      return "";
+    } catch (ConcordException | BackupException refused) {
+      return String.valueOf(refused.getMessage());
+    }
+  }
+
+  private void fork(SimSite.DiskImage disks, TreeMap<String, Bytes> saved) {
+    var copy = new MountedTarget();
+    copy.mounted().objects.putAll(saved);
+    var _ = runBeside(disks, copy);
+    story.accept("the repository of the clone is copied into the original");
+    var before = state(cluster);
+    var repository = cluster.target.mounted().repository();
+    copy.mounted().objects.forEach(cluster.target.mounted().objects::putIfAbsent);
+    var asked = refusal(() -> RestorePoint.at(repository, "", RestorePoint.LATEST));
+    Violation.unless(
+        asked.contains(BackupForks.HEADLINE), BackupPromises.FORK, "a restore chooses a branch");
+    var ofClone = copy.mounted().repository();
+    var own =
+        BackupForks.of(repository).branches(before.current()).stream()
+            .filter(branch -> !refusal(() -> ofClone.summary(branch)).isEmpty())
+            .findAny();
+    site.promises.checkBranch(own.orElse(before.current()), before.savedMillis());
+    for (int i = 0; i < MAX_POLLS && state(cluster).error().isEmpty(); i++) {
+      simulation.runFor(POLL);
+    }
+    Violation.unless(
+        state(cluster).error().contains(BackupForks.HEADLINE),
+        BackupPromises.FORK,
+        "the schedule does not report the fork");
+    adopt();
+    simulation.reached("operator/forked");
   }
 
   private void revertDisks(SimSite.DiskImage disks) {

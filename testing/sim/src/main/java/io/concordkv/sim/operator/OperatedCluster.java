@@ -9,7 +9,9 @@ import io.concordkv.backup.journal.Completion;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.Repository;
+import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.RestorePoint;
+import io.concordkv.backup.repository.SingleSaveCheck;
 import io.concordkv.backup.store.ObjectStore;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
@@ -199,11 +201,23 @@ final class OperatedCluster {
                     error -> terminal.loop().post(() -> reply.failed(error))));
   }
 
+  /// The schedule as each member has it. A simulated worker cannot wait for a read.
+  private List<SingleSaveCheck.Schedule> schedules() {
+    return site.nodes().stream()
+        .map(node -> node.backups().table().state(TARGET))
+        .map(state -> new SingleSaveCheck.Schedule(state.count(), state.location(), List.of()))
+        .toList();
+  }
+
   BackupUpload upload(boolean continuous) {
+    var worker = worker(terminal, target);
+    var claim =
+        RepositoryClaim.first(worker.repository(), false)
+            .checkedBy(new SingleSaveCheck(this::schedules, _ -> {}));
     return new BackupUpload(
         terminal,
         new ClusterSource(link(), "save/" + nowMillis(), Duration.ofMinutes(1)),
-        RepositorySink.create(worker(terminal, target), 64 << 10, node().cluster(), List.of()),
+        RepositorySink.create(worker, 64 << 10, claim, List.of()),
         new CopyJob.Options(PAUSE, Duration.ZERO, 4, List.of()),
         continuous);
   }

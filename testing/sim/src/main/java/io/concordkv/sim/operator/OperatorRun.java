@@ -132,6 +132,7 @@ public final class OperatorRun {
     for (var site : sites) {
       site.promises.checkNewest();
       site.promises.checkEarlier();
+      site.promises.checkNoFork();
     }
     if (sites.stream().allMatch(each -> each.cluster.status().role() == PairRole.ALONE)
         && sites.getFirst().cluster.read().isPresent()) {

@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ObjectStoresIT {
   @TempDir Path directory;
@@ -31,6 +33,37 @@ final class ObjectStoresIT {
     List.of("a/1", "a/1", "a/2", "a").forEach(store::delete);
     assertThat(store.list("a")).isEmpty();
     assertThat(store.list("ab")).hasSize(1);
+    checkReplace(store);
+  }
+
+  private static void checkReplace(ObjectStore store) {
+    assertThat(store.replace("lease", Bytes.of("0"), Bytes.of("1"))).isFalse();
+    assertThat(store.replace("lease", null, Bytes.of("1"))).isTrue();
+    assertThat(store.replace("lease", null, Bytes.of("2"))).isFalse();
+    assertThat(store.replace("lease", Bytes.of("0"), Bytes.of("2"))).isFalse();
+    assertThat(store.replace("lease", Bytes.of("1"), Bytes.of("3"))).isTrue();
+    assertThat(store.get("lease", 0, 9)).isEqualTo(Bytes.of("3"));
+  }
+
+  @Test
+  void s3_lets_only_one_of_two_simultaneous_writers_replace_an_object() throws IOException {
+    try (var s3 = new ConditionalS3Server(0);
+        var store = TargetUrl.parse(s3.url()).open(S3Server.CREDENTIALS)) {
+      s3.writeBeforeNextPut("first");
+      assertThat(store.replace("lease", null, Bytes.of("own"))).isFalse();
+      s3.writeBeforeNextPut("second");
+      assertThat(store.replace("lease", Bytes.of("first"), Bytes.of("own"))).isFalse();
+      assertThat(store.replace("lease", Bytes.of("second"), Bytes.of("own"))).isTrue();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {400, 412, 501})
+  void s3_works_with_a_server_that_refuses_conditions(int status) throws IOException {
+    try (var s3 = new ConditionalS3Server(status);
+        var store = TargetUrl.parse(s3.url()).open(S3Server.CREDENTIALS)) {
+      checkReplace(store);
+    }
   }
 
   @Test

@@ -1,0 +1,127 @@
+package io.concordkv.backup.repository;
+
+import io.concordkv.backup.journal.JournalItem;
+import io.concordkv.backup.journal.ShardPositions;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/// One path through the indexes of a backup. It finds times and positions by binary search, so a
+/// comparison reads few indexes.
+final class BackupBranch {
+  /// An object may have items beyond the cut, so earlier indexes may list a record.
+  private static final int LOOKBACK_INDEXES = 4;
+
+  final String backup;
+  final IndexChain chain;
+  final StoredIndex first;
+  final BackupIndex last;
+  private final Repository repository;
+  private final TreeMap<Integer, BackupIndex> cache = new TreeMap<>();
+
+  BackupBranch(Repository repository, String backup, IndexChain chain) {
+    this.repository = repository;
+    this.backup = backup;
+    this.chain = chain;
+    first = repository.storedIndex(backup, IndexChain.Link.FIRST);
+    cache.put(0, first.index());
+    last = index(size() - 1);
+  }
+
+  int size() {
+    return chain.links().size();
+  }
+
+  BackupIndex index(int number) {
+    return cache.computeIfAbsent(number, _ -> repository.index(backup, chain.links().get(number)));
+  }
+
+  long fromMillis() {
+    return first.index().millis();
+  }
+
+  long savedMillis() {
+    return chain.savedMillis(last);
+  }
+
+  /// It has no change from after this time.
+  long endMillis() {
+    return Math.max(savedMillis(), last.millis());
+  }
+
+  BackupCoverage coverage() {
+    return new BackupCoverage(
+        fromMillis(), savedMillis(), last.evidence().continuous(), last.gaps());
+  }
+
+  /// The number of indexes that it shares with another branch of its backup.
+  int sharedWith(BackupBranch other) {
+    int shared = 0;
+    while (shared < Math.min(size(), other.size())
+        && chain.links().get(shared).equals(other.chain.links().get(shared))) {
+      shared++;
+    }
+    return shared;
+  }
+
+  /// The time up to which its writer has seen no change beyond the first `indexes`.
+  long unchangedMillis(int indexes) {
+    return indexes == size() ? savedMillis() : index(indexes).evidence().savedMillis();
+  }
+
+  /// The time of an index. It does not go back with the clock of a new leader.
+  static long timeOf(BackupIndex index) {
+    return Math.max(index.millis(), index.evidence().savedMillis());
+  }
+
+  /// Positions that the source had certainly reached at a time.
+  ShardPositions reachedAt(long millis) {
+    int later = firstIndexWith(index -> timeOf(index) > millis);
+    return later == 0 ? ShardPositions.NONE : index(later - 1).cut();
+  }
+
+  /// A cut with each write from before a time, which is at most [#savedMillis].
+  ShardPositions completeAt(long millis) {
+    int later = firstIndexWith(index -> index.evidence().savedMillis() >= millis);
+    return index(Math.max(0, later - 1)).cut();
+  }
+
+  /// Empty if it has this position only in a base, or far ahead of its cut.
+  Optional<JournalItem.Change> record(long shard, long position) {
+    int number = firstIndexWith(index -> index.cut().of(shard) >= position);
+    var run = chain.links().get(number).run();
+    BackupIndex.Data earliest = null;
+    for (int i = number; i >= Math.max(0, number - LOOKBACK_INDEXES); i--) {
+      if (chain.links().get(i).run().equals(run)) {
+        for (var data : index(i).data().reversed()) {
+          earliest = data.last().of(shard) >= position ? data : earliest;
+        }
+      }
+    }
+    return Optional.ofNullable(earliest).stream()
+        .flatMap(data -> repository.read(data).stream())
+        .filter(read -> read.shard() == shard)
+        .flatMap(read -> read.items().stream())
+        .filter(item -> item instanceof JournalItem.Change && item.position() == position)
+        .map(JournalItem.Change.class::cast)
+        .findAny();
+  }
+
+  /// [#size] if there is none. The condition must also hold for all later indexes.
+  private int firstIndexWith(Predicate<BackupIndex> condition) {
+    if (!condition.test(last)) {
+      return size();
+    }
+    int low = 0;
+    int high = size() - 1;
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (condition.test(index(middle))) {
+        high = middle;
+      } else {
+        low = middle + 1;
+      }
+    }
+    return low;
+  }
+}

@@ -1,0 +1,203 @@
+package io.concordkv.backup.repository;
+
+import io.concordkv.backup.store.BackupException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/// The forks of a repository: branches that have different states for the same time.
+///
+/// A branch is a backup, or one path through its indexes. Its name is accepted wherever a reader
+/// takes the id of a backup. A fork is *open* until a backup with `--adopt` follows it.
+public final class BackupForks {
+  /// The start of each description of a fork.
+  public static final String HEADLINE = "the repository has a fork";
+
+  private static final long OPEN = Long.MAX_VALUE;
+
+  private final List<Fork> forks = new ArrayList<>();
+
+  /// The backups whose own branches diverge.
+  private final List<String> divided = new ArrayList<>();
+
+  /// The backups that `--adopt` has started.
+  private final List<BackupBranch> adoptions = new ArrayList<>();
+
+  /// @param commonMillis the last time for which both branches have the same state
+  private record Fork(BackupBranch one, BackupBranch other, long commonMillis) {
+    Stream<BackupBranch> branches() {
+      return Stream.of(one, other);
+    }
+
+    boolean concerns(String backup) {
+      return branches().anyMatch(each -> each.backup.equals(backup));
+    }
+  }
+
+  private BackupForks() {}
+
+  /// Compares all backups. Damaged objects prove no fork; a [ChainVerifier] reports them.
+  public static BackupForks of(Repository repository) {
+    var found = new BackupForks();
+    var branches = new ArrayList<BackupBranch>();
+    for (var id : repository.backups()) {
+      branches.addAll(
+          ifReadable(() -> found.branchesOf(repository, id, repository.chain(id)), List.of()));
+    }
+    branches.stream().filter(each -> each.first.adopts()).forEach(found.adoptions::add);
+    branches.sort(Comparator.comparingLong(BackupBranch::fromMillis));
+    for (int i = 0; i < branches.size(); i++) {
+      var later = branches.get(i);
+      for (var earlier : branches.subList(0, i)) {
+        if (!earlier.backup.equals(later.backup)
+            && ifReadable(() -> BranchComparison.divergeBetween(earlier, later), false)) {
+          found.forks.add(new Fork(earlier, later, later.fromMillis() - 1));
+        }
+      }
+    }
+    return found;
+  }
+
+  /// The forks among which a reader of `backup` would choose.
+  ///
+  /// @param backup an id or a branch; empty: any backup
+  static BackupForks choices(Repository repository, String backup) {
+    return backup.isEmpty()
+        ? of(repository)
+        : backup.equals(Repository.backupOf(backup))
+            ? within(repository, backup, repository.chain(backup))
+            : new BackupForks();
+  }
+
+  static BackupForks within(Repository repository, String id, IndexChain chain) {
+    var found = new BackupForks();
+    if (!chain.otherEnds().isEmpty()) {
+      var _ = ifReadable(() -> found.branchesOf(repository, id, chain), List.of());
+    }
+    return found;
+  }
+
+  /// The usual path of a backup, and the longest of those that diverge from it and each other.
+  private List<BackupBranch> branchesOf(Repository repository, String id, IndexChain chain) {
+    var main = new BackupBranch(repository, id, chain);
+    var branches = new ArrayList<>(List.of(main));
+    for (var end : chain.otherEnds().reversed()) {
+      ifReadable(
+              () -> compare(branches, new BackupBranch(repository, id, chain.endingAt(end))),
+              Optional.<Fork>empty())
+          .ifPresent(fork -> {
+            forks.add(fork);
+            divided.add(id);
+            branches.add(fork.other);
+          });
+    }
+    return branches;
+  }
+
+  private static Optional<Fork> compare(List<BackupBranch> known, BackupBranch other) {
+    if (!known.stream().allMatch(each -> BranchComparison.divergeWithin(each, other))) {
+      return Optional.empty();
+    }
+    var main = known.getFirst();
+    int shared = main.sharedWith(other);
+    long unchanged = Math.min(main.unchangedMillis(shared), other.unchangedMillis(shared));
+    return Optional.of(new Fork(main, other, Math.max(main.index(shared - 1).millis(), unchanged)));
+  }
+
+  private static <T> T ifReadable(Supplier<T> read, T otherwise) {
+    try {
+      return read.get();
+    } catch (BackupException failed) {
+      if (failed.kind() == BackupException.Kind.TARGET) {
+        throw failed;
+      }
+      return otherwise;
+    }
+  }
+
+  /// The first time of the backup that has ended a fork, or [#OPEN].
+  private long endMillis(Fork fork) {
+    return adoptions.stream()
+        .filter(each -> !fork.concerns(each.backup))
+        .mapToLong(BackupBranch::fromMillis)
+        .filter(millis -> millis >= Math.min(fork.one.endMillis(), fork.other.endMillis()))
+        .min()
+        .orElse(OPEN);
+  }
+
+  private boolean isOpen(Fork fork) {
+    return endMillis(fork) == OPEN;
+  }
+
+  /// Describes the open forks and the next step; empty: there is none.
+  public Optional<String> problem() {
+    return describe(this::isOpen)
+        .map(text ->
+            text
+                + ". Pruning keeps them until the right cluster runs `concord backup schedule NAME --adopt` or `concord backup save --adopt`");
+  }
+
+  /// Describes the forks that an adoption has ended; empty: there is none.
+  public Optional<String> history() {
+    return describe(fork -> !isOpen(fork));
+  }
+
+  /// The names of the diverging branches of a backup, or else only its id.
+  public List<String> branches(String backup) {
+    return divided.contains(backup)
+        ? names(forks.stream().flatMap(Fork::branches).filter(each -> each.backup.equals(backup)))
+        : List.of(backup);
+  }
+
+  /// Whether a backup is part of an open fork, or has started after such a part.
+  boolean keeps(String backup) {
+    return forks.stream()
+        .filter(this::isOpen)
+        .flatMap(Fork::branches)
+        .anyMatch(each -> each.backup.compareTo(backup) <= 0);
+  }
+
+  /// Fails if the state at a time depends on the branch.
+  void requireOneState(long millis) {
+    var text =
+        describe(fork -> millis > fork.commonMillis && (isOpen(fork) || millis < endMillis(fork)));
+    if (text.isPresent()) {
+      throw BackupException.refused(
+          text.get() + ". Choose an earlier --time, or one of them with --backup. `concord backup list` also shows later backups");
+    }
+  }
+
+  private Optional<String> describe(Predicate<Fork> wanted) {
+    var chosen = forks.stream().filter(wanted).toList();
+    var branches =
+        chosen.stream()
+            .flatMap(Fork::branches)
+            .distinct()
+            .map(each ->
+                "--backup=%s (saved up to %s)"
+                    .formatted(name(each), Instant.ofEpochMilli(each.endMillis())))
+            .collect(Collectors.joining(", "));
+    return chosen.stream()
+        .map(Fork::commonMillis)
+        .min(Comparator.naturalOrder())
+        .map(millis ->
+            "%s after --time=%s: two clusters have saved different data. The branches are %s"
+                .formatted(HEADLINE, Instant.ofEpochMilli(millis), branches));
+  }
+
+  private List<String> names(Stream<BackupBranch> branches) {
+    return branches.map(this::name).distinct().toList();
+  }
+
+  private String name(BackupBranch branch) {
+    return divided.contains(branch.backup)
+        ? branch.chain.links().getLast().branch(branch.backup)
+        : branch.backup;
+  }
+}

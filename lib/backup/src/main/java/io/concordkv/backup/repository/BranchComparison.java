@@ -1,0 +1,115 @@
+package io.concordkv.backup.repository;
+
+import io.concordkv.backup.journal.JournalItem;
+import io.concordkv.backup.journal.ShardPositions;
+import java.util.Comparator;
+
+/// Decides whether two branches contradict each other.
+///
+/// One cluster also writes several branches: those of two leaders, and backups that overlap in
+/// time. Their ids equal those of a clone, so only their content tells them from a fork.
+final class BranchComparison {
+  /// The clocks of two writers may differ by this much.
+  private static final long SKEW_MILLIS = 5000;
+
+  /// Each compared shard costs two data objects.
+  private static final int COMPARED_SHARDS = 4;
+
+  private BranchComparison() {}
+
+  /// For two branches of one backup.
+  static boolean divergeWithin(BackupBranch main, BackupBranch other) {
+    int shared = main.sharedWith(other);
+    if (shared == other.size()
+        && BackupBranch.timeOf(main.index(shared)) + SKEW_MILLIS > other.savedMillis()) {
+      // The usual case: an older receipt of the same writer.
+      return false;
+    }
+    return lacksWrites(main, other)
+        || lacksWrites(other, main)
+        || haveDifferentRecords(main, other, main.index(shared - 1).cut());
+  }
+
+  /// For branches of two backups. Those without a common time never diverge, since each time
+  /// selects one of them.
+  static boolean divergeBetween(BackupBranch earlier, BackupBranch later) {
+    long overlapMillis = earlier.savedMillis() - later.fromMillis();
+    if (overlapMillis <= 0) {
+      return false;
+    }
+    // A wrong clock looks like a fork. So times do not count if the writers have excluded each other.
+    boolean timed =
+        !isFenced(earlier)
+            || !isFenced(later)
+            || earlier.first.repository() != later.first.repository();
+    if (!haveSameHistory(earlier, later)) {
+      return timed && overlapMillis > SKEW_MILLIS;
+    }
+    return (timed && (lacksWrites(earlier, later) || lacksWrites(later, earlier)))
+        || haveDifferentRecords(earlier, later, later.first.index().cut());
+  }
+
+  /// Whether its writer has made sure that no other copy of the cluster writes the repository.
+  private static boolean isFenced(BackupBranch branch) {
+    return branch.first.repository() != 0
+        && (!branch.first.adopts() || branch.last.evidence().continuous());
+  }
+
+  private static boolean haveSameHistory(BackupBranch one, BackupBranch other) {
+    var ids = one.last.evidence().source().ids();
+    var others = other.last.evidence().source().ids();
+    return clusterOf(one) == clusterOf(other)
+        && (!ids.isKnown()
+            || !others.isKnown()
+            || (ids.founding() == others.founding() && ids.lineage() == others.lineage()));
+  }
+
+  private static long clusterOf(BackupBranch branch) {
+    return branch.first.index().catalogs().getLast().clusterId();
+  }
+
+  /// Whether `branch` claims all writes up to a time, and lacks some that `witness` had by then.
+  private static boolean lacksWrites(BackupBranch branch, BackupBranch witness) {
+    if (!branch.last.evidence().source().ids().isKnown()) {
+      // The releases without ids have no receipts.
+      return false;
+    }
+    long millis = Math.min(branch.savedMillis(), witness.endMillis() + SKEW_MILLIS);
+    var reached = witness.reachedAt(millis - SKEW_MILLIS);
+    var complete = branch.completeAt(millis);
+    boolean hasAllShards =
+        branch.last.skipped().isEmpty()
+            && branch.coverage().covers(millis)
+            && witness.savedMillis() > branch.fromMillis() + SKEW_MILLIS;
+    return reached.byShard().keySet().stream()
+        .anyMatch(shard ->
+            branch.last.cut().of(shard) == ShardPositions.ABSENT
+                ? hasAllShards && witness.last.cut().of(shard) != ShardPositions.DROPPED
+                : complete.of(shard) != ShardPositions.ABSENT
+                    && complete.of(shard) < reached.of(shard));
+  }
+
+  /// Compares the last common position of the shards with most records after `start`. Records have
+  /// the time of their proposal, so two histories differ at each position after their fork.
+  private static boolean haveDifferentRecords(
+      BackupBranch one, BackupBranch other, ShardPositions start) {
+    record Probe(long shard, long position) {}
+    return one.last.cut().byShard().keySet().stream()
+        .map(shard ->
+            new Probe(shard, Math.min(one.last.cut().of(shard), other.last.cut().of(shard))))
+        .filter(each ->
+            each.position > start.of(each.shard) && each.position != ShardPositions.DROPPED)
+        .sorted(Comparator.comparingLong(each -> start.of(each.shard) - each.position))
+        .limit(COMPARED_SHARDS)
+        .anyMatch(each ->
+            one.record(each.shard, each.position)
+                .flatMap(own ->
+                    other.record(each.shard, each.position).filter(rival -> differ(own, rival)))
+                .isPresent());
+  }
+
+  /// The needs do not count, since each copy job surveys them itself.
+  private static boolean differ(JournalItem.Change one, JournalItem.Change other) {
+    return one.millis() != other.millis() || !one.command().equals(other.command());
+  }
+}

@@ -1,0 +1,96 @@
+package io.concordkv.backup.repository;
+
+import io.concordkv.backup.journal.HistoryIds;
+import io.concordkv.backup.journal.ShardPositions;
+import io.concordkv.backup.store.BackupException;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/// Keeps the single backup of a clone, or of a cluster that has lost writes, out of a repository.
+/// Only the thread of the repository may use it.
+///
+/// A single backup holds no [WriterLease], since it may run beside the schedule of its cluster.
+/// Instead, the cluster must have the token of a running schedule, and the writes of the newest
+/// backup.
+public final class SingleSaveCheck {
+  private static final Duration POLL = Duration.ofMillis(250);
+  private static final String ADVICE =
+      ". So this cluster is a clone, or it has lost writes. Give a clone another directory or prefix."
+          + " Otherwise restore the lost writes, or accept their loss with --adopt";
+
+  private final Supplier<List<Schedule>> schedules;
+  private final Consumer<Duration> pause;
+  private String newestId = "";
+  private ShardPositions newestCut = ShardPositions.NONE;
+
+  /// The replicated state of a schedule of the saved cluster.
+  ///
+  /// @param token that of its lease
+  /// @param backups the ids that it lists
+  public record Schedule(long token, String location, List<String> backups) {}
+
+  /// @param schedules blocks, and returns the state after all acknowledged changes
+  /// @param pause blocks for a time
+  public SingleSaveCheck(Supplier<List<Schedule>> schedules, Consumer<Duration> pause) {
+    this.schedules = schedules;
+    this.pause = pause;
+  }
+
+  /// Runs before the first base is read.
+  void begin(Repository repository, HistoryIds ids) {
+    requireNoOtherWriter(repository, ids.founding());
+    // The cut is read now, because a schedule of this cluster may overtake the single backup.
+    repository.ids(Repository.COMPLETE).reversed().stream()
+        .limit(1)
+        .flatMap(id -> repository.summaryIfIntact(id).stream())
+        .filter(newest -> ids.isKnown() && ids.equals(newest.last().evidence().source().ids()))
+        .forEach(newest -> {
+          newestId = newest.id();
+          newestCut = newest.last().cut();
+        });
+  }
+
+  /// Waits for one renewal if the cluster lacks the token, since its own schedule may just be
+  /// starting or ending.
+  private void requireNoOtherWriter(Repository repository, long founding) {
+    var first = WriterLease.read(repository);
+    var holder = first;
+    for (long waited = 0; first != null && holder != null; waited += POLL.toMillis()) {
+      long token = holder.founding() == founding ? tokenFor(repository, holder) : Long.MAX_VALUE;
+      boolean hasToken = token >= WriterLease.LEAST_TOKEN;
+      if (token >= holder.token() || (!hasToken && holder.periodMillis() == 0)) {
+        return;
+      } else if (waited >= first.periodMillis() + WriterLease.SLACK_MILLIS) {
+        if (hasToken || holder.token() != first.token()) {
+          throw BackupException.refused(
+              "another copy of this cluster is the writer of " + repository.location() + ADVICE);
+        }
+        return;
+      }
+      pause.accept(POLL);
+      holder = WriterLease.read(repository);
+    }
+  }
+
+  /// The token of the cluster for this repository, whose path may differ between machines; 0: none.
+  private long tokenFor(Repository repository, WriterLease.Holder holder) {
+    return schedules.get().stream()
+        .filter(each ->
+            each.location.equals(repository.location())
+                || holder.backup().isEmpty()
+                || each.backups.contains(holder.backup()))
+        .mapToLong(Schedule::token)
+        .max()
+        .orElse(0);
+  }
+
+  void requireNoLoss(Repository repository, ShardPositions cut) {
+    if (cut.byShard().keySet().stream().anyMatch(shard -> cut.of(shard) < newestCut.of(shard))) {
+      throw BackupException.refused(
+          "the backup %s in %s has writes that this cluster lacks%s"
+              .formatted(newestId, repository.location(), ADVICE));
+    }
+  }
+}

@@ -1,0 +1,30 @@
+package io.concordkv.backup.repository;
+
+import io.concordkv.backup.store.BlockSeal;
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
+
+/// An index with the trailer that ties it to its predecessor and its repository. Older releases
+/// neither write nor read the trailer.
+///
+/// @param digest the SHA-256 of its content, with the trailer
+/// @param previous the digest of its predecessor; empty: the first index, or no trailer
+/// @param repository the id of the repository at its commit; 0: no trailer
+/// @param adopts whether it is the first index of a backup that `--adopt` has started
+record StoredIndex(
+    BackupIndex index, Bytes digest, Bytes previous, long repository, boolean adopts) {
+  static Bytes encode(BackupIndex index, Bytes previous, long repository, boolean adopts) {
+    return index.write(new ByteWriter()).bytes(previous).u64(repository).flag(adopts).finish();
+  }
+
+  static StoredIndex read(ByteReader whole) {
+    var content = whole.rest();
+    var digest = BlockSeal.digest(content);
+    var in = new ByteReader(content);
+    var index = BackupIndex.read(in);
+    return in.remaining() == 0
+        ? new StoredIndex(index, digest, Bytes.EMPTY, 0, false)
+        : new StoredIndex(index, digest, in.bytes().detached(), in.u64(), in.flag());
+  }
+}
