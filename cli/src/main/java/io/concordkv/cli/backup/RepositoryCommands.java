@@ -122,7 +122,10 @@ final class RepositoryCommands {
       name = "verify",
       description = "Read all backups of a repository, and check that they are complete and intact")
   static final class Verify extends OfEach {
-    @Option(names = "--backup", paramLabel = "ID", description = "only this backup, or this branch of a fork")
+    @Option(
+        names = "--backup",
+        paramLabel = "ID",
+        description = "only this backup, or this branch of a fork")
     private String backup = "";
 
     @Option(

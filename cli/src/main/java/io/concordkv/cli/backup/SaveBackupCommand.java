@@ -17,6 +17,7 @@ import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.print.GoText;
 import io.concordkv.client.ClientException;
 import io.concordkv.node.copy.ClusterSource;
+import io.concordkv.proto.v1.BackupStatusResponse;
 import io.concordkv.proto.v1.ListedBackup;
 import io.concordkv.proto.v1.RecordBackupRequest;
 import java.time.Duration;
@@ -62,7 +63,10 @@ final class SaveBackupCommand extends OfRepository {
       description = "time to wait for a shard without a leader (default: 30s)")
   private String wait = "30s";
 
-  @Option(names = "--adopt", description = "take over the repository of another cluster, accept lost writes, or end a fork")
+  @Option(
+      names = "--adopt",
+      description =
+          "take over the repository of another cluster, accept lost writes, or end a fork")
   private boolean adopt;
 
   @Option(
@@ -147,6 +151,7 @@ final class SaveBackupCommand extends OfRepository {
               + repository.location()
               + ". Check that it is mounted");
     }
+    warnOfOtherWriter(repository, status, saved.id());
     if (allowStale && status.getPaused()) {
       warn("the cluster is not the primary, so the data is older than the time of the backup");
     } else if (left.isEmpty()) {
@@ -156,6 +161,28 @@ final class SaveBackupCommand extends OfRepository {
           "the backup is partial. Transactions that were open in "
               + String.join(", ", left)
               + " may be incomplete in the other keyspaces");
+    }
+  }
+
+  /// Without a schedule, only the cluster's record of its last backup tells it from a clone. An
+  /// interrupted command leaves no record either, so this is no reason for a refusal.
+  private void warnOfOtherWriter(Repository repository, BackupStatusResponse before, String id) {
+    var ids = repository.backups();
+    int own = ids.indexOf(id);
+    if (adopt || before.getSchedulesCount() > 0 || own < 2) {
+      return;
+    }
+    var previous = ids.get(own - 1);
+    if (before.getManual().getBackupsList().stream()
+            .anyMatch(recorded -> ids.subList(0, own - 1).contains(recorded.getId()))
+        && repository
+            .summaryIfIntact(previous)
+            .filter(each -> each.first().skipped().isEmpty() && !each.coverage().continuous())
+            .isPresent()) {
+      warn(
+          "this cluster has no record of the backup "
+              + previous
+              + ". Check that no clone saves into this repository");
     }
   }
 

@@ -78,7 +78,8 @@ final class ScheduleCommands {
 
     @Option(
         names = "--adopt",
-        description = "take over the repository of another cluster, or replace a lost repository")
+        description =
+            "take over the repository of another cluster, replace a lost one, accept lost writes, or end a fork")
     private boolean adopt;
 
     @Option(

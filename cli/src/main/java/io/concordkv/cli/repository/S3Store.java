@@ -84,8 +84,8 @@ final class S3Store implements ObjectStore {
           });
     } catch (S3Exception refused) {
       return switch (refused.statusCode()) {
-        case CONFLICT, NOT_FOUND -> false;
-        case PRECONDITION_FAILED, BAD_REQUEST, NOT_IMPLEMENTED -> {
+        case CONFLICT -> false;
+        case PRECONDITION_FAILED, NOT_FOUND, BAD_REQUEST, NOT_IMPLEMENTED -> {
           // An unchanged object shows that the server cannot evaluate the condition.
           conditional = !ObjectStore.super.replace(name, expected, content);
           yield !conditional;

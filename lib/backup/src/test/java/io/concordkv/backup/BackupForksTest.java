@@ -90,7 +90,8 @@ final class BackupForksTest {
         .hasMessageContaining("with --backup");
     assertThat(branches())
         .map(this::newestOf)
-        .containsExactlyInAnyOrder(owner.cluster.at(Long.MAX_VALUE), clone.cluster.at(Long.MAX_VALUE));
+        .containsExactlyInAnyOrder(
+            owner.cluster.at(Long.MAX_VALUE), clone.cluster.at(Long.MAX_VALUE));
   }
 
   @ParameterizedTest
@@ -104,7 +105,7 @@ final class BackupForksTest {
     assertThatThrownBy(() -> RestorePoint.atRevision(owner.repository, "", "k1", 40))
         .hasMessageContaining(BackupForks.HEADLINE);
 
-    var common = Instant.parse(problem().replaceAll(".*--time=(\\S+):.*", "$1")).toEpochMilli();
+    var common = Instant.parse(problem().replaceAll(".*--time=(\\S+) .*", "$1")).toEpochMilli();
     assertThat(common).isGreaterThanOrEqualTo(copiedMillis);
     assertThat(owner.at(common).cut()).isEqualTo(owner.cluster.at(copiedMillis));
     assertThat(RestorePoint.atRevision(owner.repository, "", "k1", 25).cut().of(1)).isEqualTo(25);
@@ -119,6 +120,18 @@ final class BackupForksTest {
     assertRestoreAsks();
     assertThat(branches()).isEqualTo(owner.repository.backups());
     assertThat(owner.at(copiedMillis).cut()).isEqualTo(owner.cluster.at(copiedMillis));
+  }
+
+  @Test
+  void nor_between_two_bases_with_other_hashes() {
+    clone.cluster.keysHash = 1;
+    var _ = clone.worker.env().entropy(1);
+    for (var world : List.of(owner, clone)) {
+      world.schedule = schedule(2, false);
+      world.run(1500, () -> {});
+    }
+    copyTogether();
+    assertThat(branches()).contains(owner.state.current(), clone.state.current());
   }
 
   @ParameterizedTest
@@ -153,7 +166,8 @@ final class BackupForksTest {
 
   @Test
   void a_clock_that_goes_back_causes_no_fork() {
-    owner.simulation.clock("leader").jumpWall(Duration.ofSeconds(-60));
+    owner.run(14_000, () -> {});
+    owner.simulation.clock("leader").jumpWall(Duration.ofSeconds(-12));
     owner.schedule = schedule(2, false);
     write(owner, 1000, 20);
     assertThat(owner.repository.backups()).hasSize(2);

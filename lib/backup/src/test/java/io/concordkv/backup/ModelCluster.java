@@ -49,6 +49,7 @@ final class ModelCluster implements JournalSource {
   @Nullable ShardPositions stale;
 
   long leaderless;
+  int keysHash;
   ShardPositions retained = ShardPositions.NONE;
 
   private record Step(String kind, int commit, JournalItem.Change record) {}
@@ -315,7 +316,8 @@ final class ModelCluster implements JournalSource {
 
   @Override
   public void contentHash(long id, long least, Completion<Optional<ContentHash>> reply) {
-    answer(id, () -> Optional.of(new ContentHash(id, shard(id).position(), 1, 0, 0, 0)), reply);
+    answer(
+        id, () -> Optional.of(new ContentHash(id, shard(id).position(), 1, 0, keysHash, 0)), reply);
   }
 
   /// Creates a keyspace, and returns its shard.

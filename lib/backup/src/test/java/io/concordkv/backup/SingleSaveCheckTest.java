@@ -30,7 +30,8 @@ final class SingleSaveCheckTest {
   }
 
   private static List<SingleSaveCheck.Schedule> schedules(TargetState state) {
-    return List.of(new SingleSaveCheck.Schedule(state.count(), "elsewhere", List.of(state.current())));
+    return List.of(
+        new SingleSaveCheck.Schedule(state.count(), "elsewhere", List.of(state.current())));
   }
 
   /// The error of a claim; empty: none.

@@ -1,16 +1,19 @@
 package io.concordkv.backup.repository;
 
+import io.concordkv.backup.journal.ContentHash;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// One path through the indexes of a backup. It finds times and positions by binary search, so a
 /// comparison reads few indexes.
 final class BackupBranch {
-  /// An object may have items beyond the cut, so earlier indexes may list a record.
-  private static final int LOOKBACK_INDEXES = 4;
+  /// An index may list a record before the cut reaches it, and a hash after that.
+  private static final int SEARCHED_INDEXES = 4;
 
   final String backup;
   final IndexChain chain;
@@ -91,7 +94,7 @@ final class BackupBranch {
     int number = firstIndexWith(index -> index.cut().of(shard) >= position);
     var run = chain.links().get(number).run();
     BackupIndex.Data earliest = null;
-    for (int i = number; i >= Math.max(0, number - LOOKBACK_INDEXES); i--) {
+    for (int i = number; i >= Math.max(0, number - SEARCHED_INDEXES); i--) {
       if (chain.links().get(i).run().equals(run)) {
         for (var data : index(i).data().reversed()) {
           earliest = data.last().of(shard) >= position ? data : earliest;
@@ -105,6 +108,21 @@ final class BackupBranch {
         .filter(item -> item instanceof JournalItem.Change && item.position() == position)
         .map(JournalItem.Change.class::cast)
         .findAny();
+  }
+
+  /// A hash of a shard at a position; empty if the next few indexes have none.
+  Optional<ContentHash> hash(long shard, long position) {
+    int from = firstIndexWith(index -> index.cut().of(shard) >= position);
+    return hashes(from)
+        .filter(each -> each.shard() == shard && each.position() == position)
+        .findAny();
+  }
+
+  /// The hashes of a few indexes. Those of the bases follow the first index at once.
+  Stream<ContentHash> hashes(int from) {
+    return IntStream.range(from, Math.min(size(), from + SEARCHED_INDEXES))
+        .mapToObj(this::index)
+        .flatMap(index -> index.evidence().hashes().stream());
   }
 
   /// [#size] if there is none. The condition must also hold for all later indexes.

@@ -169,7 +169,8 @@ public final class BackupForks {
         describe(fork -> millis > fork.commonMillis && (isOpen(fork) || millis < endMillis(fork)));
     if (text.isPresent()) {
       throw BackupException.refused(
-          text.get() + ". Choose an earlier --time, or one of them with --backup. `concord backup list` also shows later backups");
+          text.get()
+              + ". Choose an earlier --time, or one of them with --backup. `concord backup list` also shows later backups");
     }
   }
 
@@ -187,7 +188,7 @@ public final class BackupForks {
         .map(Fork::commonMillis)
         .min(Comparator.naturalOrder())
         .map(millis ->
-            "%s after --time=%s: two clusters have saved different data. The branches are %s"
+            "%s: two clusters have saved different data after --time=%s (the last common state). The branches are %s"
                 .formatted(HEADLINE, Instant.ofEpochMilli(millis), branches));
   }
 

@@ -37,7 +37,8 @@ final class BranchComparison {
     if (overlapMillis <= 0) {
       return false;
     }
-    // A wrong clock looks like a fork. So times do not count if the writers have excluded each other.
+    // A wrong clock looks like a fork. So times do not count if the writers have excluded each
+    // other.
     boolean timed =
         !isFenced(earlier)
             || !isFenced(later)
@@ -46,7 +47,8 @@ final class BranchComparison {
       return timed && overlapMillis > SKEW_MILLIS;
     }
     return (timed && (lacksWrites(earlier, later) || lacksWrites(later, earlier)))
-        || haveDifferentRecords(earlier, later, later.first.index().cut());
+        || haveDifferentRecords(earlier, later, later.first.index().cut())
+        || haveDifferentHashes(earlier, later);
   }
 
   /// Whether its writer has made sure that no other copy of the cluster writes the repository.
@@ -97,14 +99,29 @@ final class BranchComparison {
     return one.last.cut().byShard().keySet().stream()
         .map(shard ->
             new Probe(shard, Math.min(one.last.cut().of(shard), other.last.cut().of(shard))))
-        .filter(each ->
-            each.position > start.of(each.shard) && each.position != ShardPositions.DROPPED)
+        .filter(
+            each -> each.position > start.of(each.shard) && each.position != ShardPositions.DROPPED)
         .sorted(Comparator.comparingLong(each -> start.of(each.shard) - each.position))
         .limit(COMPARED_SHARDS)
         .anyMatch(each ->
             one.record(each.shard, each.position)
                 .flatMap(own ->
                     other.record(each.shard, each.position).filter(rival -> differ(own, rival)))
+                .isPresent());
+  }
+
+  /// A single backup has no records, but the hashes of its bases.
+  private static boolean haveDifferentHashes(BackupBranch earlier, BackupBranch later) {
+    return later
+        .hashes(0)
+        .limit(COMPARED_SHARDS)
+        .anyMatch(own ->
+            earlier
+                .hash(own.shard(), own.position())
+                .filter(rival ->
+                    rival.revision() == own.revision()
+                        && rival.compactRevision() == own.compactRevision()
+                        && rival.keys() != own.keys())
                 .isPresent());
   }
 

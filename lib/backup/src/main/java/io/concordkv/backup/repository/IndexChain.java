@@ -111,7 +111,8 @@ record IndexChain(
 
   private boolean isLeaf(Link link) {
     return link.number + 1 == levels.size()
-        || levels.get(link.number + 1).stream().noneMatch(next -> next.previousRun.equals(link.run));
+        || levels.get(link.number + 1).stream()
+            .noneMatch(next -> next.previousRun.equals(link.run));
   }
 
   private static List<Link> path(List<List<Link>> levels, Link end) {

@@ -14,17 +14,15 @@ final class ForkWatch {
   private static final int PAUSE_FACTOR = 100;
 
   private final RepositoryWorker worker;
-  private String error;
+  private String error = "";
   private String checkedBackup = "";
   private long dueNanos;
   private boolean busy;
 
   private record Result(String error, long nanos) {}
 
-  /// @param knownError that of the previous leader
-  ForkWatch(RepositoryWorker worker, String knownError) {
+  ForkWatch(RepositoryWorker worker) {
     this.worker = worker;
-    error = knownError.startsWith(BackupForks.HEADLINE) ? knownError : "";
   }
 
   /// @param backup the newest one of the schedule. A new one may have ended a fork

@@ -103,7 +103,7 @@ public final class ScheduleRunner {
     var known = samePlace ? state : TargetState.NONE;
     upkeep = new TargetUpkeep(worker, known);
     proofs = new ScheduledProofs(worker, known.evidence().proof());
-    forks = new ForkWatch(worker, known.error());
+    forks = new ForkWatch(worker);
     currentId = known.current();
     renewal = new LeaseRenewal(worker, state.count(), samePlace, false, this::leaveCurrent);
     startedMillis = known.startedMillis();
@@ -222,8 +222,9 @@ public final class ScheduleRunner {
               source.ids().defaultHistory());
     }
     if (!currentId.isEmpty()) {
-      probe();
+      // This check runs first, because a probe clears the error of the previous leader.
       forks.sweep(currentId);
+      probe();
       if (prover != null && (current == null || current.isHashed())) {
         proofs.sweep(schedule.proveMillis(), currentId, prover);
       }
@@ -383,7 +384,8 @@ public final class ScheduleRunner {
         next == null ? -1 : next.upload.copiedBytes(),
         problem != null
             ? String.valueOf(problem.getMessage())
-            : Stream.of(renewal.error(), standingError, forks.error(), upkeep.error(), proofs.error())
+            : Stream.of(
+                    renewal.error(), standingError, forks.error(), upkeep.error(), proofs.error())
                 .filter(each -> !each.isEmpty())
                 .findFirst()
                 .orElse(""),

@@ -112,8 +112,7 @@ final class CopiedDisks {
     story.accept("a clone of " + cluster.site.name + " starts");
     var other = new Simulation(random.nextLong()).withoutFaultSites();
     other.runFor(Duration.ofNanos(simulation.nanos()));
-    var clone =
-        new OperatedCluster(other, cluster.site.name, disks.files().size(), config, target);
+    var clone = new OperatedCluster(other, cluster.site.name, disks.files().size(), config, target);
     clone.site.startFrom(disks);
     var writers = new KeyWriters(other, List.of(clone));
     writers.active = true;
@@ -154,6 +153,8 @@ final class CopiedDisks {
     var copy = new MountedTarget();
     copy.mounted().objects.putAll(saved);
     var _ = runBeside(disks, copy);
+    // The receipts of an idle owner contradict the clone only beyond the tolerance for clocks.
+    simulation.runFor(Duration.ofSeconds(5));
     story.accept("the repository of the clone is copied into the original");
     var before = state(cluster);
     var repository = cluster.target.mounted().repository();
@@ -162,11 +163,13 @@ final class CopiedDisks {
     Violation.unless(
         asked.contains(BackupForks.HEADLINE), BackupPromises.FORK, "a restore chooses a branch");
     var ofClone = copy.mounted().repository();
+    var branches = BackupForks.of(repository).branches(before.current());
+    // The branch of an idle owner is a part of the clone's, and so the shortest.
     var own =
-        BackupForks.of(repository).branches(before.current()).stream()
+        branches.stream()
             .filter(branch -> !refusal(() -> ofClone.summary(branch)).isEmpty())
             .findAny();
-    site.promises.checkBranch(own.orElse(before.current()), before.savedMillis());
+    site.promises.checkBranch(own.orElse(branches.getLast()), before.savedMillis());
     for (int i = 0; i < MAX_POLLS && state(cluster).error().isEmpty(); i++) {
       simulation.runFor(POLL);
     }

@@ -1,0 +1,114 @@
+package io.concordkv.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.released.ReleasedData;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// A cluster and a copy of its disks use the same repository.
+final class ClonedClusterIT {
+  @TempDir Path directory;
+
+  private Path repository() {
+    return directory.resolve("repository");
+  }
+
+  private SingleMember member(String data) {
+    return new SingleMember(
+        directory.resolve(data),
+        "--initial-advertise-peer-urls=http://127.0.0.1:1",
+        "--backup-target=t=" + repository());
+  }
+
+  private void copyDisks() throws IOException {
+    var from = directory.resolve("owner");
+    try (var paths = Files.walk(from)) {
+      for (var path : paths.toList()) {
+        Files.copy(path, directory.resolve("clone").resolve(from.relativize(path)));
+      }
+    }
+  }
+
+  private static List<String> options(String name, String text) {
+    return Pattern.compile(name + "=\\S+")
+        .matcher(text)
+        .results()
+        .map(each -> each.group())
+        .toList();
+  }
+
+  @Test
+  void the_operator_chooses_a_branch_of_a_fork_from_a_released_version() throws IOException {
+    ReleasedData.unpack("forked-repository.zip.base64", directory);
+    try (var member = member("data")) {
+      var refusal = member.refused("backup restore", repository());
+      var branches = options("--backup", refusal);
+      assertThat(branches).hasSize(2);
+      assertThat(member.refused("backup verify", repository())).contains(branches);
+      assertThat(member.run("backup prune --keep=0", repository()).err()).contains(branches);
+
+      var time = options("--time", refusal).getFirst();
+      assertThat(restore(member, "a", time)).containsExactly("common1");
+      assertThat(restore(member, "b", branches.getFirst())).containsExactly("clone1", "common1");
+      assertThat(restore(member, "c", branches.getLast())).containsExactly("common1", "real1");
+    }
+  }
+
+  private List<String> restore(SingleMember member, String as, String choice) {
+    member.ok("backup restore --keyspace=default --as", as, choice, repository());
+    return member
+        .ok("get --keys-only --from-key a --keyspace", as)
+        .lines()
+        .filter(key -> key.matches("[a-z]+1"))
+        .toList();
+  }
+
+  @Test
+  @Tag("long")
+  void a_clone_does_not_save_beside_the_schedule_of_the_owner() throws IOException {
+    try (var owner = member("owner")) {
+      owner.ok("backup schedule t --yes --upload-every=1s");
+      owner.ok("backup status --wait=1m");
+    }
+    copyDisks();
+    try (var owner = member("owner")) {
+      Eventually.holds(
+          "the schedule continues",
+          SingleMember.PATIENCE,
+          () -> owner.run("backup status --wait=1m").exit() == 0);
+      try (var clone = member("clone")) {
+        assertThat(clone.refused("backup save", repository())).contains("another copy");
+      }
+      owner.ok("backup save", repository());
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void without_a_schedule_a_clone_is_refused_or_warned() throws IOException {
+    try (var owner = member("owner")) {
+      owner.ok("backup save --yes", repository());
+    }
+    copyDisks();
+    try (var owner = member("owner");
+        var clone = member("clone")) {
+      for (int i = 0; i < 20; i++) {
+        owner.ok("put a 1");
+      }
+      assertThat(owner.run("backup save", repository()).err()).doesNotContain("Warning");
+      assertThat(clone.refused("backup save", repository())).contains("this cluster lacks");
+      for (int i = 0; i < 40; i++) {
+        clone.ok("put a 2");
+      }
+      assertThat(clone.run("backup save", repository()).err()).contains("has no record");
+    }
+  }
+}
