@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class OperatorRunTest {
@@ -21,6 +22,14 @@ class OperatorRunTest {
     var report = OperatorRun.run(3, _ -> {});
     assertThat(report.violation()).isNull();
     assertThat(report.marks()).contains("operator/cloned", "operator/disks-reverted");
+  }
+
+  @Test
+  @Tag("long")
+  void repositories_that_are_copied_together_have_a_fork() {
+    var report = OperatorRun.run(35, _ -> {});
+    assertThat(report.violation()).isNull();
+    assertThat(report.marks()).contains("operator/forked");
   }
 
   @Test
