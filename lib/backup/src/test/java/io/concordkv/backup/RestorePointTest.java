@@ -10,6 +10,7 @@ import io.concordkv.backup.job.RepositoryWorker;
 import io.concordkv.backup.journal.RestoreSink;
 import io.concordkv.backup.repository.BackupPruner;
 import io.concordkv.backup.repository.ChainVerifier;
+import io.concordkv.backup.repository.RepositoryClaim;
 import io.concordkv.backup.repository.RestorePoint;
 import io.concordkv.backup.store.BackupException;
 import io.concordkv.base.Bytes;
@@ -210,7 +211,8 @@ final class RestorePointTest {
         new BackupUpload(
             env,
             world.cluster,
-            RepositorySink.create(worker, 1, ModelCluster.ID, List.of(skipped)),
+            RepositorySink.create(
+                worker, 1, RepositoryClaim.first(worker.repository(), false), List.of(skipped)),
             new CopyJob.Options(Duration.ofMillis(20), Duration.ZERO, 1, List.of(skipped)),
             false);
     world.simulation.runFor(Duration.ofSeconds(2));

@@ -58,6 +58,10 @@ public final class RepositorySink implements DatedSink {
   }
 
   /// A sink for a new backup, in a new repository or in one of the cluster in its catalogs.
+  ///
+  /// @deprecated use the overload with a claim of the repository
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public static RepositorySink create(
       RepositoryWorker worker, int objectBytes, long cluster, List<String> skipped) {
     return create(worker, objectBytes, RepositoryClaim.first(worker.repository(), false), skipped);

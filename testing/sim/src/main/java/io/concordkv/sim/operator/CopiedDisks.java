@@ -13,6 +13,7 @@ import io.concordkv.sim.violation.Violation;
 import io.concordkv.testkit.Simulation;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -149,7 +150,7 @@ final class CopiedDisks {
     }
   }
 
-  private void fork(SimSite.DiskImage disks, TreeMap<String, Bytes> saved) {
+  private void fork(SimSite.DiskImage disks, Map<String, Bytes> saved) {
     var copy = new MountedTarget();
     copy.mounted().objects.putAll(saved);
     var _ = runBeside(disks, copy);
