@@ -44,6 +44,7 @@ public final class ScheduleRunner {
   private final int objectBytes;
   private final TargetUpkeep upkeep;
   private final ScheduledProofs proofs;
+  private final ForkWatch forks;
 
   /// Only the worker uses it.
   private @Nullable ChainInventory inventory;
@@ -114,6 +115,7 @@ public final class ScheduleRunner {
     var known = samePlace ? state : TargetState.NONE;
     upkeep = new TargetUpkeep(worker, known);
     proofs = new ScheduledProofs(worker, known.evidence().proof());
+    forks = new ForkWatch(worker);
     currentId = known.current();
     renewal = new LeaseRenewal(worker, state.count(), samePlace, false, uptime, this::leaveCurrent);
     startedMillis = known.startedMillis();
@@ -233,6 +235,8 @@ public final class ScheduleRunner {
               source.ids().defaultHistory());
     }
     if (!currentId.isEmpty()) {
+      // This check runs first, because a probe clears the error of the previous leader.
+      forks.sweep(currentId);
       probe();
       if (prover != null && (current == null || current.isHashed())) {
         proofs.sweep(schedule.proveMillis(), currentId, prover);
@@ -393,7 +397,8 @@ public final class ScheduleRunner {
         next == null ? -1 : next.upload.copiedBytes(),
         problem != null
             ? String.valueOf(problem.getMessage())
-            : Stream.of(renewal.error(), standingError, upkeep.error(), proofs.error())
+            : Stream.of(
+                    renewal.error(), standingError, forks.error(), upkeep.error(), proofs.error())
                 .filter(each -> !each.isEmpty())
                 .findFirst()
                 .orElse(""),
