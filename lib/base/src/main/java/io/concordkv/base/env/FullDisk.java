@@ -1,7 +1,6 @@
 package io.concordkv.base.env;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,8 +27,8 @@ final class FullDisk {
     if (!Files.isWritable(ALWAYS_FULL)) {
       return null;
     }
-    try (var device = Files.newByteChannel(ALWAYS_FULL, StandardOpenOption.WRITE)) {
-      device.write(ByteBuffer.allocate(1));
+    try (var device = Files.newOutputStream(ALWAYS_FULL, StandardOpenOption.WRITE)) {
+      device.write(0);
       return null;
     } catch (IOException full) {
       return full.getMessage();

@@ -1,7 +1,7 @@
 package io.concordkv.base.env;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 ///    properties, unlike system properties.
 /// 3. If other code of this JVM has locked a file, the channel opened here stays open as long as
 ///    that lock.
-/// 4. A static map refers to each lock, because the garbage collector closes unreachable channels.
+/// 4. A static map refers to each lock, so that it lasts even if its owner is unreachable.
 /// 5. The file names the process that has locked it, in case other code of the process opens and
 ///    closes the file ([RealLockRecord]).
 ///
@@ -49,7 +49,7 @@ final class RealFileLocks {
   /// Channels that must stay open, by the id of their file.
   private static final Map<String, Kept> KEPT_OPEN = new HashMap<>();
 
-  private record Kept(FileChannel channel, boolean shared) {}
+  private record Kept(AsynchronousFileChannel channel, boolean shared) {}
 
   /// The result of an attempt to lock an open file.
   private enum Outcome {
@@ -65,11 +65,11 @@ final class RealFileLocks {
   /// A lock taken by this copy of the class.
   private static final class Held {
     private final String id;
-    private final FileChannel channel;
+    private final AsynchronousFileChannel channel;
     private final boolean shared;
     private int owners;
 
-    private Held(String id, FileChannel channel, boolean shared) {
+    private Held(String id, AsynchronousFileChannel channel, boolean shared) {
       this.id = id;
       this.channel = channel;
       this.shared = shared;
@@ -141,13 +141,13 @@ final class RealFileLocks {
     }
   }
 
-  private static FileChannel open(Path file, boolean shared) throws IOException {
+  private static AsynchronousFileChannel open(Path file, boolean shared) throws IOException {
     return shared
-        ? FileChannel.open(file, StandardOpenOption.READ)
-        : FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        ? RealChannels.open(file, Set.of(StandardOpenOption.READ))
+        : RealChannels.open(file, Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE));
   }
 
-  private static Outcome lock(Path file, String id, FileChannel channel, boolean shared)
+  private static Outcome lock(Path file, String id, AsynchronousFileChannel channel, boolean shared)
       throws IOException {
     try {
       if (channel.tryLock(0, Long.MAX_VALUE, shared) == null) {

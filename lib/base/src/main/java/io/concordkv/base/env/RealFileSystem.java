@@ -4,7 +4,7 @@ import io.concordkv.base.Check;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
+import java.nio.ByteBuffer;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The files of the platform below one directory.
 final class RealFileSystem implements FileSystem {
+  private static final int COPY_BYTES = 256 << 10;
+
   private final Path root;
 
   /// Whether a layer above reads encrypted files.
@@ -182,12 +184,13 @@ final class RealFileSystem implements FileSystem {
   private void copy(String from, String to) {
     var target = resolve(to);
     boolean whole = false;
-    try (var source = FileChannel.open(resolve(from), StandardOpenOption.READ);
+    try (var source = RealChannels.open(resolve(from), Set.of(StandardOpenOption.READ));
         var copy =
-            FileChannel.open(target, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW)) {
+            RealChannels.open(target, Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW))) {
       try {
-        for (long at = 0; at < source.size(); ) {
-          at += source.transferTo(at, source.size() - at, copy);
+        var buffer = ByteBuffer.allocate(COPY_BYTES);
+        for (long at = 0; RealChannels.bytesOf(source.read(buffer.clear(), at)) >= 0; ) {
+          at += RealChannels.bytesOf(copy.write(buffer.flip(), at));
         }
         copy.force(true);
         whole = true;
@@ -220,7 +223,7 @@ final class RealFileSystem implements FileSystem {
   }
 
   private static void sync(Path directory) throws IOException {
-    try (var channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+    try (var channel = RealChannels.open(directory, Set.of(StandardOpenOption.READ))) {
       channel.force(true);
     }
   }

@@ -2,7 +2,7 @@ package io.concordkv.base.env;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,11 +61,12 @@ record RealLockRecord(String pid, String start, String boot, String namespace) {
 
   /// Records that this process has locked the file with the id `file`. Without a record, for
   /// example on a full disk, only the lock counts.
-  static void write(FileChannel channel, String file) {
+  static void write(AsynchronousFileChannel channel, String file) {
     if (SELF != null) {
       try {
         channel.truncate(0);
-        var _ = channel.write(ByteBuffer.wrap(SELF.line(file).getBytes(StandardCharsets.UTF_8)), 0);
+        var line = ByteBuffer.wrap(SELF.line(file).getBytes(StandardCharsets.UTF_8));
+        var _ = RealChannels.bytesOf(channel.write(line, 0));
       } catch (IOException _) {
         // The lock alone counts.
       }
@@ -73,14 +74,14 @@ record RealLockRecord(String pid, String start, String boot, String namespace) {
   }
 
   /// Removes the record, before the lock is released.
-  static void clear(FileChannel channel) throws IOException {
+  static void clear(AsynchronousFileChannel channel) throws IOException {
     channel.truncate(0);
   }
 
   /// Whether the file has the record of another process that still runs.
-  static boolean namesOtherProcess(FileChannel channel, String file) throws IOException {
+  static boolean namesOtherProcess(AsynchronousFileChannel channel, String file) throws IOException {
     var bytes = ByteBuffer.allocate(MAX_BYTES);
-    if (SELF == null || channel.read(bytes, 0) <= 0) {
+    if (SELF == null || RealChannels.bytesOf(channel.read(bytes, 0)) <= 0) {
       return false;
     }
     var line = new String(bytes.array(), 0, bytes.position(), StandardCharsets.UTF_8);

@@ -1,5 +1,6 @@
 package io.concordkv.base.env;
 
+import java.nio.channels.AsynchronousFileChannel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
@@ -16,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Java closes a channel for all threads if a thread is interrupted while it reads. Any thread of a
 /// program may read a file here. So reads have their own channel, which is opened again after such
-/// a close, and the interrupt is restored for the caller. Writes and syncs use a second channel, on
-/// threads that are never interrupted: an aborted sync could not be repeated.
+/// a close, and the interrupt is restored for the caller. Writes and syncs use a second channel,
+/// which ignores interrupts ([RealChannels]).
 final class RealStoredFile implements StoredFile {
 
   /// Linux caches a file in units of the size of its first writes. Each later sync of a few bytes
@@ -29,7 +30,7 @@ final class RealStoredFile implements StoredFile {
   private final ReentrantLock opening = new ReentrantLock();
 
   /// Null if the file is read-only.
-  private final @Nullable FileChannel writes;
+  private final @Nullable AsynchronousFileChannel writes;
 
   /// Null until the first read.
   private volatile @Nullable FileChannel reads;
@@ -37,7 +38,7 @@ final class RealStoredFile implements StoredFile {
   private volatile boolean closed;
 
   private RealStoredFile(
-      String path, Path place, @Nullable FileChannel writes, @Nullable FileChannel reads) {
+      String path, Path place, @Nullable AsynchronousFileChannel writes, @Nullable FileChannel reads) {
     this.path = path;
     this.place = place;
     this.writes = writes;
@@ -52,7 +53,7 @@ final class RealStoredFile implements StoredFile {
       throws IOException {
     return options == null
         ? new RealStoredFile(path, place, null, FileChannel.open(place, StandardOpenOption.READ))
-        : new RealStoredFile(path, place, FileChannel.open(place, options), null);
+        : new RealStoredFile(path, place, RealChannels.open(place, options), null);
   }
 
   @Override
@@ -107,7 +108,7 @@ final class RealStoredFile implements StoredFile {
     }
   }
 
-  private FileChannel writes() {
+  private AsynchronousFileChannel writes() {
     return Objects.requireNonNull(writes, "the file is read-only");
   }
 
@@ -147,7 +148,7 @@ final class RealStoredFile implements StoredFile {
     try {
       for (var source : sources) {
         while (source.hasRemaining()) {
-          next += writes().write(source, next);
+          next += RealChannels.bytesOf(writes().write(source, next));
         }
       }
     } catch (IOException e) {
@@ -170,7 +171,7 @@ final class RealStoredFile implements StoredFile {
       long next = writes().size();
       while (next < bytes) {
         zeros.clear().limit((int) Math.min(zeros.capacity(), bytes - next));
-        next += writes().write(zeros, next);
+        next += RealChannels.bytesOf(writes().write(zeros, next));
       }
       writes().force(true);
     } catch (IOException e) {

@@ -114,18 +114,26 @@ final class RealWorkers implements Workers {
     scan.shutdown();
     apply.shutdown();
     background.shutdown();
-    try {
-      await(log);
-      await(read);
-      await(scan);
-      await(apply);
-      await(background);
-    } catch (InterruptedException _) {
-      Thread.currentThread().interrupt();
-    }
+    await(log);
+    await(read);
+    await(scan);
+    await(apply);
+    await(background);
   }
 
-  private static void await(ThreadPoolExecutor pool) throws InterruptedException {
-    boolean _ = pool.awaitTermination(END_OF_WORK.toNanos(), TimeUnit.NANOSECONDS);
+  /// An interrupt does not end the wait, since the caller closes the files of the workers next.
+  private static void await(ThreadPoolExecutor pool) {
+    long deadline = System.nanoTime() + END_OF_WORK.toNanos();
+    boolean interrupted = false;
+    while (!pool.isTerminated() && deadline - System.nanoTime() > 0) {
+      try {
+        boolean _ = pool.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+      } catch (InterruptedException _) {
+        interrupted = true;
+      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
   }
 }

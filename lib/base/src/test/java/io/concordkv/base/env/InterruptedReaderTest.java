@@ -10,13 +10,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/// Java closes a channel for all threads if one of them is interrupted while it reads.
+/// Java closes a channel for all threads if one of them is interrupted while it uses it.
 final class InterruptedReaderTest {
   @TempDir Path directory;
 
@@ -88,6 +89,48 @@ final class InterruptedReaderTest {
       interrupted.join();
       other.join();
     }
+  }
+
+  @Test
+  void an_interrupted_thread_can_write_sync_and_lock() throws Exception {
+    Thread.currentThread().interrupt();
+    var files = RealEnv.filesUnder(directory.resolve("made"));
+    try (var _ = files.lock("LOCK");
+        var file = files.open("file", Mode.CREATE)) {
+      file.preallocate(100);
+      file.write(0, ByteBuffer.wrap(new byte[] {1, 2, 3, 4}));
+      file.truncate(4);
+      file.sync();
+      files.syncDirectory("");
+      read(file);
+    }
+    files.lockForReading("LOCK").close();
+    assertThat(Thread.interrupted()).isTrue();
+  }
+
+  @Test
+  void an_interrupted_thread_waits_for_the_workers_that_it_stops() {
+    var env = RealEnv.open(directory, "stopped", Throwable::printStackTrace);
+    var closer = Thread.currentThread();
+    var started = new CompletableFuture<Boolean>();
+    var closed = new AtomicBoolean();
+    var ended = new AtomicBoolean();
+    Supplier<Boolean> work =
+        () -> {
+          started.complete(true);
+          while (!closed.get() && closer.getState() != Thread.State.TIMED_WAITING) {
+            Thread.yield();
+          }
+          ended.set(!closed.get());
+          return true;
+        };
+    env.workers().run(Workers.Lane.LOG, work, env.loop(), _ -> {});
+    started.join();
+    closer.interrupt();
+    env.close();
+    closed.set(true);
+    assertThat(ended).isTrue();
+    assertThat(Thread.interrupted()).isTrue();
   }
 
   @Test
