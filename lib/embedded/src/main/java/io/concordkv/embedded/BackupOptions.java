@@ -1,5 +1,6 @@
 package io.concordkv.embedded;
 
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.embedded.files.FileSystemDirectory;
@@ -31,6 +32,7 @@ public record BackupOptions(
       new BackupOptions(Duration.ofHours(1), null, 1L << 30, 64 << 20);
 
   public BackupOptions {
+    requireNonNull(segmentAge, "segmentAge");
     if (segmentAge.compareTo(MIN_AGE) < 0 || segmentAge.compareTo(MAX_AGE) > 0) {
       throw new ConcordException(
           ErrorCode.BAD_SETTING, "segment-age is 10 ms to 365 days, not " + segmentAge);
@@ -44,6 +46,7 @@ public record BackupOptions(
   }
 
   public BackupOptions withArchive(Path directory) {
+    requireNonNull(directory, "directory");
     return new BackupOptions(segmentAge, directory, archiveLagBytes, bytesPerSecond);
   }
 

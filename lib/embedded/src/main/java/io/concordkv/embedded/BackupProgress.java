@@ -1,5 +1,6 @@
 package io.concordkv.embedded;
 
+import static java.util.Objects.requireNonNull;
 import io.concordkv.embedded.backup.ProgressMeter;
 import java.util.function.Consumer;
 
@@ -9,6 +10,7 @@ import java.util.function.Consumer;
 /// @param bytes the bytes to process in all
 public record BackupProgress(long done, long bytes) {
   static ProgressMeter.Listener to(Consumer<BackupProgress> listener) {
+    requireNonNull(listener, "progress");
     return (done, total) -> listener.accept(new BackupProgress(done, total));
   }
 }

@@ -1,5 +1,6 @@
 package io.concordkv.embedded;
 
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileException;
@@ -33,12 +34,14 @@ public final class Backups {
 
   /// The engine of the store in `directory`, open or not.
   public static String engineOf(Path directory) {
+    requireNonNull(directory, "directory");
     return StoreIdentity.read(RealEnv.filesIn(directory), StoreIdentity.NAME).current().engine();
   }
 
   /// The directory to which the store in `directory` archives its log, or did when it was last
   /// open.
   public static Optional<Path> archiveOf(Path directory) {
+    requireNonNull(directory, "directory");
     return Optional.ofNullable(
             ArchiveLocation.recordedIn(new FileSystemDirectory(RealEnv.filesIn(directory), "")))
         .map(Path::of);
@@ -52,6 +55,7 @@ public final class Backups {
   /// The backups in `parent`, oldest first, then the incomplete ones. Does not read the backed-up
   /// files; [#verify] does.
   public static List<Entry> list(Path parent) {
+    requireNonNull(parent, "parent");
     if (!Files.isDirectory(parent)) {
       throw new FileException(FileException.Kind.NOT_FOUND, "list", parent.toString(), null);
     }
@@ -149,6 +153,8 @@ public final class Backups {
       @Nullable Path archive,
       Until until,
       Consumer<BackupProgress> progress) {
+    requireNonNull(until, "until");
+    requireNonNull(progress, "progress");
     var from = BackupLocation.of(backup);
     var to = BackupLocation.of(target);
     if (Files.exists(target)) {
@@ -202,7 +208,7 @@ public final class Backups {
           directory.files().delete("");
         }
       }
-    } catch (FileException | ConcordException | StoppedException failed) {
+    } catch (RuntimeException failed) {
       throw failed;
     } catch (Exception failed) {
       throw new FileException(FileException.Kind.FAILED, "unlock", RestoreJob.LOCK, failed);
@@ -212,6 +218,7 @@ public final class Backups {
   /// Removes the segments of the archive that no restore of that backup or a newer one needs.
   /// Returns their number.
   public static int prune(Path archive, Path backup) {
+    requireNonNull(archive, "archive");
     var at = BackupLocation.of(backup);
     return BackupManifest.prune(
         LogArchive.of(FileSystemDirectory.of(archive)), at.parent(), at.name());

@@ -1,5 +1,7 @@
 package io.concordkv.embedded;
 
+import io.concordkv.embedded.files.StoreLayout;
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
@@ -33,7 +35,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -73,6 +74,8 @@ import org.jspecify.annotations.Nullable;
 /// - A failed write to disk stops the store: from then on every call throws a [StoppedException].
 /// - A write to a key that a transaction has locked waits until that transaction ends. After
 ///   [LockOptions#timeout()] it fails with a [LockTimeoutException] and writes nothing.
+/// - Arguments are checked in the thread of the caller, so its mistakes do not stop the store.
+/// - An interrupt ends only the wait for a lock, with a `ConcordException`. It stays set.
 ///
 /// Transactions are optimistic or pessimistic ([Control]); [#transact] combines both and suits most
 /// programs.
@@ -87,7 +90,7 @@ public final class ConcordDb implements AutoCloseable {
   private final ExclusiveCalls exclusive;
   private final CallMeters meters;
   private final TransactionRunner transactions;
-  private final AtomicBoolean closing = new AtomicBoolean();
+  private volatile boolean closing;
 
   /// The final value of [#replayBytes()].
   private volatile long replayBytesAtClose = -1;
@@ -111,6 +114,11 @@ public final class ConcordDb implements AutoCloseable {
   /// `LOCKED` if the store is already open, here or in another process, and a [CorruptionError] if
   /// files are damaged.
   public static ConcordDb open(Path directory, Options options) {
+    requireNonNull(directory, "directory");
+    requireNonNull(options, "options");
+    if (options.backup().archive() instanceof Path path) {
+      StoreLayout.checkOutside(directory, path);
+    }
     var archive = options.backup().archiveFolder();
     return new ConcordDb(
         options,
@@ -139,7 +147,7 @@ public final class ConcordDb implements AutoCloseable {
     long began = meters.get().begin();
     var content = acquireView();
     try {
-      return content.view.get(key);
+      return content.get(key);
     } finally {
       content.release();
       meters.get().end(began);
@@ -151,7 +159,7 @@ public final class ConcordDb implements AutoCloseable {
     long began = meters.getAll().begin();
     var content = acquireView();
     try {
-      return content.view.getAll(keys);
+      return content.getAll(keys);
     } finally {
       content.release();
       meters.getAll().end(began);
@@ -159,27 +167,47 @@ public final class ConcordDb implements AutoCloseable {
   }
 
   public void put(Bytes key, Bytes value) {
-    write(new WriteBatch().put(key, value));
+    writeOwn(new WriteBatch().put(key, value));
   }
 
   /// Does nothing if the key does not exist.
   public void delete(Bytes key) {
-    write(new WriteBatch().delete(key));
+    writeOwn(new WriteBatch().delete(key));
   }
 
   /// Deletes all keys in `range`. [WriteBatch#deleteRange(KeyRange)] describes the cost.
   public void deleteRange(KeyRange range) {
-    write(new WriteBatch().deleteRange(range));
+    writeOwn(new WriteBatch().deleteRange(range));
   }
 
   /// Atomically replaces the value of `key` with the result of `change`; null stands for no value.
   /// `change` may run several times. Returns the new value.
   public @Nullable Bytes update(Bytes key, UnaryOperator<@Nullable Bytes> change) {
+    requireNonNull(key, "key");
+    requireNonNull(change, "change");
     return this.<@Nullable Bytes>transact(Isolation.SNAPSHOT, tx -> tx.update(key, change));
   }
 
-  /// Writes the whole batch or nothing. The caller must not use the batch until this returns.
+  /// Writes the whole batch or nothing, and sets its mark to the number of the commit.
   public void write(WriteBatch batch) {
+    // The loop reads a batch even after the reply, when the caller may change it again.
+    var copy = new WriteBatch();
+    for (var change : requireNonNull(batch, "batch").changes()) {
+      switch (requireNonNull(change, "a change of the batch")) {
+        case WriteBatch.Change.Put(var key, var value) -> copy.put(key, value);
+        case WriteBatch.Change.Delete(var key) -> copy.delete(key);
+        case WriteBatch.Change.DeleteRange(var range) -> copy.deleteRange(range);
+      }
+    }
+    try {
+      writeOwn(copy.mark(batch.mark()));
+    } finally {
+      batch.mark(copy.mark());
+    }
+  }
+
+  private void writeOwn(WriteBatch batch) {
+    calls.ensureRunning();
     if (!batch.changes().isEmpty()) {
       commit(batch, ValidationSet.NONE, PendingCommit.NO_TRANSACTION, meters.write());
     }
@@ -197,14 +225,10 @@ public final class ConcordDb implements AutoCloseable {
         calls.call(
             env.loop(),
             reply ->
-                store.submit(new PendingCommit(batch, validation, transaction, reply::complete)));
+                store.submit(new PendingCommit(batch, validation, transaction, reply::complete)),
+            _ -> store.locks.interrupt(batch));
     meter.end(began);
     TransactionRunner.check(outcome);
-  }
-
-  /// Waits until `transaction` ends, at most as long as a lock request waits.
-  void awaitEnd(long transaction) {
-    this.<Boolean>run(answer -> store.awaitEnd(transaction, () -> answer.complete(true)));
   }
 
   TransactionLocks locks() {
@@ -328,7 +352,7 @@ public final class ConcordDb implements AutoCloseable {
   /// All files are copied, so `target` may be on another file system. Throws a [CorruptionError] if
   /// a file to copy is damaged. [Backups] lists, verifies and restores backups.
   public BackupInfo backup(Path target, Consumer<BackupProgress> progress) {
-    return backup(BackupLocation.of(target), null, progress);
+    return backup(locate(target), null, progress);
   }
 
   /// As [#backup(Path, Consumer)], but copies only what the earlier backup `base` lacks. `base`
@@ -336,8 +360,13 @@ public final class ConcordDb implements AutoCloseable {
   /// engine `lsm`, the new files are copied. With other engines it is the log since `base` if it is
   /// archived ([BackupOptions#archive()]), and the changed files if not.
   public BackupInfo backup(Path target, Path base, Consumer<BackupProgress> progress) {
-    var at = BackupLocation.of(target);
+    var at = locate(target);
     return backup(at, at.sibling(base), progress);
+  }
+
+  private BackupLocation locate(Path target) {
+    StoreLayout.checkOutside(runtime.directory(), requireNonNull(target, "target"));
+    return BackupLocation.of(target);
   }
 
   BackupInfo backup(BackupLocation at, @Nullable String base, Consumer<BackupProgress> progress) {
@@ -377,10 +406,12 @@ public final class ConcordDb implements AutoCloseable {
   /// @param progress receives updates in this thread; an exception from it cancels the migration
   public void migrate(
       String engine, Map<String, String> settings, Consumer<MigrationProgress> progress) {
+    requireNonNull(engine, "engine");
+    var copy = Options.checkedCopy(settings);
     exclusive.migrate(
         it ->
             new EngineMigration.Request(
-                engine, settings, MigrationProgress.to(it::report), it::complete, it::fail),
+                engine, copy, MigrationProgress.to(it::report), it::complete, it::fail),
         progress);
   }
 
@@ -396,8 +427,10 @@ public final class ConcordDb implements AutoCloseable {
   /// a [LockTimeoutException] if a transaction holds locks in their ranges. One ingestion runs at a
   /// time. The log archive lacks the tables: back up the store afterwards.
   public void ingest(List<Path> tables) {
+    var paths = PreparedTable.pathsOf(tables);
+    long number = transactions.number();
     TransactionRunner.check(
-        exclusive.ingest(answer -> PreparedTable.order(tables, transactions.number(), answer)));
+        exclusive.ingest(number, answer -> PreparedTable.order(paths, number, answer)));
   }
 
   private <T> void run(Consumer<CompletableFuture<T>> task) {
@@ -414,30 +447,45 @@ public final class ConcordDb implements AutoCloseable {
   /// that is a few MiB at most, unless the disk was full or too slow to flush the engine. -1 if the
   /// store failed.
   public long replayBytes() {
-    return closing.get()
+    return closing
         ? replayBytesAtClose
         : calls.<Long>call(env.loop(), it -> it.complete(store.replayBytes()));
   }
 
   /// Waits for writes in progress, makes every acknowledged write durable and releases the
   /// directory. If the engine lacks much of the log, it is flushed first so that the next opening
-  /// is fast. That takes up to 5 seconds and is skipped on a full disk ([#replayBytes()]). Close
-  /// snapshots, cursors and transactions before. Does nothing if the store is closed.
+  /// is fast. That takes up to 5 seconds and is skipped on a full disk ([#replayBytes()]). Open
+  /// snapshots, cursors and transactions become unusable. Does nothing if the store is closed.
+  ///
+  /// @throws StoppedException if the store has failed and [Durability.Interval] may have lost
+  ///   acknowledged writes. The directory is released nevertheless
   @Override
-  public void close() {
-    if (!closing.compareAndSet(false, true)) {
+  public synchronized void close() {
+    if (closing) {
       return;
     }
+    closing = true;
     try {
       settle();
-    } catch (StoppedException _) {
-      // The store has failed: only its files have to be released.
+    } catch (StoppedException failed) {
+      // In the other modes, each acknowledged write is durable already.
+      if (options.durability() instanceof Durability.Interval) {
+        throw failed.unsaved();
+      }
+    } finally {
+      release();
     }
-    runtime.stop().run();
-    latest.replace(null);
-    store.release();
-    calls.stop(StoppedException.closed());
-    runtime.unlock().run();
+  }
+
+  private void release() {
+    try {
+      runtime.stop().run();
+      calls.stop(StoppedException.closed());
+      latest.replace(null);
+      store.release();
+    } finally {
+      runtime.unlock().run();
+    }
   }
 
   /// Accepts no more calls, and makes every acknowledged write durable.

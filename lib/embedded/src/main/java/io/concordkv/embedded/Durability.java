@@ -1,5 +1,6 @@
 package io.concordkv.embedded;
 
+import static java.util.Objects.requireNonNull;
 import java.time.Duration;
 
 /// When a write is acknowledged, and so which failures it survives from then on.
@@ -28,7 +29,11 @@ public sealed interface Durability {
   /// the acknowledged writes of the last `every`, plus the duration of the previous sync. The
   /// engine may already have made some of them durable. A process that exits normally, or by a
   /// signal such as SIGTERM, writes the log first.
-  record Interval(Duration every) implements Durability {}
+  record Interval(Duration every) implements Durability {
+    public Interval {
+      requireNonNull(every, "every");
+    }
+  }
 
   Durability EVERY_WRITE = new EveryWrite();
   Durability GROUPED = new Grouped();

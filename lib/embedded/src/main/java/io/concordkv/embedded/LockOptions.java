@@ -1,5 +1,6 @@
 package io.concordkv.embedded;
 
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.embedded.lock.DeadlockPolicy;
@@ -22,6 +23,8 @@ public record LockOptions(Duration timeout, Deadlocks deadlocks, int ofOne, int 
       new LockOptions(Duration.ofSeconds(5), Deadlocks.DETECT, 100_000, 1_000_000);
 
   public LockOptions {
+    requireNonNull(timeout, "timeout");
+    requireNonNull(deadlocks, "deadlocks");
     if (timeout.compareTo(Duration.ofMillis(1)) < 0 || timeout.compareTo(Duration.ofHours(1)) > 0) {
       throw new ConcordException(
           ErrorCode.BAD_SETTING, "a lock timeout is 1 ms to 1 h, not " + timeout);

@@ -1,5 +1,6 @@
 package io.concordkv.embedded;
 
+import io.concordkv.embedded.access.ViewCursor;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
@@ -44,7 +45,7 @@ final class OptimisticControl implements ConcurrencyControl {
     if (tracks(forUpdate) && readKeys.add(key)) {
       checkLimit();
     }
-    return view.view.get(key);
+    return view.get(key);
   }
 
   @Override
@@ -58,7 +59,7 @@ final class OptimisticControl implements ConcurrencyControl {
       readRanges.add(range);
       checkLimit();
     }
-    return view.view.scan(range, order);
+    return ViewCursor.over(view.retain(), range, order);
   }
 
   private boolean tracks(boolean forUpdate) {

@@ -1,5 +1,7 @@
 package io.concordkv.embedded;
 
+import java.util.Map;
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.embedded.store.OptionRange;
@@ -53,7 +55,11 @@ public record Options(
           BackupOptions.DEFAULT);
 
   public Options {
-    settings = Collections.unmodifiableSortedMap(new TreeMap<>(settings));
+    requireNonNull(engine, "engine");
+    requireNonNull(durability, "durability");
+    requireNonNull(locks, "locks");
+    requireNonNull(backup, "backup");
+    settings = checkedCopy(settings);
     OptionRange.check("log-bytes", logBytes, 64 << 10, 1024 * GIB);
     OptionRange.check("segment-bytes", segmentBytes, 16 << 10, GIB);
     OptionRange.check("batch-bytes", batchBytes, 1 << 10, 256 << 20);
@@ -65,6 +71,15 @@ public record Options(
       throw new ConcordException(
           ErrorCode.BAD_SETTING, "a durability interval is 1 ms to 1 h, not " + every);
     }
+  }
+
+  /// An unmodifiable copy of the settings of an engine.
+  static SortedMap<String, String> checkedCopy(Map<String, String> settings) {
+    var copy = new TreeMap<String, String>();
+    requireNonNull(settings, "settings")
+        .forEach((name, value) ->
+            copy.put(requireNonNull(name, "the name of a setting"), requireNonNull(value, "the value of " + name)));
+    return Collections.unmodifiableSortedMap(copy);
   }
 
   /// These options for the store's loop.
@@ -96,6 +111,7 @@ public record Options(
 
   /// Adds a setting of the engine, or replaces it.
   public Options withSetting(String name, String value) {
+    requireNonNull(name, "name");
     return with(it -> {
       it.settings = new TreeMap<>(settings);
       it.settings.put(name, value);

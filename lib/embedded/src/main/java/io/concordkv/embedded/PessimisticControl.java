@@ -40,7 +40,7 @@ final class PessimisticControl implements ConcurrencyControl {
   public @Nullable Bytes get(Bytes key, boolean forUpdate) {
     var content = forRead(key, forUpdate);
     try {
-      return content.view.get(key);
+      return content.get(key);
     } finally {
       content.release();
     }

@@ -1,5 +1,6 @@
 package io.concordkv.embedded;
 
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.embedded.lock.PendingCommit.Outcome;
 import io.concordkv.embedded.store.IngestionJob;
@@ -24,18 +25,25 @@ public final class PreparedTable {
 
   /// Creates the new file `file` in an existing directory. No store has to be open.
   public static TableBuilder create(Path file) {
+    requireNonNull(file, "file");
     var absolute = file.toAbsolutePath().normalize();
     return TableBuilder.create(
         RealEnv.filesUnder(absolute.getRoot()), absolute.toString(), RealEnv.chance());
   }
 
-  /// The request to ingest `tables` under that transaction number.
+  /// The absolute paths of `tables`.
+  static List<String> pathsOf(List<Path> tables) {
+    return requireNonNull(tables, "tables").stream()
+        .map(each -> requireNonNull(each, "a path in tables").toAbsolutePath().normalize().toString())
+        .toList();
+  }
+
+  /// The request to ingest the tables at `paths` under that transaction number.
   static IngestionJob.Request order(
-      List<Path> tables, long transaction, CompletableFuture<Outcome> answer) {
-    var paths = tables.stream().map(each -> each.toAbsolutePath().normalize()).toList();
+      List<String> paths, long transaction, CompletableFuture<Outcome> answer) {
     return new IngestionJob.Request(
         RealEnv.filesUnder(Path.of("").toAbsolutePath().getRoot()),
-        paths.stream().map(Path::toString).toList(),
+        paths,
         transaction,
         answer::complete,
         answer::completeExceptionally);

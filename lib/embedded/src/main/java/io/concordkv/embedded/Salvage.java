@@ -1,5 +1,6 @@
 package io.concordkv.embedded;
 
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
@@ -39,7 +40,7 @@ public record Salvage(
   public record Order(
       @Nullable String engine, SortedMap<String, String> settings, boolean pastDamage) {
     public Order {
-      settings = new TreeMap<>(settings);
+      settings = new TreeMap<>(Options.checkedCopy(settings));
     }
   }
 
@@ -50,6 +51,9 @@ public record Salvage(
   /// [io.concordkv.base.ConcordException] if the content of `from` is unknown or the engine rejects
   /// it.
   public static Salvage run(Path from, Path to, Order order, LongConsumer progress) {
+    requireNonNull(to, "to");
+    requireNonNull(order, "order");
+    requireNonNull(progress, "progress");
     var source = DirectoryLock.filesOf(from);
     var target = RealEnv.filesUnder(to);
     if (!target.list("").isEmpty()) {

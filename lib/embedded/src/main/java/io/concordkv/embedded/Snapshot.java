@@ -1,7 +1,6 @@
 package io.concordkv.embedded;
 
 import io.concordkv.base.Bytes;
-import io.concordkv.base.Check;
 import io.concordkv.embedded.access.SharedView;
 import io.concordkv.embedded.access.ViewCursor;
 import io.concordkv.storage.engine.Cursor;
@@ -12,8 +11,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// The content of a store at one moment. Several threads may read it at once. Reads never wait for
-/// a writer, but may access the disk. A snapshot holds memory and files until it is closed. Close
-/// it after its cursors and before the store.
+/// a writer, but may access the disk. A snapshot holds memory and files until it is closed, and
+/// so does each of its cursors. A closed snapshot throws an [IllegalStateException].
 public final class Snapshot implements AutoCloseable {
   private final SharedView content;
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -23,20 +22,28 @@ public final class Snapshot implements AutoCloseable {
   }
 
   public @Nullable Bytes get(Bytes key) {
-    check();
-    return content.view.get(key);
+    retain();
+    try {
+      return content.get(key);
+    } finally {
+      content.release();
+    }
   }
 
   /// The values of `keys`, in their order; null for a missing key.
   public List<@Nullable Bytes> getAll(List<Bytes> keys) {
-    check();
-    return content.view.getAll(keys);
+    retain();
+    try {
+      return content.getAll(keys);
+    } finally {
+      content.release();
+    }
   }
 
-  /// The pairs in `range`, in `order`. One thread uses and closes the cursor.
+  /// The pairs in `range`, in `order`. One thread uses and closes the cursor, which may outlive the snapshot.
   public Cursor scan(KeyRange range, Order order) {
-    check();
-    return ViewCursor.of(content.view.scan(range, order));
+    retain();
+    return ViewCursor.over(content, range, order);
   }
 
   /// The pairs with keys that start with `prefix`, ascending.
@@ -46,8 +53,12 @@ public final class Snapshot implements AutoCloseable {
 
   /// The number of pairs in `range`.
   public long count(KeyRange range) {
-    check();
-    return content.view.count(range);
+    retain();
+    try {
+      return content.count(range);
+    } finally {
+      content.release();
+    }
   }
 
   /// The number of the last commit in this snapshot. It grows with every write to the store.
@@ -63,7 +74,11 @@ public final class Snapshot implements AutoCloseable {
     }
   }
 
-  private void check() {
-    Check.that(!closed.get(), "a closed snapshot cannot be read");
+  /// Each read holds a reference of its own, since another thread may close the snapshot.
+  private void retain() {
+    content.ensureRunning();
+    if (closed.get() || !content.tryRetain()) {
+      throw new IllegalStateException("the snapshot is closed");
+    }
   }
 }

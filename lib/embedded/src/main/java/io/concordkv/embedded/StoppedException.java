@@ -24,6 +24,13 @@ public final class StoppedException extends RuntimeException {
         cause);
   }
 
+  /// The exception of a close that could not sync the log.
+  StoppedException unsaved() {
+    return new StoppedException(
+        "writes that were acknowledged after the last sync may be lost, because " + getMessage(),
+        getCause());
+  }
+
   /// The name of the plugin in which `cause` was thrown, as a prefix. Empty: none.
   private static String pluginOf(Throwable cause) {
     for (var frame : cause.getStackTrace()) {

@@ -1,5 +1,10 @@
 package io.concordkv.embedded;
 
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
+import io.concordkv.embedded.access.ViewCursor;
+import io.concordkv.embedded.access.LoopCalls;
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.Bytes;
 import io.concordkv.embedded.access.OverlayCursor;
 import io.concordkv.embedded.lock.KeyRangeSet;
@@ -16,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /// Reads and writes that take effect together or not at all. The writes stay here until
 /// [#commit()]. A conflict with another transaction throws a [ConflictException]. [Control] and
-/// [Isolation] describe when that happens and which calls wait. For one thread.
+/// [Isolation] describe when that happens and which calls wait. Calls from several threads run one
+/// after the other. After its end, a transaction and its cursors throw an [IllegalStateException].
 ///
 /// A pessimistic transaction holds locks until it has committed or is closed, so always close it:
 ///
@@ -30,15 +36,20 @@ import org.jspecify.annotations.Nullable;
 /// ```
 public final class Transaction implements AutoCloseable {
   private final ConcurrencyControl control;
+  private final LoopCalls calls;
   private final TreeMap<Bytes, Optional<Bytes>> writes = new TreeMap<>();
 
   /// Deleted ranges; `writes` has the keys written there since.
   private final KeyRangeSet deleted = new KeyRangeSet();
 
+  /// A task for each open cursor, which closes it.
+  private final Set<Runnable> cursors = ConcurrentHashMap.newKeySet();
+
   private @Nullable WriteBatch committed;
   private boolean over;
 
-  Transaction(ConcurrencyControl control) {
+  Transaction(ConcurrencyControl control, LoopCalls calls) {
+    this.calls = calls;
     this.control = control;
   }
 
@@ -55,7 +66,8 @@ public final class Transaction implements AutoCloseable {
     return read(key, true);
   }
 
-  private @Nullable Bytes read(Bytes key, boolean forUpdate) {
+  private synchronized @Nullable Bytes read(Bytes key, boolean forUpdate) {
+    requireNonNull(key, "key");
     check();
     var own = writes.get(key);
     if (own != null) {
@@ -65,6 +77,7 @@ public final class Transaction implements AutoCloseable {
   }
 
   public void put(Bytes key, Bytes value) {
+    requireNonNull(value, "value");
     write(key, Optional.of(value));
   }
 
@@ -76,7 +89,8 @@ public final class Transaction implements AutoCloseable {
   /// Deletes every key that is in `range` at the commit, even if another transaction adds it
   /// meanwhile. To see such keys, read the range before. Keys that this transaction writes to the
   /// range later stay. A pessimistic transaction locks the range.
-  public void deleteRange(KeyRange range) {
+  public synchronized void deleteRange(KeyRange range) {
+    requireNonNull(range, "range");
     check();
     if (!range.isEmpty()) {
       control.beforeDelete(range);
@@ -85,7 +99,8 @@ public final class Transaction implements AutoCloseable {
     }
   }
 
-  private void write(Bytes key, Optional<Bytes> value) {
+  private synchronized void write(Bytes key, Optional<Bytes> value) {
+    requireNonNull(key, "key");
     check();
     if (!writes.containsKey(key)) {
       control.beforeWrite(key);
@@ -95,7 +110,8 @@ public final class Transaction implements AutoCloseable {
 
   /// Replaces the value of `key` with the result of `change`; null stands for no value. Returns the
   /// new value.
-  public @Nullable Bytes update(Bytes key, UnaryOperator<@Nullable Bytes> change) {
+  public synchronized @Nullable Bytes update(Bytes key, UnaryOperator<@Nullable Bytes> change) {
+    requireNonNull(change, "change");
     var before = read(key, control instanceof PessimisticControl);
     var after = change.apply(before);
     if (after != null) {
@@ -106,8 +122,8 @@ public final class Transaction implements AutoCloseable {
     return after;
   }
 
-  /// The pairs in `range`, in `order`, with the writes of this transaction so far. Close the cursor
-  /// before the transaction ends. For a serializable transaction, the whole `range` counts as read,
+  /// The pairs in `range`, in `order`, with the writes of this transaction so far. The end of the
+  /// transaction closes the cursor. For a serializable transaction, the whole `range` counts as read,
   /// wherever the cursor stops.
   public Cursor scan(KeyRange range, Order order) {
     return scan(range, order, false);
@@ -119,10 +135,13 @@ public final class Transaction implements AutoCloseable {
     return scan(range, order, true);
   }
 
-  private Cursor scan(KeyRange range, Order order, boolean forUpdate) {
+  private synchronized Cursor scan(KeyRange range, Order order, boolean forUpdate) {
+    requireNonNull(range, "range");
+    requireNonNull(order, "order");
     check();
     var below = control.scan(range, order, forUpdate);
-    return new OverlayCursor(below, within(range), deleted.copy(), order);
+    var overlay = new OverlayCursor(below, within(range), deleted.copy(), order);
+    return ViewCursor.listed(overlay, order, calls, cursors);
   }
 
   private NavigableMap<Bytes, Optional<Bytes>> within(KeyRange range) {
@@ -137,9 +156,9 @@ public final class Transaction implements AutoCloseable {
 
   /// Makes the writes visible, and as durable as the store is configured, and ends the transaction.
   /// After a [ConflictException] nothing was written, and the transaction can run again.
-  public void commit() {
-    check();
+  public synchronized void commit() {
     try {
+      check();
       if (!writes.isEmpty() || deleted.size() > 0) {
         committed = batch();
         control.commit(committed);
@@ -152,7 +171,7 @@ public final class Transaction implements AutoCloseable {
   /// The number of the commit, as in [Until#commit(long)] and [Snapshot#sequence()]. 0 if there is
   /// none, for instance after a transaction without writes. After a [StoppedException] from the
   /// commit, the writes have this number if they are there after the next opening.
-  public long number() {
+  public synchronized long number() {
     return committed == null ? 0 : committed.mark();
   }
 
@@ -171,9 +190,10 @@ public final class Transaction implements AutoCloseable {
 
   /// Ends the transaction and discards uncommitted writes. Does nothing if it has ended.
   @Override
-  public void close() {
+  public synchronized void close() {
     if (!over) {
       over = true;
+      cursors.forEach(Runnable::run);
       control.end();
     }
   }
@@ -182,5 +202,6 @@ public final class Transaction implements AutoCloseable {
     if (over) {
       throw new IllegalStateException("the transaction has ended");
     }
+    calls.ensureRunning();
   }
 }

@@ -1,5 +1,6 @@
 package io.concordkv.embedded;
 
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.Bytes;
 import io.concordkv.embedded.access.LoopCalls;
 import io.concordkv.embedded.lock.PendingCommit;
@@ -51,6 +52,8 @@ final class TransactionRunner {
   }
 
   Transaction begin(Isolation isolation, Control control) {
+    requireNonNull(isolation, "isolation");
+    requireNonNull(control, "control");
     return switch (control) {
       case OPTIMISTIC -> optimistic(isolation);
       case PESSIMISTIC -> pessimistic(isolation, number(), new TreeSet<>());
@@ -59,13 +62,14 @@ final class TransactionRunner {
 
   private Transaction optimistic(Isolation isolation) {
     if (isolation == Isolation.READ_COMMITTED) {
-      return new Transaction(new OptimisticControl(db, isolation, null));
+      calls.ensureRunning();
+      return new Transaction(new OptimisticControl(db, isolation, null), calls);
     }
     // Count the transaction before taking the view: then the store remembers all later commits.
     open.incrementAndGet();
     boolean begun = false;
     try {
-      var transaction = new Transaction(new OptimisticControl(db, isolation, db.acquireView()));
+      var transaction = new Transaction(new OptimisticControl(db, isolation, db.acquireView()), calls);
       begun = true;
       return transaction;
     } finally {
@@ -80,7 +84,7 @@ final class TransactionRunner {
     if (isolation == Isolation.SNAPSHOT) {
       open.incrementAndGet();
     }
-    return new Transaction(new PessimisticControl(db, isolation, number, expected));
+    return new Transaction(new PessimisticControl(db, isolation, number, expected), calls);
   }
 
   void transactionEnded() {
@@ -89,6 +93,8 @@ final class TransactionRunner {
 
   /// As [ConcordDb#transact(Isolation, Function)].
   <T extends @Nullable Object> T transact(Isolation isolation, Function<Transaction, T> work) {
+    requireNonNull(isolation, "isolation");
+    requireNonNull(work, "work");
     long number = number();
     var written = new TreeSet<Bytes>();
     for (int attempt = 1; ; attempt++) {
@@ -106,7 +112,7 @@ final class TransactionRunner {
         }
         written.addAll(transaction.written());
         if (conflict instanceof DeadlockException deadlock) {
-          db.awaitEnd(deadlock.to());
+          db.locks().awaitEnd(deadlock.to());
         }
       }
     }

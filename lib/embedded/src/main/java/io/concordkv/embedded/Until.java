@@ -1,5 +1,6 @@
 package io.concordkv.embedded;
 
+import static java.util.Objects.requireNonNull;
 import java.time.Instant;
 
 /// The point up to which a store is restored.
@@ -11,7 +12,11 @@ public sealed interface Until {
   record Commit(long number) implements Until {}
 
   /// The content at `instant`: all groups of commits written before the end of its millisecond.
-  record Time(Instant instant) implements Until {}
+  record Time(Instant instant) implements Until {
+    public Time {
+      requireNonNull(instant, "instant");
+    }
+  }
 
   Until NEWEST = new Newest();
 

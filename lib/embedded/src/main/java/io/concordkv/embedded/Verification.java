@@ -1,5 +1,6 @@
 package io.concordkv.embedded;
 
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.embedded.files.DirectoryLock;
@@ -25,6 +26,7 @@ public record Verification(String engine, long mark, long commits, Findings find
   /// @param engine the name of the engine, if the file STORE is missing or damaged
   /// @param progress receives the bytes read so far
   public static Verification of(Path directory, @Nullable String engine, LongConsumer progress) {
+    requireNonNull(progress, "progress");
     var files = DirectoryLock.filesOf(directory);
     try (var _ = DirectoryLock.forReading(directory)) {
       return of(files, engine, new Findings(progress));

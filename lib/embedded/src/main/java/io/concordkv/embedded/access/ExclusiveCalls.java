@@ -1,5 +1,7 @@
 package io.concordkv.embedded.access;
 
+import io.concordkv.embedded.files.StoreLayout;
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.embedded.lock.PendingCommit.Outcome;
@@ -35,6 +37,11 @@ public final class ExclusiveCalls {
 
   /// Runs `work` in this thread, after the long call in progress.
   public <T> T run(Supplier<T> work) {
+    if (lock.isHeldByCurrentThread()) {
+      throw new IllegalStateException(
+          "a progress listener cannot start a checkpoint, backup, compaction, migration or ingestion");
+    }
+    calls.ensureRunning();
     lock.lock();
     try {
       return work.get();
@@ -44,6 +51,7 @@ public final class ExclusiveCalls {
   }
 
   public void checkpoint(Path target) {
+    StoreLayout.checkOutside(directory, requireNonNull(target, "target"));
     var _ =
         run(() -> {
           if (Files.exists(target)) {
@@ -61,6 +69,7 @@ public final class ExclusiveCalls {
   }
 
   public void compact(LongConsumer progress) {
+    requireNonNull(progress, "progress");
     this.<Long>follow(
         it -> store.compact(new ManualCompaction.Request(it::report, it::complete, it::fail)),
         progress::accept,
@@ -70,15 +79,22 @@ public final class ExclusiveCalls {
   /// @param request runs on the loop
   public <P> void migrate(
       Function<ProgressRelay<P>, EngineMigration.Request> request, Consumer<P> progress) {
+    requireNonNull(progress, "progress");
     follow(
         it -> store.migrate(request.apply(it)),
         progress,
         () -> store.cancelMigration("the progress listener threw an exception"));
   }
 
+  /// @param transaction the number under which the request locks
   /// @param request runs on the loop
-  public Outcome ingest(Function<CompletableFuture<Outcome>, IngestionJob.Request> request) {
-    return run(() -> calls.<Outcome>call(loop, answer -> store.ingest(request.apply(answer))));
+  public Outcome ingest(
+      long transaction, Function<CompletableFuture<Outcome>, IngestionJob.Request> request) {
+    return run(() ->
+        calls.<Outcome>call(
+            loop,
+            answer -> store.ingest(request.apply(answer)),
+            _ -> store.locks.interrupt(transaction)));
   }
 
   private <P> void follow(Consumer<ProgressRelay<P>> begin, Consumer<P> progress, Runnable cancel) {

@@ -1,5 +1,8 @@
 package io.concordkv.embedded.access;
 
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.ExecutionException;
 import io.concordkv.base.env.Scheduler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -18,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 /// stopped. The thread that stops the store first sets the reason and then completes the registered
 /// futures. So no call waits forever, whichever comes first.
 public final class LoopCalls {
+  private static final long CANCEL_MILLIS = 10;
+
   private final ConcurrentHashMap<Long, CompletableFuture<?>> open = new ConcurrentHashMap<>();
   private final AtomicLong numbers = new AtomicLong();
   private final AtomicReference<@Nullable RuntimeException> stopReason = new AtomicReference<>();
@@ -25,11 +30,22 @@ public final class LoopCalls {
   /// Runs `task` on `loop` and waits until it completes the future, then or later. An interrupt
   /// does not end the wait, since the work cannot be undone; the thread stays interrupted.
   public <T> T call(Scheduler loop, Consumer<CompletableFuture<T>> task) {
+    return call(loop, task, null);
+  }
+
+  /// As [#call(Scheduler, Consumer)], for a task that may wait for a lock.
+  ///
+  /// @param cancel ends that wait. After an interrupt it runs on the loop, repeatedly until the
+  ///   future is complete, since the wait may begin later
+  public <T> T call(
+      Scheduler loop,
+      Consumer<CompletableFuture<T>> task,
+      @Nullable Consumer<CompletableFuture<T>> cancel) {
     ensureRunning();
     var answer = new CompletableFuture<T>();
     loop.postAndHelp(() -> task.accept(answer), answer::isDone);
     try {
-      return answer.isDone() ? answer.join() : await(answer);
+      return answer.isDone() ? answer.join() : await(loop, answer, cancel);
     } catch (CompletionException failed) {
       switch (failed.getCause()) {
         case RuntimeException reason -> throw reason;
@@ -39,7 +55,8 @@ public final class LoopCalls {
     }
   }
 
-  private <T> T await(CompletableFuture<T> answer) {
+  private <T> T await(
+      Scheduler loop, CompletableFuture<T> answer, @Nullable Consumer<CompletableFuture<T>> cancel) {
     long number = numbers.incrementAndGet();
     open.put(number, answer);
     try {
@@ -47,9 +64,33 @@ public final class LoopCalls {
       if (reason != null) {
         answer.completeExceptionally(reason);
       }
+      if (cancel != null) {
+        awaitOrCancel(answer, () -> loop.post(() -> cancel.accept(answer)));
+      }
       return answer.join();
     } finally {
       open.remove(number);
+    }
+  }
+
+  private static void awaitOrCancel(CompletableFuture<?> answer, Runnable cancel) {
+    boolean interrupted = false;
+    while (!answer.isDone()) {
+      try {
+        if (interrupted) {
+          cancel.run();
+          answer.get(CANCEL_MILLIS, TimeUnit.MILLISECONDS);
+        } else {
+          answer.get();
+        }
+      } catch (InterruptedException _) {
+        interrupted = true;
+      } catch (ExecutionException | TimeoutException _) {
+        // The caller takes the result from the future.
+      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
     }
   }
 

@@ -71,7 +71,7 @@ public final class ProgressRelay<T> {
       }
       try {
         listener.accept(next.get());
-      } catch (RuntimeException | Error thrown) {
+      } catch (Throwable thrown) { // other languages of the JVM throw checked exceptions, too
         loop.post(cancel);
         relay.awaitEnd(calls, loop, thrown);
         throw thrown;
@@ -85,7 +85,9 @@ public final class ProgressRelay<T> {
         // The listener has failed: drop its updates.
       }
     } catch (RuntimeException | Error canceled) {
-      thrown.addSuppressed(canceled);
+      if (!canceled.equals(thrown)) {
+        thrown.addSuppressed(canceled);
+      }
     }
   }
 }

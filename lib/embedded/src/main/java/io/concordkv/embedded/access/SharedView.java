@@ -1,5 +1,9 @@
 package io.concordkv.embedded.access;
 
+import io.concordkv.storage.engine.KeyRange;
+import io.concordkv.base.Bytes;
+import java.util.List;
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.Check;
 import io.concordkv.storage.engine.View;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -12,20 +16,64 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A view never changes, so reads need no lock. Threads share only the number of references. It
 /// changes by compare-and-swap, since it must not rise again from zero.
+///
+/// The store closes its engine without waiting for readers. So a read that ends after the store has
+/// stopped throws the reason instead of its result.
 public final class SharedView {
   public final View view;
   public final long sequence;
+  final LoopCalls calls;
   private final Runnable closed;
   private final AtomicInteger references = new AtomicInteger(1);
 
-  /// @param closed runs when the view is closed
+  /// A view outside of a store.
   SharedView(View view, long sequence, Runnable closed) {
+    this(view, sequence, new LoopCalls(), closed);
+  }
+
+  /// @param calls tells whether the store has stopped
+  /// @param closed runs when the view is closed
+  SharedView(View view, long sequence, LoopCalls calls, Runnable closed) {
+    this.calls = calls;
     this.view = view;
     this.sequence = sequence;
     this.closed = closed;
   }
 
-  private boolean tryRetain() {
+  public @Nullable Bytes get(Bytes key) {
+    requireNonNull(key, "key");
+    try {
+      return view.get(key);
+    } finally {
+      calls.ensureRunning();
+    }
+  }
+
+  public List<@Nullable Bytes> getAll(List<Bytes> keys) {
+    requireNonNull(keys, "keys").forEach(key -> requireNonNull(key, "a key in keys"));
+    try {
+      return view.getAll(keys);
+    } finally {
+      calls.ensureRunning();
+    }
+  }
+
+  public long count(KeyRange range) {
+    requireNonNull(range, "range");
+    try {
+      return view.count(range);
+    } finally {
+      calls.ensureRunning();
+    }
+  }
+
+  /// Throws the reason if the store has stopped.
+  public void ensureRunning() {
+    calls.ensureRunning();
+  }
+
+  /// Adds a reference, unless the view is closed.
+  public boolean tryRetain() {
     int count = references.get();
     while (count > 0) {
       if (references.compareAndSet(count, count + 1)) {

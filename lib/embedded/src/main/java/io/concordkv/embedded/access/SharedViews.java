@@ -13,9 +13,12 @@ public final class SharedViews implements ViewPublisher {
   /// The number of open transactions that read an older view.
   public final AtomicInteger openTransactions = new AtomicInteger();
 
+  private final LoopCalls calls;
+
   /// @param loop publishes the views
   /// @param closed makes the exception for a reader of a closed store
   public SharedViews(LoopCalls calls, Scheduler loop, Supplier<RuntimeException> closed) {
+    this.calls = calls;
     latest =
         new SharedView.Latest(
             () -> {
@@ -26,7 +29,7 @@ public final class SharedViews implements ViewPublisher {
 
   @Override
   public void publish(View view, long sequence, Runnable closed) {
-    latest.replace(new SharedView(view, sequence, closed));
+    latest.replace(new SharedView(view, sequence, calls, closed));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.concordkv.embedded.access;
 
+import io.concordkv.embedded.lock.StoreLocks;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.embedded.lock.LockRequest;
 import io.concordkv.embedded.lock.LockScope;
@@ -46,7 +47,8 @@ public final class TransactionLocks {
             answer ->
                 store.lock(
                     new LockRequest(
-                        transaction, scope, validation, outcome -> answer(answer, outcome))));
+                        transaction, scope, validation, outcome -> answer(answer, outcome))),
+            _ -> store.locks.interrupt(transaction));
     check.accept(locked.outcome);
     return Objects.requireNonNull(locked.content);
   }
@@ -57,6 +59,15 @@ public final class TransactionLocks {
     if (!accepted && content != null) {
       content.release();
     }
+  }
+
+  /// Waits until `transaction` ends, at most as long as a lock request waits.
+  public void awaitEnd(long transaction) {
+    Boolean _ =
+        calls.call(
+            loop,
+            answer -> store.awaitEnd(transaction, () -> answer.complete(true)),
+            answer -> answer.completeExceptionally(StoreLocks.interrupted()));
   }
 
   /// Releases the locks of a transaction, without waiting for it.

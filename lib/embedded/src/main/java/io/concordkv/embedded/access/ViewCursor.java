@@ -1,40 +1,82 @@
 package io.concordkv.embedded.access;
 
+import static java.util.Objects.requireNonNull;
+
 import io.concordkv.base.Bytes;
 import io.concordkv.storage.engine.Cursor;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
+import java.lang.ref.Cleaner;
+import java.lang.ref.Reference;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 
-/// A cursor that releases its view when it is closed, and checks that it is on a pair.
+/// The cursor that a program gets. It checks each call, which the cursors of engines do not.
+///
+/// Another thread may close the cursor or the store during a read. So the check is repeated after
+/// the read, and its exception replaces the result.
 public final class ViewCursor implements Cursor {
   private final Cursor cursor;
-  private final Runnable onClose;
+  private final Order order;
+  private final LoopCalls calls;
+  private final Release release;
   private boolean positioned;
-  private boolean closed;
+  private boolean ended;
+
+  /// Closes the cursor once. It has no reference to the [ViewCursor], so a [Cleaner] can run it.
+  private record Release(AtomicBoolean closed, Cursor cursor, Consumer<Runnable> then)
+      implements Runnable {
+    @Override
+    public void run() {
+      if (closed.compareAndSet(false, true)) {
+        try {
+          cursor.close();
+        } finally {
+          then.accept(this);
+        }
+      }
+    }
+  }
+
+  /// Starts its thread with the first loop over a cursor.
+  private static final class Abandoned {
+    static final Cleaner CLEANER = Cleaner.create();
+  }
 
   /// A cursor over `content`, which is released when the cursor is closed, or at once if the scan
   /// fails.
   public static Cursor over(SharedView content, KeyRange range, Order order) {
     boolean begun = false;
     try {
-      var held = new ViewCursor(content.view.scan(range, order), content::release);
+      var cursor = content.view.scan(requireNonNull(range, "range"), requireNonNull(order, "order"));
+      var held = new ViewCursor(cursor, order, content.calls, _ -> content.release());
       begun = true;
       return held;
     } finally {
       if (!begun) {
         content.release();
+        content.calls.ensureRunning();
       }
     }
   }
 
-  /// The same cursor with the check, but without a view to release.
-  public static Cursor of(Cursor cursor) {
-    return new ViewCursor(cursor, () -> {});
+  /// A cursor of a transaction.
+  ///
+  /// @param open has a task that closes the cursor, as long as it is open
+  public static Cursor listed(Cursor cursor, Order order, LoopCalls calls, Set<Runnable> open) {
+    var listed = new ViewCursor(cursor, order, calls, open::remove);
+    open.add(listed.release);
+    return listed;
   }
 
-  private ViewCursor(Cursor cursor, Runnable onClose) {
+  private ViewCursor(Cursor cursor, Order order, LoopCalls calls, Consumer<Runnable> onClose) {
     this.cursor = cursor;
-    this.onClose = onClose;
+    this.order = order;
+    this.calls = calls;
+    release = new Release(new AtomicBoolean(), cursor, onClose);
   }
 
   static void checkPositioned(boolean stands) {
@@ -44,36 +86,80 @@ public final class ViewCursor implements Cursor {
     }
   }
 
+  private void checkOpen() {
+    if (release.closed.get()) {
+      throw new IllegalStateException("the cursor is closed, or its transaction has ended");
+    }
+    calls.ensureRunning();
+    Reference.reachabilityFence(this);
+  }
+
   @Override
   public boolean next() {
-    positioned = cursor.next();
-    return positioned;
+    checkOpen();
+    positioned = false;
+    try {
+      return moved(!ended && cursor.next());
+    } finally {
+      checkOpen();
+    }
   }
 
   @Override
   public boolean seek(Bytes key) {
-    positioned = cursor.seek(key);
-    return positioned;
+    requireNonNull(key, "key");
+    checkOpen();
+    if (positioned) {
+      int ahead = key.compareTo(key());
+      if (order == Order.ASCENDING ? ahead < 0 : ahead > 0) {
+        throw new IllegalArgumentException("a cursor cannot seek backwards: start a new scan");
+      }
+    }
+    positioned = false;
+    try {
+      return moved(!ended && cursor.seek(key));
+    } finally {
+      checkOpen();
+    }
+  }
+
+  private boolean moved(boolean found) {
+    positioned = found;
+    ended = !found;
+    return found;
   }
 
   @Override
   public Bytes key() {
-    checkPositioned(positioned);
-    return cursor.key();
+    try {
+      checkPositioned(positioned);
+      return cursor.key();
+    } finally {
+      checkOpen();
+    }
   }
 
   @Override
   public Bytes value() {
-    checkPositioned(positioned);
-    return cursor.value();
+    checkOpen();
+    try {
+      checkPositioned(positioned);
+      return cursor.value();
+    } finally {
+      checkOpen();
+    }
+  }
+
+  /// A loop or a stream that ends early does not close its cursor, so the garbage collector does.
+  @Override
+  public Iterator<Map.Entry<Bytes, Bytes>> iterator() {
+    checkOpen();
+    var _ = Abandoned.CLEANER.register(this, release);
+    return Cursor.super.iterator();
   }
 
   @Override
   public void close() {
-    if (!closed) {
-      closed = true;
-      cursor.close();
-      onClose.run();
-    }
+    release.run();
   }
 }

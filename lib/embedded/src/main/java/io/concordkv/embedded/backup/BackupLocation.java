@@ -1,5 +1,6 @@
 package io.concordkv.embedded.backup;
 
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.embedded.files.FileSystemDirectory;
@@ -9,7 +10,7 @@ import java.nio.file.Path;
 /// name there.
 public record BackupLocation(FileSystemDirectory parent, String name) {
   public static BackupLocation of(Path directory) {
-    var path = directory.toAbsolutePath().normalize();
+    var path = requireNonNull(directory, "the directory of a backup or a store").toAbsolutePath().normalize();
     var parent = path.getParent();
     var name = path.getFileName();
     if (parent == null || name == null) {

@@ -1,5 +1,6 @@
 package io.concordkv.embedded.files;
 
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.RealEnv;
@@ -18,6 +19,7 @@ public final class DirectoryLock implements AutoCloseable {
 
   /// The files of an existing directory.
   public static FileSystem filesOf(Path directory) {
+    requireNonNull(directory, "directory");
     if (!Files.isDirectory(directory)) {
       throw new FileException(
           FileException.Kind.NOT_FOUND, "look into", directory.toString(), null);

@@ -1,5 +1,6 @@
 package io.concordkv.embedded.lock;
 
+import io.concordkv.base.ErrorCode;
 import io.concordkv.base.Check;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.env.Env;
@@ -197,6 +198,38 @@ public final class StoreLocks {
       timer.cancel();
       done.run();
     });
+  }
+
+  /// Rejects the lock request of `transaction`, if it waits. The transaction keeps its other locks.
+  public void interrupt(long transaction) {
+    var participant = participants.get(transaction);
+    if (participant != null) {
+      interrupt(participant);
+    }
+  }
+
+  /// Rejects the write of `batch`, if it waits for locks.
+  @SuppressWarnings("ReferenceEquality") // each write has a batch of its own
+  public void interrupt(WriteBatch batch) {
+    participants.values().stream()
+        .filter(each -> each.commit != null && each.commit.batch() == batch)
+        .findFirst()
+        .ifPresent(this::interrupt);
+  }
+
+  private void interrupt(Participant participant) {
+    if (participant.timer != null) {
+      stopWaiting(participant);
+      table.cancel(participant.owner);
+      answer(participant, new Outcome.Rejected(interrupted()));
+      dispatchEvents();
+    }
+  }
+
+  /// The exception for a caller whose wait was interrupted.
+  public static ConcordException interrupted() {
+    return new ConcordException(
+        ErrorCode.CANCELED, "the thread was interrupted while it waited for a lock: the call wrote nothing");
   }
 
   /// The commit `sequence` is in the engine.

@@ -62,7 +62,7 @@ public final class Store {
   private final CommitLog log;
   private final DelayedSync delayedSync;
   private final RecentWrites recent;
-  private final StoreLocks locks;
+  public final StoreLocks locks;
   public final WriteStalls stalls;
   private final ArrayDeque<PendingCommit> waiting = new ArrayDeque<>();
 

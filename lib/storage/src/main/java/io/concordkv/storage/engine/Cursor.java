@@ -1,9 +1,16 @@
 package io.concordkv.storage.engine;
 
+import java.util.stream.StreamSupport;
+import java.util.stream.Stream;
+import java.util.Spliterators;
+import java.util.Spliterator;
+import java.util.Map;
+import java.util.Iterator;
 import io.concordkv.base.Bytes;
 
-/// An iterator over pairs. It starts before the first one.
-public interface Cursor extends AutoCloseable {
+/// An iterator over pairs. It starts before the first one, and can be traversed once: with
+/// [#next()], in a `for` loop, or as a [#stream()].
+public interface Cursor extends AutoCloseable, Iterable<Map.Entry<Bytes, Bytes>> {
   /// The least length of a [#valueHead()] that is not the whole value.
   int HEAD_BYTES = 32;
 
@@ -29,6 +36,18 @@ public interface Cursor extends AutoCloseable {
   /// The length of the current value, at the cost of [#valueHead()].
   default int valueLength() {
     return value().length();
+  }
+
+  /// The pairs after the current one. The iterator closes the cursor after the last pair.
+  @Override
+  default Iterator<Map.Entry<Bytes, Bytes>> iterator() {
+    return new CursorIterator(this);
+  }
+
+  /// The pairs of [#iterator()] as an ordered stream. Closing it closes the cursor.
+  default Stream<Map.Entry<Bytes, Bytes>> stream() {
+    var pairs = Spliterators.spliteratorUnknownSize(iterator(), Spliterator.ORDERED | Spliterator.NONNULL);
+    return StreamSupport.stream(pairs, false).onClose(this::close);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.concordkv.storage.engine;
 
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.CorruptionError;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +22,7 @@ public final class Findings {
 
   /// @param progress receives the number of bytes read so far from time to time
   public Findings(LongConsumer progress) {
+    requireNonNull(progress, "progress");
     this.progress = progress;
   }
 

@@ -1,5 +1,6 @@
 package io.concordkv.storage.engine;
 
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.Bytes;
 import org.jspecify.annotations.Nullable;
 
@@ -8,7 +9,12 @@ import org.jspecify.annotations.Nullable;
 public record KeyRange(Bytes from, @Nullable Bytes to) {
   public static final KeyRange ALL = new KeyRange(Bytes.EMPTY, null);
 
+  public KeyRange {
+    requireNonNull(from, "from: a range starts at a key, such as Bytes.EMPTY. KeyRange.ALL has all keys");
+  }
+
   public static KeyRange prefix(Bytes prefix) {
+    requireNonNull(prefix, "prefix");
     return new KeyRange(prefix, prefix.prefixEnd());
   }
 

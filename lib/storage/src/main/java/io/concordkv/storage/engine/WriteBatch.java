@@ -1,5 +1,6 @@
 package io.concordkv.storage.engine;
 
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.Bytes;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,12 +31,15 @@ public final class WriteBatch {
   private boolean hasRanges;
 
   public WriteBatch put(Bytes key, Bytes value) {
+    requireNonNull(key, "key");
+    requireNonNull(value, "value");
     changes.add(new Change.Put(key, value));
     bytes += key.length() + value.length();
     return this;
   }
 
   public WriteBatch delete(Bytes key) {
+    requireNonNull(key, "key");
     changes.add(new Change.Delete(key));
     bytes += key.length();
     return this;
@@ -45,6 +49,7 @@ public final class WriteBatch {
   /// nothing if there are none. The engine `lsm` writes one range tombstone. The other engines
   /// delete key by key and hold the keys of the range in memory meanwhile.
   public WriteBatch deleteRange(KeyRange range) {
+    requireNonNull(range, "range");
     if (!range.isEmpty()) {
       changes.add(new Change.DeleteRange(range));
       hasRanges = true;

@@ -1,5 +1,6 @@
 package io.concordkv.storage.engine.lsm;
 
+import static java.util.Objects.requireNonNull;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
@@ -42,6 +43,7 @@ public final class TableBuilder implements AutoCloseable {
   /// Adds a pair. Keys ascend, each once. Another key is a [ConcordException] with
   /// [ErrorCode#BAD_TABLE]; the file stays usable without that pair.
   public void put(Bytes key, Bytes value) {
+    requireNonNull(value, "value");
     add(key, value);
   }
 
@@ -51,6 +53,7 @@ public final class TableBuilder implements AutoCloseable {
   }
 
   private void add(Bytes key, @Nullable Bytes value) {
+    requireNonNull(key, "key");
     if (over) {
       throw new ConcordException(ErrorCode.BAD_TABLE, path + " is finished");
     }
