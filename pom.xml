@@ -81,6 +81,7 @@
     <nullaway.version>0.14.3</nullaway.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
+    <guava-testlib.version>33.6.0-jre</guava-testlib.version>
     <archunit.version>1.5.0</archunit.version>
     <jetcd.version>0.8.7</jetcd.version>
     <!-- The BOM of Spring Boot would be loaded by each build of any module. `make test-spring` runs with its versions. -->
@@ -167,6 +168,7 @@
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
       <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><version>${junit.version}</version></dependency>
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
+      <dependency><groupId>com.google.guava</groupId><artifactId>guava-testlib</artifactId><version>${guava-testlib.version}</version></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${archunit.version}</version></dependency>
       <dependency><groupId>io.etcd</groupId><artifactId>jetcd-core</artifactId><version>${jetcd.version}</version></dependency>
     </dependencies>

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Makes the new directory $1: a Maven repository with the Java client, the starter, the module for JUnit, and their parts.
+# Makes the new directory $1: a Maven repository with the Java client, the starter, the module for JUnit, the embedded
+# store, and their parts.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd -P)
 version=$(sed -n 's#^  <version>\(.*\)</version>#\1#p' "$root/pom.xml")
@@ -15,7 +16,7 @@ publish() { # FILE ARTIFACT EXTENSION
 
 repository=$1
 publish "$root/pom.xml" concordkv pom
-for module in proto lib/tls clients/java clients/junit clients/spring; do
+for module in proto lib/tls clients/java clients/junit clients/spring lib/base lib/storage lib/embedded; do
   artifact=$(sed -n 's#^  <artifactId>\(.*\)</artifactId>#\1#p' "$root/$module/pom.xml")
   publish "$root/$module/pom.xml" "$artifact" pom
   publish "$root/$module/target/$artifact-$version.jar" "$artifact" jar

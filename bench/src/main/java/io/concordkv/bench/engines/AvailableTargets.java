@@ -16,7 +16,6 @@ import io.concordkv.bench.engines.TargetFactory.Way;
 import io.concordkv.embedded.Durability;
 import io.concordkv.embedded.Options;
 import io.concordkv.storage.engine.Engines;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -66,6 +65,11 @@ final class AvailableTargets {
           encrypted("lsm"),
           engine("bplustree"),
           db("lsm"),
+          disk(
+              "ConcordDb-lsm-map",
+              LAST_SECOND,
+              (directory, way) ->
+                  new DbTarget.Named(directory, dbOptions("lsm", way, Durability.GROUPED))),
           db("bplustree"),
           db("hash"),
           eachSynced());
@@ -167,14 +171,14 @@ final class AvailableTargets {
     return disk(
         "ConcordDb-" + engine,
         LAST_SECOND,
-        (directory, way) -> openDb(engine, directory, way, Durability.GROUPED));
+        (directory, way) -> new DbTarget(directory, dbOptions(engine, way, Durability.GROUPED)));
   }
 
   private static TargetFactory eachSynced() {
     return TargetFactory.of(
         "ConcordDb-lsm-each",
         "is not measured",
-        (directory, way) -> openDb("lsm", directory, way, Durability.EVERY_WRITE),
+        (directory, way) -> new DbTarget(directory, dbOptions("lsm", way, Durability.EVERY_WRITE)),
         ORDERED,
         ON_DISK,
         READERS,
@@ -182,14 +186,12 @@ final class AvailableTargets {
         ONLY_SYNCED);
   }
 
-  private static BenchTarget openDb(String engine, Path directory, Way way, Durability durability) {
+  private static Options dbOptions(String engine, Way way, Durability durability) {
     var options = Options.DEFAULT.withEngine(engine);
     for (var setting : sizes(engine, way).entrySet()) {
       options = options.withSetting(setting.getKey(), setting.getValue());
     }
-    return new DbTarget(
-        directory,
-        options.withDurability(
-            way.synced() ? durability : Durability.interval(Duration.ofSeconds(1))));
+    return options.withDurability(
+        way.synced() ? durability : Durability.interval(Duration.ofSeconds(1)));
   }
 }

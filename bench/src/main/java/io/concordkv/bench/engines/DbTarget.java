@@ -3,17 +3,20 @@ package io.concordkv.bench.engines;
 import io.concordkv.base.Bytes;
 import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Options;
+import io.concordkv.embedded.map.Codec;
+import io.concordkv.embedded.map.StoredMap;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.WriteBatch;
 import java.nio.file.Path;
+import java.util.LinkedHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// The embedded store of this project: an engine with a log, shared by all threads of a process.
 /// Data that its engine has not flushed stays in memory, even after [#settle()].
-final class DbTarget implements BenchTarget {
-  private final ConcordDb db;
+sealed class DbTarget implements BenchTarget {
+  final ConcordDb db;
 
   DbTarget(Path directory, Options options) {
     db = ConcordDb.open(directory, options);
@@ -72,5 +75,51 @@ final class DbTarget implements BenchTarget {
   @Override
   public void close() {
     db.close();
+  }
+
+  /// The same store through the `Map` methods of a named map, as MapDB and MVStore are measured.
+  static final class Named extends DbTarget {
+    private final StoredMap<Bytes, Bytes> map;
+    private final MapTarget calls;
+
+    Named(Path directory, Options options) {
+      super(directory, options);
+      map = StoredMap.of(db, "pairs", Codec.BYTES, Codec.BYTES);
+      calls = new MapTarget(map);
+    }
+
+    @Override
+    public void put(Bytes key, Bytes value) {
+      calls.put(key, value);
+    }
+
+    @Override
+    public void putAll(List<Bytes> keys, List<Bytes> values) {
+      var entries = new LinkedHashMap<Bytes, Bytes>();
+      for (int i = 0; i < keys.size(); i++) {
+        entries.put(keys.get(i), values.get(i));
+      }
+      map.putAll(entries);
+    }
+
+    @Override
+    public void delete(Bytes key) {
+      calls.delete(key);
+    }
+
+    @Override
+    public @Nullable Bytes get(Bytes key) {
+      return calls.get(key);
+    }
+
+    @Override
+    public long scan(Bytes from, int limit) {
+      return calls.scan(from, limit);
+    }
+
+    @Override
+    public long scanBack(int limit) {
+      return calls.scanBack(limit);
+    }
   }
 }

@@ -169,14 +169,25 @@ public final class Bytes implements Comparable<Bytes> {
     return hash;
   }
 
-  /// Printable text unchanged, anything else in hex.
+  /// Printable UTF-8 text unchanged, anything else in hex.
   @Override
   public String toString() {
-    for (int i = offset; i < offset + length; i++) {
-      if (array[i] < 0x20 || array[i] == 0x7F) {
-        return "0x" + HexFormat.of().formatHex(array, offset, offset + length);
-      }
-    }
-    return new String(array, offset, length, StandardCharsets.US_ASCII);
+    var text = toUtf8();
+    return text.codePoints().allMatch(Bytes::isPrintable)
+        ? text
+        : "0x" + HexFormat.of().formatHex(array, offset, offset + length);
+  }
+
+  private static boolean isPrintable(int point) {
+    return switch (Character.getType(point)) {
+      case Character.CONTROL,
+          Character.FORMAT,
+          Character.LINE_SEPARATOR,
+          Character.PARAGRAPH_SEPARATOR,
+          Character.PRIVATE_USE,
+          Character.UNASSIGNED ->
+          false;
+      default -> point != 0xFFFD; // the decoder's replacement for invalid bytes
+    };
   }
 }

@@ -166,6 +166,10 @@ final class BytesTest {
     assertThat(Bytes.of("a key")).hasToString("a key");
     assertThat(window('a', 0)).hasToString("0x6100");
     assertThat(window(0xFF)).hasToString("0xff");
+    assertThat(Bytes.of("café 北京 😀")).hasToString("café 北京 😀");
+    assertThat(window('a', 0xC3)).as("a part of a character").hasToString("0x61c3");
+    assertThat(window(0xC2, 0x9B)).as("a control character").hasToString("0xc29b");
+    assertThat(window(0xE2, 0x80, 0xAE)).as("a change of direction").hasToString("0xe280ae");
     assertThat(Bytes.of("grün").toUtf8()).isEqualTo("grün");
   }
 

@@ -1,6 +1,7 @@
 package io.concordkv.embedded;
 
 import static java.util.Objects.requireNonNull;
+
 import io.concordkv.embedded.backup.ProgressMeter;
 import java.util.function.Consumer;
 

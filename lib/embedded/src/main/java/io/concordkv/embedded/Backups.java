@@ -1,6 +1,7 @@
 package io.concordkv.embedded;
 
 import static java.util.Objects.requireNonNull;
+
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.FileException;

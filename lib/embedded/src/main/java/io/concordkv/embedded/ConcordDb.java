@@ -1,7 +1,7 @@
 package io.concordkv.embedded;
 
-import io.concordkv.embedded.files.StoreLayout;
 import static java.util.Objects.requireNonNull;
+
 import io.concordkv.base.Bytes;
 import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.Env;
@@ -18,6 +18,7 @@ import io.concordkv.embedded.backup.BackupLocation;
 import io.concordkv.embedded.backup.OpenStoreSource;
 import io.concordkv.embedded.backup.ReadThrottle;
 import io.concordkv.embedded.files.DirectoryLock;
+import io.concordkv.embedded.files.StoreLayout;
 import io.concordkv.embedded.lock.PendingCommit;
 import io.concordkv.embedded.lock.PendingCommit.Outcome;
 import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
@@ -44,16 +45,10 @@ import org.jspecify.annotations.Nullable;
 /// An ordered map of byte strings in a directory, for one process and all its threads.
 ///
 /// ```java
-/// try (var db = ConcordDb.open(Path.of("data"), Options.DEFAULT)) {
+/// try (var db = ConcordDb.open(Path.of("data"))) {
 ///   db.put(Bytes.of("greeting"), Bytes.of("hello"));
-///   db.transact(Isolation.SERIALIZABLE, tx -> {
-///     tx.put(Bytes.of("copy"), tx.get(Bytes.of("greeting")));
-///     return null;
-///   });
-///   try (var all = db.scan(KeyRange.ALL, Order.ASCENDING)) {
-///     while (all.next()) {
-///       System.out.println(all.key() + " = " + all.value());
-///     }
+///   for (var pair : db.scan(KeyRange.ALL, Order.ASCENDING)) {
+///     System.out.println(pair.getKey() + " = " + pair.getValue());
 ///   }
 /// }
 /// ```
@@ -78,7 +73,7 @@ import org.jspecify.annotations.Nullable;
 /// - An interrupt ends only the wait for a lock, with a `ConcordException`. It stays set.
 ///
 /// Transactions are optimistic or pessimistic ([Control]); [#transact] combines both and suits most
-/// programs.
+/// programs. [io.concordkv.embedded.map.StoredMap] adds named maps with typed keys and values.
 public final class ConcordDb implements AutoCloseable {
   private final Options options;
   private final StoreRuntime runtime;
@@ -109,6 +104,11 @@ public final class ConcordDb implements AutoCloseable {
     locks = new TransactionLocks(env.loop(), store, calls, latest, TransactionRunner::check);
   }
 
+  /// As [#open(Path, Options)] with [Options#DEFAULT].
+  public static ConcordDb open(Path directory) {
+    return open(directory, Options.DEFAULT);
+  }
+
   /// Opens the store in `directory`, or creates it, and recovers every write that was acknowledged
   /// as durable. The directory must hold nothing else. Throws a `FileException` with the kind
   /// `LOCKED` if the store is already open, here or in another process, and a [CorruptionError] if
@@ -120,11 +120,12 @@ public final class ConcordDb implements AutoCloseable {
       StoreLayout.checkOutside(directory, path);
     }
     var archive = options.backup().archiveFolder();
+    var chosen = options.forStoreIn(directory);
     return new ConcordDb(
-        options,
+        chosen,
         StoreRuntime.open(
             directory,
-            options.storeConfig(),
+            chosen.storeConfig(),
             archive,
             StoppedException::failed,
             StoppedException::closed));
@@ -396,8 +397,7 @@ public final class ConcordDb implements AutoCloseable {
 
   /// Moves the store to another engine, or to the same engine with other settings, and returns when
   /// it is in use. Reads and writes continue. Writes wait only for the final switch, and while the
-  /// copy is more than 64 MiB of commits behind. Afterwards, open the store with that engine in its
-  /// [Options].
+  /// copy is more than 64 MiB of commits behind. Afterwards, the store opens with that engine.
   ///
   /// If the migration fails or is interrupted, the store keeps its engine and all its data. A
   /// [ConcordException] reports data that the other engine rejected. One migration runs at a time.

@@ -1,6 +1,7 @@
 package io.concordkv.embedded;
 
 import static java.util.Objects.requireNonNull;
+
 import java.time.Duration;
 
 /// When a write is acknowledged, and so which failures it survives from then on.

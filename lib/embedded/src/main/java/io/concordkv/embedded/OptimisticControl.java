@@ -1,10 +1,10 @@
 package io.concordkv.embedded;
 
-import io.concordkv.embedded.access.ViewCursor;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.embedded.access.SharedView;
+import io.concordkv.embedded.access.ViewCursor;
 import io.concordkv.embedded.lock.PendingCommit;
 import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
 import io.concordkv.storage.engine.Cursor;

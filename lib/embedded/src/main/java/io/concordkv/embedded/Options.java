@@ -1,13 +1,17 @@
 package io.concordkv.embedded;
 
-import java.util.Map;
 import static java.util.Objects.requireNonNull;
+
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.base.env.RealEnv;
+import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.store.OptionRange;
 import io.concordkv.embedded.store.StoreConfig;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -27,6 +31,8 @@ import java.util.function.Consumer;
 /// @param attempts how often [ConcordDb#transact] runs its work
 /// @param locks how transactions lock
 /// @param backup how the log is archived, and how backups are made
+/// @param engineRequired whether an existing store must have `engine`. If not, `engine` is only for
+///   a new store, and an existing one opens with its own
 public record Options(
     String engine,
     SortedMap<String, String> settings,
@@ -37,10 +43,11 @@ public record Options(
     int recentKeys,
     int attempts,
     LockOptions locks,
-    BackupOptions backup) {
+    BackupOptions backup,
+    boolean engineRequired) {
   private static final long GIB = 1L << 30;
 
-  /// The engine `lsm`, and [Durability#GROUPED].
+  /// The engine of the store, or `lsm` for a new one, and [Durability#GROUPED].
   public static final Options DEFAULT =
       new Options(
           "lsm",
@@ -52,7 +59,8 @@ public record Options(
           100_000,
           50,
           LockOptions.DEFAULT,
-          BackupOptions.DEFAULT);
+          BackupOptions.DEFAULT,
+          false);
 
   public Options {
     requireNonNull(engine, "engine");
@@ -73,12 +81,47 @@ public record Options(
     }
   }
 
+  /// Options that require `engine`.
+  public Options(
+      String engine,
+      SortedMap<String, String> settings,
+      Durability durability,
+      long logBytes,
+      long segmentBytes,
+      int batchBytes,
+      int recentKeys,
+      int attempts,
+      LockOptions locks,
+      BackupOptions backup) {
+    this(
+        engine,
+        settings,
+        durability,
+        logBytes,
+        segmentBytes,
+        batchBytes,
+        recentKeys,
+        attempts,
+        locks,
+        backup,
+        true);
+  }
+
+  /// These options with the engine of the store in `directory`, unless they require one.
+  Options forStoreIn(Path directory) {
+    return engineRequired || !RealEnv.filesIn(directory).exists(StoreIdentity.NAME)
+        ? this
+        : withEngine(Backups.engineOf(directory));
+  }
+
   /// An unmodifiable copy of the settings of an engine.
   static SortedMap<String, String> checkedCopy(Map<String, String> settings) {
     var copy = new TreeMap<String, String>();
     requireNonNull(settings, "settings")
         .forEach((name, value) ->
-            copy.put(requireNonNull(name, "the name of a setting"), requireNonNull(value, "the value of " + name)));
+            copy.put(
+                requireNonNull(name, "the name of a setting"),
+                requireNonNull(value, "the value of " + name)));
     return Collections.unmodifiableSortedMap(copy);
   }
 
@@ -105,8 +148,12 @@ public record Options(
     };
   }
 
+  /// Requires the engine `name`: a store with another one is refused.
   public Options withEngine(String name) {
-    return with(it -> it.engine = name);
+    return with(it -> {
+      it.engine = name;
+      it.engineRequired = true;
+    });
   }
 
   /// Adds a setting of the engine, or replaces it.
@@ -167,6 +214,7 @@ public record Options(
     private int attempts;
     private LockOptions locks;
     private BackupOptions backup;
+    private boolean engineRequired;
 
     Builder(Options options) {
       engine = options.engine;
@@ -179,6 +227,7 @@ public record Options(
       attempts = options.attempts;
       locks = options.locks;
       backup = options.backup;
+      engineRequired = options.engineRequired;
     }
 
     Options build() {
@@ -192,7 +241,8 @@ public record Options(
           recentKeys,
           attempts,
           locks,
-          backup);
+          backup,
+          engineRequired);
     }
   }
 }

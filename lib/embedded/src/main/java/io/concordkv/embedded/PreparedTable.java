@@ -1,6 +1,7 @@
 package io.concordkv.embedded;
 
 import static java.util.Objects.requireNonNull;
+
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.embedded.lock.PendingCommit.Outcome;
 import io.concordkv.embedded.store.IngestionJob;
@@ -34,7 +35,8 @@ public final class PreparedTable {
   /// The absolute paths of `tables`.
   static List<String> pathsOf(List<Path> tables) {
     return requireNonNull(tables, "tables").stream()
-        .map(each -> requireNonNull(each, "a path in tables").toAbsolutePath().normalize().toString())
+        .map(each ->
+            requireNonNull(each, "a path in tables").toAbsolutePath().normalize().toString())
         .toList();
   }
 

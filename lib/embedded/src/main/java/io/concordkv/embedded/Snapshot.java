@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /// The content of a store at one moment. Several threads may read it at once. Reads never wait for
-/// a writer, but may access the disk. A snapshot holds memory and files until it is closed, and
-/// so does each of its cursors. A closed snapshot throws an [IllegalStateException].
+/// a writer, but may access the disk. A snapshot holds memory and files until it is closed, and so
+/// does each of its cursors. A closed snapshot throws an [IllegalStateException].
 public final class Snapshot implements AutoCloseable {
   private final SharedView content;
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -40,7 +40,8 @@ public final class Snapshot implements AutoCloseable {
     }
   }
 
-  /// The pairs in `range`, in `order`. One thread uses and closes the cursor, which may outlive the snapshot.
+  /// The pairs in `range`, in `order`. One thread uses and closes the cursor, which may outlive the
+  /// snapshot.
   public Cursor scan(KeyRange range, Order order) {
     retain();
     return ViewCursor.over(content, range, order);

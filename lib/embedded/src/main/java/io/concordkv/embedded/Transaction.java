@@ -1,12 +1,11 @@
 package io.concordkv.embedded;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Set;
-import io.concordkv.embedded.access.ViewCursor;
-import io.concordkv.embedded.access.LoopCalls;
 import static java.util.Objects.requireNonNull;
+
 import io.concordkv.base.Bytes;
+import io.concordkv.embedded.access.LoopCalls;
 import io.concordkv.embedded.access.OverlayCursor;
+import io.concordkv.embedded.access.ViewCursor;
 import io.concordkv.embedded.lock.KeyRangeSet;
 import io.concordkv.storage.engine.Cursor;
 import io.concordkv.storage.engine.KeyRange;
@@ -15,7 +14,9 @@ import io.concordkv.storage.engine.WriteBatch;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -123,8 +124,8 @@ public final class Transaction implements AutoCloseable {
   }
 
   /// The pairs in `range`, in `order`, with the writes of this transaction so far. The end of the
-  /// transaction closes the cursor. For a serializable transaction, the whole `range` counts as read,
-  /// wherever the cursor stops.
+  /// transaction closes the cursor. For a serializable transaction, the whole `range` counts as
+  /// read, wherever the cursor stops.
   public Cursor scan(KeyRange range, Order order) {
     return scan(range, order, false);
   }

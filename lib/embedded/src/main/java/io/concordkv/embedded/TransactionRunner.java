@@ -1,6 +1,7 @@
 package io.concordkv.embedded;
 
 import static java.util.Objects.requireNonNull;
+
 import io.concordkv.base.Bytes;
 import io.concordkv.embedded.access.LoopCalls;
 import io.concordkv.embedded.lock.PendingCommit;
@@ -69,7 +70,8 @@ final class TransactionRunner {
     open.incrementAndGet();
     boolean begun = false;
     try {
-      var transaction = new Transaction(new OptimisticControl(db, isolation, db.acquireView()), calls);
+      var transaction =
+          new Transaction(new OptimisticControl(db, isolation, db.acquireView()), calls);
       begun = true;
       return transaction;
     } finally {

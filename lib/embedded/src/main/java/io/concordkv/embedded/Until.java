@@ -1,6 +1,7 @@
 package io.concordkv.embedded;
 
 import static java.util.Objects.requireNonNull;
+
 import java.time.Instant;
 
 /// The point up to which a store is restored.

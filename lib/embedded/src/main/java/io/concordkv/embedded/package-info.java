@@ -1,7 +1,7 @@
 /// The embedded store: [ConcordDb] for Java programs, over any engine and without a cluster.
 ///
-/// This package is the API. The packages below it are internal, although Java needs some of their
-/// classes to be public:
+/// This package and `map` are the API. The other packages below it are internal, although Java
+/// needs some of their classes to be public:
 ///
 /// | package | content |
 /// |---|---|

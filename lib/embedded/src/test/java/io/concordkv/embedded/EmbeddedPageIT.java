@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.crypt.Encryption;
+import io.concordkv.embedded.map.Codec;
+import io.concordkv.embedded.map.StoredMap;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.WriteBatch;
@@ -12,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,7 +40,7 @@ final class EmbeddedPageIT {
                 "lib/embedded/src/test/java/io/concordkv/embedded/EmbeddedPageIT.java"));
     var page = Files.readString(CHECKOUT.resolve("docs/develop/embedded.md"));
     var examples = EXAMPLE.matcher(page).results().map(found -> found.group(1)).toList();
-    assertThat(examples).hasSize(3);
+    assertThat(examples).hasSize(4);
     for (var example : examples) {
       var body =
           example
@@ -73,13 +76,32 @@ final class EmbeddedPageIT {
             return all;
           });
       try (var accounts = db.scan(KeyRange.ALL, Order.ASCENDING)) {
-        while (accounts.next()) {
-          IO.println(accounts.key() + " = " + accounts.value());
+        for (var account : accounts) {
+          IO.println(account.getKey() + " = " + account.getValue());
         }
       }
     }
     try (var db = ConcordDb.open(at("accounts"), options)) {
       assertThat(db.get(Bytes.of("bob"))).isEqualTo(Bytes.of("10"));
+    }
+  }
+
+  @Test
+  void example_of_named_maps() {
+    try (var db = ConcordDb.open(at("shop"))) {
+      var stock = StoredMap.of(db, "stock", Codec.STRING, Codec.LONG);
+      Codec<UUID> ids =
+          Codec.of(id -> Bytes.of(id.toString()), bytes -> UUID.fromString(bytes.toUtf8()));
+      var orders = StoredMap.of(db, "orders", Codec.LONG, ids);
+      stock.put("apples", 10L);
+      db.transact(
+          Isolation.SERIALIZABLE,
+          tx -> {
+            orders.in(tx).set(17L, UUID.randomUUID());
+            return stock.in(tx).merge("apples", -1L, Long::sum);
+          });
+      IO.println(orders.tailMap(10L).keySet());
+      assertThat(stock.get("apples")).isEqualTo(9);
     }
   }
 

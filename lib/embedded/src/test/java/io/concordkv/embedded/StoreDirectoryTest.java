@@ -77,6 +77,17 @@ final class StoreDirectoryTest {
   }
 
   @Test
+  void a_store_opens_with_its_own_engine_unless_another_one_is_required() {
+    var store = directory.resolve("own");
+    ConcordDb.open(store, Options.DEFAULT.withEngine("bplustree")).close();
+    ConcordDb.open(store, Options.DEFAULT.withSetting("cache-bytes", "16 MiB")).close();
+    assertThat(Backups.engineOf(store)).isEqualTo("bplustree");
+    assertThatThrownBy(
+            () -> ConcordDb.open(store, Options.DEFAULT.withEngine("lsm").withAttempts(1)))
+        .hasMessageContaining("'bplustree', not by 'lsm'");
+  }
+
+  @Test
   void an_interrupted_removal_leaves_no_store_and_can_be_finished() throws IOException {
     try (var db = open()) {
       db.put(Bytes.of("a"), Bytes.of("1"));

@@ -10,6 +10,7 @@ import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.PreparedTable;
 import io.concordkv.embedded.Salvage;
 import io.concordkv.embedded.Verification;
+import io.concordkv.embedded.map.StoredMap;
 import io.concordkv.junit.ConcordTest;
 import io.concordkv.plugin.PluginSettings;
 import io.concordkv.spring.ConcordProperties;
@@ -43,7 +44,12 @@ class ReleasedApiTest {
 
   private static final Set<Class<?>> ENTRY_POINTS =
       Set.of(
-          ConcordDb.class, Backups.class, PreparedTable.class, Salvage.class, Verification.class);
+          ConcordDb.class,
+          Backups.class,
+          PreparedTable.class,
+          Salvage.class,
+          StoredMap.class,
+          Verification.class);
 
   /// A type in the top package of each library for clients.
   private static final List<Class<?>> WHOLE =
@@ -61,7 +67,8 @@ class ReleasedApiTest {
           WHOLE);
 
   /// Signatures with these types are usable only inside the project.
-  private static final Pattern INTERNAL = Pattern.compile("io\\.concordkv\\.embedded\\.[a-z]");
+  private static final Pattern INTERNAL =
+      Pattern.compile("io\\.concordkv\\.embedded\\.(?!map\\.)[a-z]");
 
   @Test
   void every_released_signature_still_exists() throws IOException {

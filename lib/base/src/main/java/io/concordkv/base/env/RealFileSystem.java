@@ -186,7 +186,8 @@ final class RealFileSystem implements FileSystem {
     boolean whole = false;
     try (var source = RealChannels.open(resolve(from), Set.of(StandardOpenOption.READ));
         var copy =
-            RealChannels.open(target, Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW))) {
+            RealChannels.open(
+                target, Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW))) {
       try {
         var buffer = ByteBuffer.allocate(COPY_BYTES);
         for (long at = 0; RealChannels.bytesOf(source.read(buffer.clear(), at)) >= 0; ) {

@@ -79,7 +79,8 @@ record RealLockRecord(String pid, String start, String boot, String namespace) {
   }
 
   /// Whether the file has the record of another process that still runs.
-  static boolean namesOtherProcess(AsynchronousFileChannel channel, String file) throws IOException {
+  static boolean namesOtherProcess(AsynchronousFileChannel channel, String file)
+      throws IOException {
     var bytes = ByteBuffer.allocate(MAX_BYTES);
     if (SELF == null || RealChannels.bytesOf(channel.read(bytes, 0)) <= 0) {
       return false;

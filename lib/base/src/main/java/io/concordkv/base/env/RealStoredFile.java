@@ -1,8 +1,8 @@
 package io.concordkv.base.env;
 
-import java.nio.channels.AsynchronousFileChannel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.OpenOption;
@@ -38,7 +38,10 @@ final class RealStoredFile implements StoredFile {
   private volatile boolean closed;
 
   private RealStoredFile(
-      String path, Path place, @Nullable AsynchronousFileChannel writes, @Nullable FileChannel reads) {
+      String path,
+      Path place,
+      @Nullable AsynchronousFileChannel writes,
+      @Nullable FileChannel reads) {
     this.path = path;
     this.place = place;
     this.writes = writes;

@@ -1,9 +1,10 @@
 package io.concordkv.embedded.access;
 
-import io.concordkv.embedded.files.StoreLayout;
 import static java.util.Objects.requireNonNull;
+
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.Scheduler;
+import io.concordkv.embedded.files.StoreLayout;
 import io.concordkv.embedded.lock.PendingCommit.Outcome;
 import io.concordkv.embedded.store.CheckpointJob;
 import io.concordkv.embedded.store.EngineMigration;

@@ -1,12 +1,12 @@
 package io.concordkv.embedded.access;
 
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.ExecutionException;
 import io.concordkv.base.env.Scheduler;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -56,7 +56,9 @@ public final class LoopCalls {
   }
 
   private <T> T await(
-      Scheduler loop, CompletableFuture<T> answer, @Nullable Consumer<CompletableFuture<T>> cancel) {
+      Scheduler loop,
+      CompletableFuture<T> answer,
+      @Nullable Consumer<CompletableFuture<T>> cancel) {
     long number = numbers.incrementAndGet();
     open.put(number, answer);
     try {

@@ -1,11 +1,12 @@
 package io.concordkv.embedded.access;
 
-import io.concordkv.storage.engine.KeyRange;
-import io.concordkv.base.Bytes;
-import java.util.List;
 import static java.util.Objects.requireNonNull;
+
+import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
+import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.View;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;

@@ -1,11 +1,11 @@
 package io.concordkv.embedded.access;
 
-import io.concordkv.embedded.lock.StoreLocks;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.embedded.lock.LockRequest;
 import io.concordkv.embedded.lock.LockScope;
 import io.concordkv.embedded.lock.PendingCommit.Outcome;
 import io.concordkv.embedded.lock.PendingCommit.ValidationSet;
+import io.concordkv.embedded.lock.StoreLocks;
 import io.concordkv.embedded.store.Store;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;

@@ -51,7 +51,8 @@ public final class ViewCursor implements Cursor {
   public static Cursor over(SharedView content, KeyRange range, Order order) {
     boolean begun = false;
     try {
-      var cursor = content.view.scan(requireNonNull(range, "range"), requireNonNull(order, "order"));
+      var cursor =
+          content.view.scan(requireNonNull(range, "range"), requireNonNull(order, "order"));
       var held = new ViewCursor(cursor, order, content.calls, _ -> content.release());
       begun = true;
       return held;

@@ -1,6 +1,7 @@
 package io.concordkv.embedded.backup;
 
 import static java.util.Objects.requireNonNull;
+
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.embedded.files.FileSystemDirectory;
@@ -10,7 +11,10 @@ import java.nio.file.Path;
 /// name there.
 public record BackupLocation(FileSystemDirectory parent, String name) {
   public static BackupLocation of(Path directory) {
-    var path = requireNonNull(directory, "the directory of a backup or a store").toAbsolutePath().normalize();
+    var path =
+        requireNonNull(directory, "the directory of a backup or a store")
+            .toAbsolutePath()
+            .normalize();
     var parent = path.getParent();
     var name = path.getFileName();
     if (parent == null || name == null) {

@@ -1,6 +1,7 @@
 package io.concordkv.embedded.files;
 
 import static java.util.Objects.requireNonNull;
+
 import io.concordkv.base.env.FileException;
 import io.concordkv.base.env.FileSystem;
 import io.concordkv.base.env.RealEnv;

@@ -25,7 +25,8 @@ public final class StoreLayout {
     var root = directory.toAbsolutePath().normalize();
     var path = target.toAbsolutePath().normalize();
     if (path.equals(root)
-        || (path.startsWith(root) && OWN.matcher(root.relativize(path).getName(0).toString()).matches())) {
+        || (path.startsWith(root)
+            && OWN.matcher(root.relativize(path).getName(0).toString()).matches())) {
       throw new ConcordException(
           ErrorCode.BAD_SETTING,
           target + " is among the store's own files: choose a directory outside of " + directory);

@@ -1,8 +1,8 @@
 package io.concordkv.embedded.lock;
 
-import io.concordkv.base.ErrorCode;
 import io.concordkv.base.Check;
 import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Env;
 import io.concordkv.base.env.Timer;
 import io.concordkv.embedded.lock.LockOwner.Abort;
@@ -229,7 +229,8 @@ public final class StoreLocks {
   /// The exception for a caller whose wait was interrupted.
   public static ConcordException interrupted() {
     return new ConcordException(
-        ErrorCode.CANCELED, "the thread was interrupted while it waited for a lock: the call wrote nothing");
+        ErrorCode.CANCELED,
+        "the thread was interrupted while it waited for a lock: the call wrote nothing");
   }
 
   /// The commit `sequence` is in the engine.

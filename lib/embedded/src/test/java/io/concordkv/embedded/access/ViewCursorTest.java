@@ -13,7 +13,11 @@ import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
 import io.concordkv.storage.engine.View;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -67,6 +71,54 @@ final class ViewCursorTest {
         }
       }
     }
+  }
+
+  @Test
+  void a_loop_or_a_stream_reads_the_remaining_pairs_and_closes_the_cursor() {
+    try (var db = ConcordDb.open(directory, Options.DEFAULT.withEngine("redblack"))) {
+      List.of("a", "b", "c").forEach(key -> db.put(Bytes.of(key), Bytes.of(key + key)));
+      var cursor = db.scan(KeyRange.ALL, Order.DESCENDING);
+      assertThat(cursor.next()).isTrue();
+      var seen = new ArrayList<String>();
+      for (var pair : cursor) {
+        seen.add(pair.toString());
+      }
+      assertThat(seen).containsExactly("b=bb", "a=aa");
+      assertThatThrownBy(cursor::iterator).hasMessageContaining("closed");
+
+      var streamed = db.prefix(Bytes.EMPTY);
+      try (var pairs = streamed.stream()) {
+        assertThat(pairs.findFirst()).contains(Map.entry(Bytes.of("a"), Bytes.of("aa")));
+      }
+      assertThatThrownBy(streamed::next).hasMessageContaining("closed");
+    }
+  }
+
+  @Test
+  void the_garbage_collector_closes_the_cursor_of_an_abandoned_loop() throws InterruptedException {
+    var closed = new CountDownLatch(1);
+    try (var db = ConcordDb.open(directory, Options.DEFAULT.withEngine("redblack"))) {
+      var content = new SharedView(new OfStore(db), 1, closed::countDown);
+      var _ = ViewCursor.over(content, KeyRange.ALL, Order.ASCENDING).iterator().hasNext();
+      do {
+        System.gc();
+      } while (!closed.await(100, TimeUnit.MILLISECONDS));
+    }
+  }
+
+  private record OfStore(ConcordDb db) implements View {
+    @Override
+    public @Nullable Bytes get(Bytes key) {
+      return db.get(key);
+    }
+
+    @Override
+    public Cursor scan(KeyRange range, Order order) {
+      return db.scan(range, order);
+    }
+
+    @Override
+    public void close() {}
   }
 
   private static void refuses(Cursor cursor) {

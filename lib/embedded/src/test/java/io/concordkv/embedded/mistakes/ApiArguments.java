@@ -127,7 +127,8 @@ final class ApiArguments {
     return switch (name) {
       case "base", "backup" -> List.of(scratch.resolve("backup"), fresh, own);
       case "target", "to" ->
-          List.of(fresh, own, own.resolve("log/copy"), own.resolve("engine-99"), own.resolve("STORE"));
+          List.of(
+              fresh, own, own.resolve("log/copy"), own.resolve("engine-99"), own.resolve("STORE"));
       default -> List.of(fresh, own, own.resolve("STORE"));
     };
   }

@@ -259,7 +259,8 @@ final class EveryMethodTest {
     }
   }
 
-  private void check(Method method, @Nullable Object target, @Nullable Object[] odd, TriedStore store) {
+  private void check(
+      Method method, @Nullable Object target, @Nullable Object[] odd, TriedStore store) {
     check(method, odd, call(method, target, odd));
     store.assertWorks();
   }
@@ -280,7 +281,8 @@ final class EveryMethodTest {
           case FileException it -> !mustRefuse && !(it.getCause() instanceof RuntimeException);
           // A directory without a manifest counts as a damaged backup.
           case CorruptionError _ ->
-              !mustRefuse && Arrays.stream(odd).anyMatch(it -> it instanceof Path || it instanceof List);
+              !mustRefuse
+                  && Arrays.stream(odd).anyMatch(it -> it instanceof Path || it instanceof List);
           default -> false;
         };
     if (!clear) {

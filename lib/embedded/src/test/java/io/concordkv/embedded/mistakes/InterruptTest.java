@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Control;
 import io.concordkv.embedded.Deadlocks;
-import io.concordkv.embedded.ConcordDb;
 import io.concordkv.embedded.Isolation;
 import io.concordkv.embedded.LockOptions;
 import io.concordkv.embedded.Options;
@@ -92,7 +92,8 @@ final class InterruptTest {
 
   @Test
   void an_interrupt_ends_the_wait_for_the_winner_of_a_deadlock() {
-    var locks = LockOptions.DEFAULT.withDeadlocks(Deadlocks.WAIT_DIE).withTimeout(Duration.ofHours(1));
+    var locks =
+        LockOptions.DEFAULT.withDeadlocks(Deadlocks.WAIT_DIE).withTimeout(Duration.ofHours(1));
     try (var db = ConcordDb.open(directory, Options.DEFAULT.withEngine("hash").withLocks(locks));
         var holder = db.begin(Isolation.SERIALIZABLE, Control.PESSIMISTIC)) {
       holder.put(KEY, VALUE);

@@ -168,10 +168,12 @@ final class LateUseTest {
   @Test
   void copies_and_archives_stay_out_of_the_files_of_the_store() {
     try (var store = open("lsm")) {
-      for (var name : List.of("log/copy", "engine/copy", "engine-1", "checkpoint.new", "STORE.new")) {
+      for (var name :
+          List.of("log/copy", "engine/copy", "engine-1", "checkpoint.new", "STORE.new")) {
         var target = store.directory.resolve(name);
         assertThatThrownBy(() -> store.db.checkpoint(target)).hasMessageContaining("own files");
-        assertThatThrownBy(() -> store.db.backup(target, _ -> {})).hasMessageContaining("own files");
+        assertThatThrownBy(() -> store.db.backup(target, _ -> {}))
+            .hasMessageContaining("own files");
         var archived = store.options.withBackup(store.options.backup().withArchive(target));
         assertThatThrownBy(() -> ConcordDb.open(store.directory, archived))
             .hasMessageContaining("own files");

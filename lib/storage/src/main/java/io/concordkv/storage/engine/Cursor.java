@@ -1,12 +1,12 @@
 package io.concordkv.storage.engine;
 
-import java.util.stream.StreamSupport;
-import java.util.stream.Stream;
-import java.util.Spliterators;
-import java.util.Spliterator;
-import java.util.Map;
-import java.util.Iterator;
 import io.concordkv.base.Bytes;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Spliterator;
+import java.util.Spliterators;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 
 /// An iterator over pairs. It starts before the first one, and can be traversed once: with
 /// [#next()], in a `for` loop, or as a [#stream()].
@@ -46,7 +46,8 @@ public interface Cursor extends AutoCloseable, Iterable<Map.Entry<Bytes, Bytes>>
 
   /// The pairs of [#iterator()] as an ordered stream. Closing it closes the cursor.
   default Stream<Map.Entry<Bytes, Bytes>> stream() {
-    var pairs = Spliterators.spliteratorUnknownSize(iterator(), Spliterator.ORDERED | Spliterator.NONNULL);
+    var pairs =
+        Spliterators.spliteratorUnknownSize(iterator(), Spliterator.ORDERED | Spliterator.NONNULL);
     return StreamSupport.stream(pairs, false).onClose(this::close);
   }
 

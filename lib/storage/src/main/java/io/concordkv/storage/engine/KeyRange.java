@@ -1,6 +1,7 @@
 package io.concordkv.storage.engine;
 
 import static java.util.Objects.requireNonNull;
+
 import io.concordkv.base.Bytes;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +11,8 @@ public record KeyRange(Bytes from, @Nullable Bytes to) {
   public static final KeyRange ALL = new KeyRange(Bytes.EMPTY, null);
 
   public KeyRange {
-    requireNonNull(from, "from: a range starts at a key, such as Bytes.EMPTY. KeyRange.ALL has all keys");
+    requireNonNull(
+        from, "from: a range starts at a key, such as Bytes.EMPTY. KeyRange.ALL has all keys");
   }
 
   public static KeyRange prefix(Bytes prefix) {

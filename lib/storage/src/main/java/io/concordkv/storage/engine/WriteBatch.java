@@ -1,6 +1,7 @@
 package io.concordkv.storage.engine;
 
 import static java.util.Objects.requireNonNull;
+
 import io.concordkv.base.Bytes;
 import java.util.ArrayList;
 import java.util.List;

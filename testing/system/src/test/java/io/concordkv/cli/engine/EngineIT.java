@@ -313,7 +313,7 @@ final class EngineIT {
 
   /// Returns the engine that opens the store.
   private String engineOf() {
-    try (var _ = ConcordDb.open(store(), Options.DEFAULT)) {
+    try (var _ = ConcordDb.open(store(), Options.DEFAULT.withEngine("lsm"))) {
       return "lsm";
     } catch (ConcordException other) {
       assertThat(other).hasMessageContaining("kept by the engine 'bplustree'");

@@ -1,6 +1,7 @@
 package io.concordkv.storage.engine.lsm;
 
 import static java.util.Objects.requireNonNull;
+
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;

@@ -1,0 +1,54 @@
+package io.concordkv.embedded.map;
+
+import static java.util.Objects.requireNonNull;
+
+import io.concordkv.base.Bytes;
+import java.util.function.Function;
+
+/// Converts the keys or values of a [StoredMap] to bytes and back. Any number of threads use a
+/// codec at once.
+///
+/// For keys, the encoding defines equality and order: a map sorts by the unsigned bytes.
+public final class Codec<T> {
+  /// UTF-8, ordered by code points. A string with an unpaired surrogate is an
+  /// [IllegalArgumentException].
+  public static final Codec<String> STRING = of(OrderedEncodings::text, Bytes::toUtf8);
+
+  /// 4 bytes, in numeric order.
+  public static final Codec<Integer> INTEGER = of(OrderedEncodings::ofInt, OrderedEncodings::toInt);
+
+  /// 8 bytes, in numeric order.
+  public static final Codec<Long> LONG = of(OrderedEncodings::ofLong, OrderedEncodings::toLong);
+
+  /// 8 bytes, in the order of [Double#compare].
+  public static final Codec<Double> DOUBLE =
+      of(OrderedEncodings::ofDouble, OrderedEncodings::toDouble);
+
+  /// The bytes themselves.
+  public static final Codec<Bytes> BYTES = of(bytes -> bytes, Bytes::detached);
+
+  private final Function<? super T, Bytes> encoder;
+  private final Function<Bytes, ? extends T> decoder;
+
+  private Codec(Function<? super T, Bytes> encoder, Function<Bytes, ? extends T> decoder) {
+    this.encoder = requireNonNull(encoder, "encoder");
+    this.decoder = requireNonNull(decoder, "decoder");
+  }
+
+  /// A codec of two functions that are inverse to each other. They run in the thread that calls the
+  /// map, and must not return null.
+  public static <T> Codec<T> of(
+      Function<? super T, Bytes> encoder, Function<Bytes, ? extends T> decoder) {
+    return new Codec<>(encoder, decoder);
+  }
+
+  public Bytes encode(T value) {
+    requireNonNull(value, "a stored key or value is never null");
+    return requireNonNull(encoder.apply(value), "the encoder returned null");
+  }
+
+  public T decode(Bytes bytes) {
+    return requireNonNull(
+        decoder.apply(requireNonNull(bytes, "bytes")), "the decoder returned null");
+  }
+}
