@@ -192,16 +192,9 @@ public final class ConcordDb implements AutoCloseable {
   /// Writes the whole batch or nothing, and sets its mark to the number of the commit.
   public void write(WriteBatch batch) {
     // The loop reads a batch even after the reply, when the caller may change it again.
-    var copy = new WriteBatch();
-    for (var change : requireNonNull(batch, "batch").changes()) {
-      switch (requireNonNull(change, "a change of the batch")) {
-        case WriteBatch.Change.Put(var key, var value) -> copy.put(key, value);
-        case WriteBatch.Change.Delete(var key) -> copy.delete(key);
-        case WriteBatch.Change.DeleteRange(var range) -> copy.deleteRange(range);
-      }
-    }
+    var copy = requireNonNull(batch, "batch").copy();
     try {
-      writeOwn(copy.mark(batch.mark()));
+      writeOwn(copy);
     } finally {
       batch.mark(copy.mark());
     }

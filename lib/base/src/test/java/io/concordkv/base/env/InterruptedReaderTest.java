@@ -119,7 +119,7 @@ final class InterruptedReaderTest {
         () -> {
           started.complete(true);
           while (!closed.get() && closer.getState() != Thread.State.TIMED_WAITING) {
-            Thread.yield();
+            Thread.onSpinWait();
           }
           ended.set(!closed.get());
           return true;

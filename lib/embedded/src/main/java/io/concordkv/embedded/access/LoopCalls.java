@@ -101,6 +101,11 @@ public final class LoopCalls {
     return stopReason.get() != null;
   }
 
+  /// As [#hasStopped()] without a memory barrier, so it may miss a concurrent stop.
+  boolean seemsStopped() {
+    return stopReason.getPlain() != null;
+  }
+
   /// Throws the reason if the store has stopped.
   public void ensureRunning() {
     var reason = stopReason.get();

@@ -16,12 +16,13 @@ import java.util.function.Consumer;
 
 /// The cursor that a program gets. It checks each call, which the cursors of engines do not.
 ///
-/// Another thread may close the cursor or the store during a read. So the check is repeated after
-/// the read, and its exception replaces the result.
+/// Another thread may close the cursor or the store during a read. So each move, and each failed
+/// read, ends with a second check. Its exception replaces the result.
 public final class ViewCursor implements Cursor {
   private final Cursor cursor;
   private final Order order;
   private final LoopCalls calls;
+  private final AtomicBoolean closed = new AtomicBoolean();
   private final Release release;
   private boolean positioned;
   private boolean ended;
@@ -77,7 +78,7 @@ public final class ViewCursor implements Cursor {
     this.cursor = cursor;
     this.order = order;
     this.calls = calls;
-    release = new Release(new AtomicBoolean(), cursor, onClose);
+    release = new Release(closed, cursor, onClose);
   }
 
   static void checkPositioned(boolean stands) {
@@ -87,8 +88,16 @@ public final class ViewCursor implements Cursor {
     }
   }
 
+  /// As [#checkOpen()], but it may miss a concurrent close. Volatile reads for each key and value
+  /// would slow a scan in memory by half.
+  private void checkOpenCheaply() {
+    if (closed.getPlain() || calls.seemsStopped()) {
+      checkOpen();
+    }
+  }
+
   private void checkOpen() {
-    if (release.closed.get()) {
+    if (closed.get()) {
       throw new IllegalStateException("the cursor is closed, or its transaction has ended");
     }
     calls.ensureRunning();
@@ -97,7 +106,7 @@ public final class ViewCursor implements Cursor {
 
   @Override
   public boolean next() {
-    checkOpen();
+    checkOpenCheaply();
     positioned = false;
     try {
       return moved(!ended && cursor.next());
@@ -132,22 +141,26 @@ public final class ViewCursor implements Cursor {
 
   @Override
   public Bytes key() {
+    checkOpenCheaply();
+    checkPositioned(positioned);
     try {
-      checkPositioned(positioned);
       return cursor.key();
     } finally {
-      checkOpen();
+      Reference.reachabilityFence(this);
     }
   }
 
   @Override
   public Bytes value() {
-    checkOpen();
+    checkOpenCheaply();
+    checkPositioned(positioned);
     try {
-      checkPositioned(positioned);
       return cursor.value();
-    } finally {
+    } catch (RuntimeException | Error failed) {
       checkOpen();
+      throw failed;
+    } finally {
+      Reference.reachabilityFence(this);
     }
   }
 

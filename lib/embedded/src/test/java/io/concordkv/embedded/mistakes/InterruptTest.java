@@ -83,7 +83,7 @@ final class InterruptTest {
                   thrown.complete(
                       catchThrowableOfType(ConcordException.class, () -> store.db.delete(KEY))));
       while (writer.isAlive() && writer.getState() != Thread.State.WAITING) {
-        Thread.yield();
+        Thread.onSpinWait();
       }
       writer.interrupt();
       assertThat(thrown.join()).hasMessageContaining("interrupted");

@@ -17,30 +17,61 @@ public final class WriteBatch {
       Bytes key();
     }
 
-    record Put(Bytes key, Bytes value) implements Single {}
+    record Put(Bytes key, Bytes value) implements Single {
+      public Put {
+        requireNonNull(key, "key");
+        requireNonNull(value, "value");
+      }
+    }
 
-    record Delete(Bytes key) implements Single {}
+    record Delete(Bytes key) implements Single {
+      public Delete {
+        requireNonNull(key, "key");
+      }
+    }
 
     /// Deletes all keys in the range, including those that earlier changes of the batch have put.
     record DeleteRange(KeyRange range) implements Change {}
   }
 
-  private final List<Change> changes = new ArrayList<>();
+  private final List<Change> changes;
   private final List<ComputedPairs> computed = new ArrayList<>(0);
   private long bytes;
   private long mark;
   private boolean hasRanges;
 
+  public WriteBatch() {
+    this(new ArrayList<>());
+  }
+
+  private WriteBatch(List<Change> changes) {
+    this.changes = changes;
+  }
+
+  /// An independent batch with the same mark and the same [#changes()].
+  public WriteBatch copy() {
+    var all = changes();
+    var copy = new WriteBatch(new ArrayList<>(all.size())).mark(mark);
+    for (var change : all) {
+      if (requireNonNull(change, "a change of the batch") instanceof Change.Put put) {
+        copy.changes.add(put);
+        copy.bytes += put.key.length() + put.value.length();
+      } else if (change instanceof Change.Delete(var key)) {
+        copy.delete(key);
+      } else if (change instanceof Change.DeleteRange(var range)) {
+        copy.deleteRange(range);
+      }
+    }
+    return copy;
+  }
+
   public WriteBatch put(Bytes key, Bytes value) {
-    requireNonNull(key, "key");
-    requireNonNull(value, "value");
     changes.add(new Change.Put(key, value));
     bytes += key.length() + value.length();
     return this;
   }
 
   public WriteBatch delete(Bytes key) {
-    requireNonNull(key, "key");
     changes.add(new Change.Delete(key));
     bytes += key.length();
     return this;
