@@ -116,8 +116,9 @@ public final class ConcordDb implements AutoCloseable {
   public static ConcordDb open(Path directory, Options options) {
     requireNonNull(directory, "directory");
     requireNonNull(options, "options");
-    if (options.backup().archive() instanceof Path path) {
-      StoreLayout.checkOutside(directory, path);
+    var archivePath = options.backup().archive();
+    if (archivePath != null) {
+      StoreLayout.checkOutside(directory, archivePath);
     }
     var archive = options.backup().archiveFolder();
     var chosen = options.forStoreIn(directory);

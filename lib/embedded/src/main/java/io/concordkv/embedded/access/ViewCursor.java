@@ -101,7 +101,6 @@ public final class ViewCursor implements Cursor {
       throw new IllegalStateException("the cursor is closed, or its transaction has ended");
     }
     calls.ensureRunning();
-    Reference.reachabilityFence(this);
   }
 
   @Override
@@ -111,6 +110,7 @@ public final class ViewCursor implements Cursor {
     try {
       return moved(!ended && cursor.next());
     } finally {
+      Reference.reachabilityFence(this);
       checkOpen();
     }
   }
@@ -129,6 +129,7 @@ public final class ViewCursor implements Cursor {
     try {
       return moved(!ended && cursor.seek(key));
     } finally {
+      Reference.reachabilityFence(this);
       checkOpen();
     }
   }

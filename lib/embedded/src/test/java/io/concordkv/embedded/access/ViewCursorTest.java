@@ -98,6 +98,7 @@ final class ViewCursorTest {
   void the_garbage_collector_closes_the_cursor_of_an_abandoned_loop() throws InterruptedException {
     var closed = new CountDownLatch(1);
     try (var db = ConcordDb.open(directory, Options.DEFAULT.withEngine("redblack"))) {
+      db.put(Bytes.of("a"), Bytes.EMPTY);
       var content = new SharedView(new OfStore(db), 1, closed::countDown);
       var _ = ViewCursor.over(content, KeyRange.ALL, Order.ASCENDING).iterator().hasNext();
       do {

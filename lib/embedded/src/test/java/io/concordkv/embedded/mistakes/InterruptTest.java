@@ -97,13 +97,13 @@ final class InterruptTest {
     try (var db = ConcordDb.open(directory, Options.DEFAULT.withEngine("hash").withLocks(locks));
         var holder = db.begin(Isolation.SERIALIZABLE, Control.PESSIMISTIC)) {
       holder.put(KEY, VALUE);
-      // The first attempt conflicts, and the second one dies at the lock.
+      // The first attempt conflicts, and the second one dies at its second lock.
       isCanceled(() ->
           db.transact(
               Isolation.SERIALIZABLE,
               tx -> {
-                var _ = tx.get(KEY);
                 var _ = tx.get(VALUE);
+                var _ = tx.get(KEY);
                 db.put(VALUE, VALUE);
                 tx.put(VALUE, KEY);
                 return true;
