@@ -62,6 +62,7 @@ class ReleasedApiTest {
               Env.class,
               PluginSettings.class,
               ConcordDb.class,
+              StoredMap.class,
               Engine.class,
               TableBuilder.class),
           WHOLE);
