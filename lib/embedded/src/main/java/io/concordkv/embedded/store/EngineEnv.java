@@ -6,6 +6,7 @@ import io.concordkv.base.env.ForwardingEnv;
 import io.concordkv.base.env.Scheduler;
 import io.concordkv.base.env.Workers;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,11 @@ final class EngineEnv implements ForwardingEnv, Workers {
       (noSpace, _) -> {
         throw noSpace;
       };
+
+  /// The number of jobs whose result has not reached the engine. Any thread may start one.
+  private final AtomicInteger running = new AtomicInteger();
+
+  private @Nullable Runnable onIdle;
   private boolean expendable;
   private @Nullable FileException lastDiskFull;
 
@@ -66,7 +72,27 @@ final class EngineEnv implements ForwardingEnv, Workers {
   public <T> void runSteps(
       Lane lane, Supplier<Optional<T>> step, Scheduler loop, Consumer<T> then) {
     Runnable retry = () -> runSteps(lane, step, loop, then);
-    env.workers().runSteps(lane, () -> attempt(step, retry, then), loop, Runnable::run);
+    running.incrementAndGet();
+    env.workers().runSteps(lane, () -> attempt(step, retry, then), loop, this::finish);
+  }
+
+  private void finish(Runnable next) {
+    next.run();
+    var waiting = onIdle;
+    if (running.decrementAndGet() == 0 && waiting != null) {
+      onIdle = null;
+      waiting.run();
+    }
+  }
+
+  /// Runs `then` when no job is left. The close of an engine does not wait for its jobs, which may
+  /// still create and delete files.
+  void whenIdle(Runnable then) {
+    if (running.get() == 0) {
+      then.run();
+    } else {
+      onIdle = then;
+    }
   }
 
   /// Runs a step. Returns the task for the loop that follows from its result, if any.

@@ -218,6 +218,10 @@ public final class EngineMigration implements EngineCopy.Listener {
   private void removeOld() {
     awaitingReaders = false;
     source.engine.close();
+    source.env.whenIdle(this::discardOld);
+  }
+
+  private void discardOld() {
     discard(
         source.directory,
         new StoreIdentity(host.id(), directory, null),
@@ -232,9 +236,15 @@ public final class EngineMigration implements EngineCopy.Listener {
     env.reached("embedded/not-moved");
     copying = null;
     switching = false;
-    if (next != null) {
+    if (next == null) {
+      discardNew(reason);
+    } else {
       next.engine.close();
+      next.env.whenIdle(() -> discardNew(reason));
     }
+  }
+
+  private void discardNew(Throwable reason) {
     discard(
         directory,
         new StoreIdentity(host.id(), source.directory, null),
