@@ -1,5 +1,7 @@
 package io.concordkv.storage.engine;
 
+import static java.util.Objects.requireNonNull;
+
 import io.concordkv.base.Bytes;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,19 +17,53 @@ public final class WriteBatch {
       Bytes key();
     }
 
-    record Put(Bytes key, Bytes value) implements Single {}
+    record Put(Bytes key, Bytes value) implements Single {
+      public Put {
+        requireNonNull(key, "key");
+        requireNonNull(value, "value");
+      }
+    }
 
-    record Delete(Bytes key) implements Single {}
+    record Delete(Bytes key) implements Single {
+      public Delete {
+        requireNonNull(key, "key");
+      }
+    }
 
     /// Deletes all keys in the range, including those that earlier changes of the batch have put.
     record DeleteRange(KeyRange range) implements Change {}
   }
 
-  private final List<Change> changes = new ArrayList<>();
+  private final List<Change> changes;
   private final List<ComputedPairs> computed = new ArrayList<>(0);
   private long bytes;
   private long mark;
   private boolean hasRanges;
+
+  public WriteBatch() {
+    this(new ArrayList<>());
+  }
+
+  private WriteBatch(List<Change> changes) {
+    this.changes = changes;
+  }
+
+  /// An independent batch with the same mark and the same [#changes()].
+  public WriteBatch copy() {
+    var all = changes();
+    var copy = new WriteBatch(new ArrayList<>(all.size())).mark(mark);
+    for (var change : all) {
+      if (requireNonNull(change, "a change of the batch") instanceof Change.Put put) {
+        copy.changes.add(put);
+        copy.bytes += put.key.length() + put.value.length();
+      } else if (change instanceof Change.Delete(var key)) {
+        copy.delete(key);
+      } else if (change instanceof Change.DeleteRange(var range)) {
+        copy.deleteRange(range);
+      }
+    }
+    return copy;
+  }
 
   public WriteBatch put(Bytes key, Bytes value) {
     changes.add(new Change.Put(key, value));
@@ -45,6 +81,7 @@ public final class WriteBatch {
   /// nothing if there are none. The engine `lsm` writes one range tombstone. The other engines
   /// delete key by key and hold the keys of the range in memory meanwhile.
   public WriteBatch deleteRange(KeyRange range) {
+    requireNonNull(range, "range");
     if (!range.isEmpty()) {
       changes.add(new Change.DeleteRange(range));
       hasRanges = true;
