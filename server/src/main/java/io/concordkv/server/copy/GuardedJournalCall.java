@@ -35,6 +35,7 @@ record GuardedJournalCall(
           CUT,
           PAIR_FACTS,
           PAIR_STATUS,
+          INCARNATION,
           LEAVE,
           SWITCHOVER ->
           send(reply);

@@ -29,7 +29,8 @@ public enum ClusterCall {
   SWITCHOVER(true, 60),
   PAIR_FACTS(false, 3),
   PAIR_STATUS(false, 3),
-  PREVIEW(false, 30);
+  PREVIEW(false, 30),
+  INCARNATION(false, 5);
 
   private final boolean writes;
   private final int seconds;

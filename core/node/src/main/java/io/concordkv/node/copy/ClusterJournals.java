@@ -41,6 +41,8 @@ public final class ClusterJournals implements ClusterLink {
   private final RestoreProtection protection;
   private final Map<ClusterCall, Handler> handlers = new TreeMap<>();
   private Supplier<Bytes> pairStatus = () -> Bytes.EMPTY;
+  private Bytes incarnation = Bytes.EMPTY;
+  private long incarnationTerm = -1;
   private boolean closed;
   private Consumer<String> warnings = _ -> {};
 
@@ -128,9 +130,24 @@ public final class ClusterJournals implements ClusterLink {
       reply.failed(new ConcordException(ErrorCode.NOT_LEADER));
     } else if (call == MemberCall.PAIR_STATUS && keeper.leads()) {
       context.latest(reply, () -> reply.done(pairStatus.get()));
+    } else if (call == MemberCall.INCARNATION && keeper.leads()) {
+      context.latest(reply, () -> reply.done(incarnation()));
     } else {
       keeper.serve(call, request, reply);
     }
+  }
+
+  /// A random number for this term of this leader. No disk has it.
+  private Bytes incarnation() {
+    if (!context.shards().leadsCluster()) {
+      throw new ConcordException(ErrorCode.NOT_LEADER);
+    }
+    long term = context.shards().cluster().applied().last().term();
+    if (term != incarnationTerm) {
+      incarnationTerm = term;
+      incarnation = Bytes.wrap(context.env().entropy(Long.BYTES));
+    }
+    return incarnation;
   }
 
   private ShardPositions ledPositions() {

@@ -229,7 +229,8 @@ public final class ClusterSink implements RestoreSink {
         out -> {
           out.varint(session.job).list(moved, (w, each) -> each.write(w));
           if (plan == null) {
-            moved.forEach(each -> out.varint(Math.max(0, newestMillis.of(each.source()))));
+            moved.forEach(
+                each -> out.varint(newestMillis.byShard().getOrDefault(each.source(), 0L)));
           }
         },
         _ -> true,

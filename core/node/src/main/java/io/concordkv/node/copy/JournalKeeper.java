@@ -106,7 +106,8 @@ public final class JournalKeeper implements ShardComponent {
               reply.after(_ -> status.run()));
       case CONTENT_HASH -> reads.contentHash(in.varint(), reply);
       case HASH -> reads.hash(in.varint(), reply);
-      case LED_POSITIONS, PAIR_STATUS -> throw new ConcordException(ErrorCode.BAD_JOURNAL_CALL);
+      case LED_POSITIONS, PAIR_STATUS, INCARNATION ->
+          throw new ConcordException(ErrorCode.BAD_JOURNAL_CALL);
     }
   }
 

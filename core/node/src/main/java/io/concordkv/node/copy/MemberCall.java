@@ -16,10 +16,17 @@ public enum MemberCall {
   HASH,
   CONTENT_HASH,
   LED_POSITIONS,
-  PAIR_STATUS;
+  PAIR_STATUS,
+  INCARNATION;
 
   /// The time after which a caller gives up.
   Duration timeout() {
-    return Duration.ofSeconds(this == HASH ? 600 : this == LED_POSITIONS ? 1 : 10);
+    return Duration.ofSeconds(
+        switch (this) {
+          case HASH -> 600;
+          case LED_POSITIONS -> 1;
+          case INCARNATION -> 3;
+          default -> 10;
+        });
   }
 }

@@ -13,7 +13,8 @@ import java.util.TreeMap;
 /// @param local the id of its copy; 0: it was dropped before it had one
 /// @param items the number of staged items up to the cut
 /// @param position [ShardPositions#ABSENT] before its first base
-/// @param newestMillis the latest time of its items; 0: unknown. Only the row has it
+/// @param newestMillis the latest time of its items; 0: unknown; negative: the fingerprint of its
+///   last record. Only the row has it
 public record SinkShard(
     long source,
     int keyspace,
@@ -28,7 +29,7 @@ public record SinkShard(
   }
 
   public SinkShard withNewest(long millis) {
-    return new SinkShard(source, keyspace, local, items, position, revision, Math.max(0, millis));
+    return new SinkShard(source, keyspace, local, items, position, revision, millis);
   }
 
   /// Whether the cut has data of this shard.
@@ -68,7 +69,7 @@ public record SinkShard(
 
   void writeRow(ByteWriter out) {
     write(out);
-    if (newestMillis > 0) {
+    if (newestMillis != 0) {
       out.varint(newestMillis);
     }
   }

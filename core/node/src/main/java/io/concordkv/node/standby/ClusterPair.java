@@ -37,6 +37,7 @@ public final class ClusterPair implements Standby {
   private final ClusterJournals journals;
   private final CopyContext context;
   private final PeerWatch watch;
+  private final CloneCheck clones;
   private final PairDriver driver;
   private final PairCommands commands;
   private final NewClusterHold hold;
@@ -66,11 +67,12 @@ public final class ClusterPair implements Standby {
     context = journals.context();
     told = context.copies().pair();
     watch = new PeerWatch(context, this::sweep);
-    driver = new PairDriver(journals, watch);
+    clones = new CloneCheck(journals, watch);
+    driver = new PairDriver(journals, watch, clones);
     hold = new NewClusterHold(context, watch, this::sweep);
-    commands = new PairCommands(journals, watch, hold, rules.strictDetach());
+    commands = new PairCommands(journals, watch, hold, clones, rules.strictDetach());
     setup = new PairSetup(journals, watch, hold, commands);
-    diagnosis = new PairDiagnosis(journals, watch, driver);
+    diagnosis = new PairDiagnosis(journals, watch, driver, clones);
     journals.registerPairStatus(() -> CallPayloads.encode(localStatus()::write));
   }
 
@@ -90,6 +92,7 @@ public final class ClusterPair implements Standby {
     setup.sweep();
     if (context.copies().isUsed()) {
       watch.sweep(leads);
+      clones.sweep(leads);
       driver.sweep(leads);
       diagnosis.sweep(leads);
       sample(leads);

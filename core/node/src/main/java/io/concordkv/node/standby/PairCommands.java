@@ -31,10 +31,12 @@ final class PairCommands {
   private final ClusterCopies copies;
   private final PeerWatch watch;
   private final NewClusterHold hold;
+  private final CloneCheck clones;
   private final boolean strictDetach;
 
   PairCommands(
-      ClusterJournals journals, PeerWatch watch, NewClusterHold hold, boolean strictDetach) {
+      ClusterJournals journals, PeerWatch watch, NewClusterHold hold, CloneCheck clones, boolean strictDetach) {
+    this.clones = clones;
     this.hold = hold;
     this.strictDetach = strictDetach;
     this.journals = journals;
@@ -118,7 +120,8 @@ final class PairCommands {
               reply.failed(
                   refusal(
                       copies.pair().peer()
-                          + " is not the standby of this cluster. Check `concord standby status`")));
+                          + " is not the standby of this cluster. Check `concord standby status`")),
+          () -> reply.failed(refusal(clones.problem())));
     } else {
       requestSwitchover(reply);
     }
@@ -275,18 +278,27 @@ final class PairCommands {
 
   /// Succeeds when the other cluster can no longer base a failover on the fence of this one.
   private void leave(Completion<Boolean> reply) {
-    callPartner(ClusterCall.LEAVE, reply, () -> reply.done(true));
+    callPartner(ClusterCall.LEAVE, reply, () -> reply.done(true), () -> reply.done(true));
   }
 
   /// The call names only the cluster id, which the partner of another pair may have, too.
   ///
   /// @param left runs instead if the other cluster has left the pair, or was rebuilt
-  private void callPartner(ClusterCall call, Completion<Boolean> reply, Runnable left) {
+  /// @param cloned runs instead if this cluster is a clone
+  private void callPartner(
+      ClusterCall call, Completion<Boolean> reply, Runnable left, Runnable cloned) {
+    Runnable send =
+        () -> watch.link().call(call, out -> out.u64(context.clusterId()), _ -> true, reply);
+    // Without a proof, a standby must not release the primary: the real one may rely on the fence.
+    Completion<CloneCheck.Verdict> checked =
+        Completion.of(
+            verdict -> (verdict == CloneCheck.Verdict.CLONE ? cloned : send).run(),
+            copies.pair().role().follows() ? reply::failed : _ -> send.run());
     PeerFacts.ask(
         watch.link(),
         reply.after(other -> {
           if (watch.isPeer(other) && other.names(context)) {
-            watch.link().call(call, out -> out.u64(context.clusterId()), _ -> true, reply);
+            clones.ask(checked);
           } else if (other.clusterId() == copies.pair().peerCluster()) {
             left.run();
           } else {

@@ -27,16 +27,18 @@ final class PairDiagnosis {
   private final CopyContext context;
   private final PeerWatch watch;
   private final PairDriver driver;
+  private final CloneCheck clones;
   private final Clock clock;
   private @Nullable StandbyStatus standby;
   private long standbyNanos;
   private long settledNanos;
   private boolean pending;
 
-  PairDiagnosis(ClusterJournals journals, PeerWatch watch, PairDriver driver) {
+  PairDiagnosis(ClusterJournals journals, PeerWatch watch, PairDriver driver, CloneCheck clones) {
     this.journals = journals;
     this.watch = watch;
     this.driver = driver;
+    this.clones = clones;
     context = journals.context();
     clock = context.env().clock();
     settledNanos = clock.nanos();
@@ -50,6 +52,7 @@ final class PairDiagnosis {
   void sweep(boolean leads) {
     var partner = watch.partner();
     if (!leads
+        || clones.isClone()
         || context.copies().pair().role() != PairRole.PRIMARY
         || partner == null
         || !partner.pair().role().follows()) {
@@ -128,6 +131,8 @@ final class PairDiagnosis {
           + " `concord standby follow` there";
     } else if (watch.partner() == null) {
       return name + " has left the pair. End it here with `concord standby detach`";
+    } else if (clones.isClone()) {
+      return clones.problem();
     }
     return other.pair().role() == PairRole.FENCED
         ? name

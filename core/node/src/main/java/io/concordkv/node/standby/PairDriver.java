@@ -49,6 +49,7 @@ final class PairDriver {
   private final CopyContext context;
   private final ClusterCopies copies;
   private final PeerWatch watch;
+  private final CloneCheck clones;
   private @Nullable StandbyCopy copy;
   private PairState seen = PairState.NONE;
   private long sinceNanos;
@@ -56,9 +57,10 @@ final class PairDriver {
   private String problem = "";
   private @Nullable Step running;
 
-  PairDriver(ClusterJournals journals, PeerWatch watch) {
+  PairDriver(ClusterJournals journals, PeerWatch watch, CloneCheck clones) {
     this.journals = journals;
     this.watch = watch;
+    this.clones = clones;
     context = journals.context();
     copies = context.copies();
   }
@@ -85,13 +87,16 @@ final class PairDriver {
     // The primary cannot tell this cluster from a later standby with the same cluster id.
     var answer = watch.answer();
     boolean replaced = answer != null && !answer.notes().admits(context.ids().founding());
-    boolean follows = leads && pair.role().follows() && !replaced;
-    if (copy != null && (!follows || copy.task != copies.sink().task())) {
+    boolean follows = leads && pair.role().follows() && !replaced && !clones.isClone();
+    if (copy != null && (!follows || copy.isOutdated())) {
       copy.stop();
       copy = null;
     }
     if (follows && copy == null) {
       copy = new StandbyCopy(journals, watch.link());
+    }
+    if (copy != null) {
+      copy.notePrimary(clones.peerIncarnation());
     }
     if (leads && running == null) {
       running = new Step(pair);

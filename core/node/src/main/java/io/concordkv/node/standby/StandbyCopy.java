@@ -31,9 +31,10 @@ final class StandbyCopy implements CopyJob.Listener {
   private static final int PARALLEL_SHARDS = 8;
   private static final int MAX_GOALS = 8;
 
-  final long task;
+  private final long task;
   private final CopyContext context;
   private final SinkDriver driver;
+  private final ContinuedSource source;
   private final CopyJob job;
   private final ArrayDeque<Goal> goals = new ArrayDeque<>();
   private ShardPositions reported = ShardPositions.NONE;
@@ -41,6 +42,7 @@ final class StandbyCopy implements CopyJob.Listener {
   private String problem = "";
   private HistoryIds awaited = HistoryIds.NONE;
   private long awaitedNanos;
+  private long primaryIncarnation;
 
   /// A cut that has all that the primary reported at a time.
   private record Goal(long askedNanos, List<SinkShard> cut) {}
@@ -49,11 +51,13 @@ final class StandbyCopy implements CopyJob.Listener {
     context = journals.context();
     driver = journals.driver();
     task = context.copies().sink().task();
+    var sink = new RecordFingerprints(new ClusterSink(context.env(), journals, null));
+    source = new ContinuedSource(context, source(context, primary), sink);
     job =
         new CopyJob(
             context.env(),
-            source(context, primary),
-            new ClusterSink(context.env(), journals, null),
+            source,
+            sink,
             new CopyJob.Options(POLL, COMMIT, PARALLEL_SHARDS, List.of()),
             this);
   }
@@ -66,6 +70,19 @@ final class StandbyCopy implements CopyJob.Listener {
 
   void stop() {
     job.stop();
+  }
+
+  /// Whether a new job must replace this one, which may wait for the positions of a wrong source.
+  boolean isOutdated() {
+    return task != context.copies().sink().task() || source.hasRecovered();
+  }
+
+  /// With another incarnation, another cluster may be at the address of the primary.
+  void notePrimary(long incarnation) {
+    if (primaryIncarnation != 0 && incarnation != primaryIncarnation) {
+      source.doubt();
+    }
+    primaryIncarnation = incarnation;
   }
 
   /// As [StandbyStatus#lagMillis].
@@ -103,7 +120,8 @@ final class StandbyCopy implements CopyJob.Listener {
   }
 
   String problem() {
-    return problem;
+    var mismatch = source.mismatch();
+    return mismatch.isEmpty() ? problem : withChoices(mismatch);
   }
 
   @Override
@@ -130,11 +148,15 @@ final class StandbyCopy implements CopyJob.Listener {
   public void sinkFailed(ConcordException error) {
     problem =
         error.code() == ErrorCode.BACKUP_DAMAGED
-            ? "at the primary, "
-                + error.getMessage()
-                + ". The standby copies nothing. To keep its data, stop the primary and run `concord standby failover --primary-is-stopped`. To discard it, run `concord standby detach` and `concord standby follow "
-                + context.copies().pair().peer()
-                + " --discard`"
+            ? withChoices(String.valueOf(error.getMessage()))
             : String.valueOf(error.getMessage());
+  }
+
+  private String withChoices(String mismatch) {
+    return "at the primary, "
+        + mismatch
+        + ". The standby copies nothing. To keep its data, stop the primary and run `concord standby failover --primary-is-stopped`. To discard it, run `concord standby detach` and `concord standby follow "
+        + context.copies().pair().peer()
+        + " --discard`";
   }
 }

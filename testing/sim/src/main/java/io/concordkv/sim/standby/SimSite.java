@@ -75,6 +75,11 @@ public final class SimSite {
   private SimSite other = this;
   private boolean stopped;
   private int wipes;
+  private int clones;
+
+  /// Tells the machines of a clone from those of its original.
+  private String suffix = "";
+
   private BiConsumer<SimEnv, Node> opened = (_, _) -> {};
 
   /// The replica of an etcd keyspace on a member.
@@ -136,7 +141,7 @@ public final class SimSite {
   }
 
   private String machine(String member) {
-    return wipes == 0 ? member : member + "." + wipes;
+    return (wipes == 0 ? member : member + "." + wipes) + suffix;
   }
 
   /// Tells `observer` of each later start of a member, on its loop.
@@ -187,6 +192,16 @@ public final class SimSite {
       simulation.kill(machine(member));
     });
     start();
+  }
+
+  /// Starts further machines with the settings of this site and the files of `image`. They call the
+  /// other site, which keeps calling this one.
+  SimSite startClone(DiskImage image) {
+    var clone = new SimSite(simulation, name, token, members.size(), config);
+    clone.other = other;
+    clone.suffix = suffix + ".clone" + ++clones;
+    clone.startFrom(image);
+    return clone;
   }
 
   /// Cuts the power of all members.
