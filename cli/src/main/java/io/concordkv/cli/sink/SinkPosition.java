@@ -1,14 +1,19 @@
 package io.concordkv.cli.sink;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.util.JsonFormat;
+import io.concordkv.base.ErrorCode;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.transfer.RepeatedWrites;
+import io.concordkv.client.ClientException;
 import io.concordkv.client.KvClient;
 import io.concordkv.client.coordination.Leadership;
 import io.concordkv.client.kv.KvBatch;
 import io.concordkv.client.kv.PrefixRange;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.mvccpb.KeyValue;
 import io.concordkv.proto.v1.WatchPosition;
 import io.concordkv.proto.v1.WatchRangeRequest;
 import java.util.List;
@@ -18,24 +23,33 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /// The stored position of a sink: the `WatchRangeRequest` that continues its stream, as JSON. The
-/// further fields `history` and `reset` have the id of its history and the number of the last
-/// reset. Only the present leader of the sink can change it.
+/// further fields `history`, `reset` and `millis` have the id of its history, the number of the last
+/// reset and the time of the write. Only the present leader of the sink can advance it.
+///
+/// The position is on the disks of the cluster, so an older snapshot or a clone has an older one.
+/// Only a process that has seen the newer position can notice that.
 final class SinkPosition {
   /// The prefix of the elections and positions of all sinks. No sink delivers these keys.
   static final String PREFIX = "/concord/sinks/";
 
+  /// The history of a position that has lost writes.
+  private static final String REVERTED = "reverted";
+
   private final KvClient kv;
   private final String key;
   private final io.concordkv.proto.v1.KeyRange range;
-  private final Leadership leadership;
   private final WatchRangeRequest.Builder stored = WatchRangeRequest.newBuilder();
   private String history = "";
   private long reset;
 
+  /// The stored text and its revision; 0: there is no position.
+  private String text = "";
+
+  private long revision;
+
   /// Reads the position.
-  SinkPosition(KvClient kv, String folder, String prefix, Leadership leadership) {
+  SinkPosition(KvClient kv, String folder, String prefix) {
     this.kv = kv;
-    this.leadership = leadership;
     key = folder + "position";
     var keys = PrefixRange.of(prefix);
     range =
@@ -43,12 +57,12 @@ final class SinkPosition {
             .setKey(keys.key())
             .setRangeEnd(keys.end())
             .build();
-    kv.get(key)
-        .ifPresentOrElse(
-            pair -> parse(pair.getValue().toStringUtf8()), () -> stored.setRange(range));
+    kv.get(key).ifPresentOrElse(this::parse, () -> stored.setRange(range));
   }
 
-  private void parse(String text) {
+  private void parse(KeyValue pair) {
+    text = pair.getValue().toStringUtf8();
+    revision = pair.getModRevision();
     try {
       JsonFormat.parser().ignoringUnknownFields().merge(text, stored);
       var fields = JsonMapper.shared().readTree(text);
@@ -64,14 +78,45 @@ final class SinkPosition {
     return history;
   }
 
+  /// Whether the cluster has lost a later position than this one, and no reset has followed.
+  boolean isReverted() {
+    return history.equals(REVERTED);
+  }
+
+  /// Marks this position as reverted, for all processes, unless the cluster has had `earlier`.
+  void checkFollows(SinkPosition earlier) {
+    if (earlier.revision != 0 && !isReverted() && reset <= earlier.reset && lacks(earlier)) {
+      history = REVERTED;
+      var mark = JsonMapper.shared().createObjectNode().put("history", history).put("reset", reset);
+      var _ = RepeatedWrites.run(() -> kv.put(key, mark.toString()));
+    }
+  }
+
+  /// False if a compaction hides the answer.
+  private boolean lacks(SinkPosition earlier) {
+    var read = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
+    if (kv.range(read.build()).getHeader().getRevision() < earlier.revision) {
+      return true;
+    }
+    try {
+      return kv.range(read.setRevision(earlier.revision).build()).getKvsList().stream()
+          .noneMatch(pair -> pair.getValue().toStringUtf8().equals(earlier.text));
+    } catch (ClientException e) {
+      if (!String.valueOf(e.getMessage()).contains(ErrorCode.COMPACTED.message())) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
   /// Drops the cursor, and returns the number of a new reset. A restore turns revisions and the
   /// stored number back, but not the clock. It counts microseconds, as the raised revisions do.
-  long reset(String ofHistory) {
+  long reset(Leadership leadership, String ofHistory) {
     reset =
         Math.max(
             Math.max(reset + 1, leadership.fencingToken()),
             TimeUnit.MILLISECONDS.toMicros(System.currentTimeMillis()));
-    write(List.of(), ofHistory);
+    write(leadership, List.of(), ofHistory);
     return reset;
   }
 
@@ -86,28 +131,37 @@ final class SinkPosition {
     return stored.getCursorList();
   }
 
-  /// @throws SinkDelivery.Deposed if another process leads the sink
-  void write(List<WatchPosition> cursor, String ofHistory) {
+  /// @throws SinkDelivery.Deposed if another process leads the sink, or the position has changed
+  void write(Leadership leadership, List<WatchPosition> cursor, String ofHistory) {
     history = ofHistory;
-    String text;
+    String request;
     try {
-      text = JsonFormat.printer().print(stored.clear().setRange(range).addAllCursor(cursor));
-
+      request = JsonFormat.printer().print(stored.clear().setRange(range).addAllCursor(cursor));
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException(e);
     }
-    var fields =
+    var next =
         JsonMapper.shared()
-            .readValue(text, ObjectNode.class)
+            .readValue(request, ObjectNode.class)
             .put("history", history)
-            .put("reset", reset);
+            .put("reset", reset)
+            .put("millis", System.currentTimeMillis())
+            .toString();
     // The key of the leader never changes after its creation.
     var write =
         new KvBatch()
             .ifRevision(leadership.key(), leadership.fencingToken())
-            .put(key, fields.toString());
-    if (!RepeatedWrites.run(() -> kv.txn(write)).getSucceeded()) {
-      throw new SinkDelivery.Deposed();
-    }
+            .ifRevision(key, revision)
+            .put(key, next);
+    var answer = RepeatedWrites.run(() -> kv.txn(write));
+    // A repeated attempt fails if the first one has succeeded.
+    revision =
+        answer.getSucceeded()
+            ? answer.getHeader().getRevision()
+            : kv.get(key)
+                .filter(pair -> pair.getValue().toStringUtf8().equals(next))
+                .orElseThrow(SinkDelivery.Deposed::new)
+                .getModRevision();
+    text = next;
   }
 }

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The work of a sink process.
 ///
@@ -31,7 +32,7 @@ import java.util.stream.Stream;
 ///
 /// Invariant: the receiver has all changes up to the stored position. So each failure continues at
 /// step 1, and repeats some changes at most. A position holds in one history only: in another one,
-/// the sink ends.
+/// the sink ends. It also ends if the cluster has lost a position that this process has seen.
 final class SinkRun {
   private static final Duration PAUSE = Duration.ofSeconds(1);
 
@@ -48,11 +49,15 @@ final class SinkRun {
   private final SinkDelivery delivery;
   private final SinkStatus status;
   private final PrefixRange range;
+  private final String folder;
   private boolean sharded;
 
   /// The last history of this process. A restore can remove the position, or bring one without a
   /// history.
   private String followed = "";
+
+  /// The last position that this process has read or written.
+  private @Nullable SinkPosition seen;
 
   /// @param guard belongs to `client`
   /// @param homes the client for the election and the position, by whether the keyspace is sharded
@@ -72,11 +77,11 @@ final class SinkRun {
     this.delivery = delivery;
     this.status = status;
     range = PrefixRange.of(file.prefix());
+    folder = SinkPosition.PREFIX + keyspace + "/" + file.name() + "/";
   }
 
   /// Runs until an interrupt, or an error that needs an operator.
   void run(Duration failover, boolean resync) throws InterruptedException {
-    var folder = SinkPosition.PREFIX + keyspace + "/" + file.name() + "/";
     boolean forget = resync;
     while (true) {
       try {
@@ -84,17 +89,18 @@ final class SinkRun {
         sharded = !probe().cursor().isEmpty();
         followed = followed.isEmpty() ? guard.history() : followed;
         var home = homes.apply(sharded);
+        // Another process may win the election, and must find the mark of a reverted position.
+        var _ = readPosition();
         status.log("waiting for the leadership");
         try (var leadership =
             new Elections(home).campaign(folder + "leader", ByteString.EMPTY, failover)) {
-          guard.reset();
-          var _ = probe();
-          var position = new SinkPosition(home.kv(), folder, file.prefix(), leadership);
+          var position = readPosition();
           if (forget) {
-            position.write(List.of(), guard.history());
+            position.write(leadership, List.of(), guard.history());
             followed = guard.history();
             forget = false;
           }
+          requireUnreverted(position);
           requireHistory(position.history().isEmpty() ? followed : position.history());
           lead(leadership, position);
         }
@@ -113,6 +119,26 @@ final class SinkRun {
   /// A small read, which shows the history and the kind of the keyspace.
   private KeyScan probe() {
     return client.kv().scan(range.key(), range.key().concat(ByteString.copyFrom(new byte[1])));
+  }
+
+  /// Reads the history and the position, and compares that with the last known one.
+  private SinkPosition readPosition() {
+    guard.reset();
+    var _ = probe();
+    var position = new SinkPosition(homes.apply(sharded).kv(), folder, file.prefix());
+    if (seen != null && seen.history().equals(guard.history())) {
+      position.checkFollows(seen);
+    }
+    seen = position;
+    return position;
+  }
+
+  private static void requireUnreverted(SinkPosition position) {
+    if (position.isReverted()) {
+      throw new CommandFailure(
+          ExitCode.ERROR,
+          "the cluster lacks a position that this sink has stored: it runs on an earlier state of its disks, or is a clone. Check --endpoints. To make the receiver equal to this cluster, start the sink once with --resync");
+    }
   }
 
   private void requireHistory(String expected) {
@@ -147,16 +173,17 @@ final class SinkRun {
     try {
       var cursor = position.cursor();
       if (cursor.isEmpty()) {
-        cursor = copy(position.reset(guard.history()));
-        position.write(cursor, guard.history());
+        cursor = copy(position.reset(leadership, guard.history()));
+        position.write(leadership, cursor, guard.history());
       }
       status.log("following the changes");
-      follow(cursor, position);
+      follow(leadership, cursor, position);
     } catch (CancellationException _) {
       // The resignation is a call, which an interrupted thread would abandon.
       boolean _ = Thread.interrupted();
       throw new InterruptedException();
     } catch (ClientException.Compacted _) {
+      requireUnreverted(readPosition());
       throw new CommandFailure(
           ExitCode.ERROR,
           "a compaction, a restore or a failover has removed changes that this sink has not delivered. Start it once with --resync, which sends a reset and all keys");
@@ -189,7 +216,7 @@ final class SinkRun {
     return List.of(WatchPosition.newBuilder().setRevision(revision).build());
   }
 
-  private void follow(List<WatchPosition> start, SinkPosition position)
+  private void follow(Leadership leadership, List<WatchPosition> start, SinkPosition position)
       throws InterruptedException {
     var request =
         WatchCreateRequest.newBuilder()
@@ -214,7 +241,7 @@ final class SinkRun {
             || adopts
             || (moved && System.nanoTime() - storedNanos > IDLE_WRITES.toNanos())) {
           followed = guard.history();
-          position.write(reached, followed);
+          position.write(leadership, reached, followed);
           stored = reached;
           storedNanos = System.nanoTime();
         }
