@@ -128,7 +128,8 @@ record ProtectionRules(
   }
 
   /// Throws if the users of a namesake would gain protected data. A restore gives a keyspace a new
-  /// id, so only a common password hash shows the same owner: each hash has a random salt.
+  /// id, so a common password hash shows the same owner: each hash has a random salt. Users without
+  /// a password are known by their certificate or provider, so all of them must be saved users.
   ///
   /// @param namesake the present keyspace with the saved name, whose id is not the saved one
   /// @param guard the result of [#choose]
@@ -142,13 +143,25 @@ record ProtectionRules(
       return;
     }
     var hashes = guard.users.users().stream().map(AuthUser::password).collect(Collectors.toSet());
-    if (saved.users().stream()
-        .map(AuthUser::password)
-        .filter(hash -> !hash.equals(PasswordHash.NONE) && !hash.equals(PasswordHash.EXTERNAL))
-        .noneMatch(hashes::contains)) {
+    var admitted =
+        saved.users().stream()
+            .filter(_ -> saved.enabled())
+            .map(user -> Map.entry(user.name(), user.password()))
+            .collect(Collectors.toSet());
+    var gaining =
+        guard.users.users().stream()
+            .filter(user -> !admitted.contains(Map.entry(user.name(), user.password())))
+            .findFirst();
+    if (gaining.isPresent()
+        && saved.users().stream()
+            .map(AuthUser::password)
+            .filter(hash -> !hash.equals(PasswordHash.NONE) && !hash.equals(PasswordHash.EXTERNAL))
+            .noneMatch(hashes::contains)) {
       throw otherOwner(
           namesake,
-          "they have no password in common. Keep the users of the backup with --users=saved"
+          "they have no password in common, and the user "
+              + gaining.get().name()
+              + " is new or has another password. Keep the users of the backup with --users=saved"
               + (replaced == null
                   ? ""
                   : ", or give the data to the present users with --users=target"));

@@ -83,6 +83,53 @@ final class ReusedNamesIT {
   }
 
   @Test
+  void a_keyspace_with_only_the_saved_certificate_users_has_the_same_owner() {
+    var team = "--keyspace=team ";
+    try (var member = new SingleMember(directory.resolve("data"))) {
+      member.ok("keyspace create team");
+      member.ok(team + "user add root --no-password");
+      member.ok(team + "auth enable");
+      withUsers(member, save());
+      // The first replacement changes the id.
+      for (var options : new String[] {"--replace", "--replace", "--as=copy"}) {
+        assertThat(member.ok(restore(team + options))).contains("Kept the present users");
+      }
+
+      Stream.of(
+              "keyspace drop team",
+              "keyspace create team",
+              team + "user add root --no-password",
+              team + "user add bob --no-password",
+              team + "auth enable")
+          .forEach(each -> member.ok(each.startsWith(team) ? each : ROOT + each));
+      assertThat(member.refused(restore(team + "--replace")))
+          .contains("another owner", "the user bob", "--users=saved", "--users=target");
+    }
+  }
+
+  @Test
+  void a_new_user_role_or_sharded_keyspace_inherits_nothing_from_its_namesake() {
+    var grant = "--keyspace=wide role grant-permission a --prefix read k";
+    var read = "--keyspace=wide --user=ann:p get k";
+    try (var member =
+        cluster("data", "keyspace create wide --shards=2", "role add a", "user add ann:p", grant)) {
+      var token = "get k --auth-jwt-token=" + member.client.auth().login("ann", "p");
+      for (var commands :
+          new String[] {
+            "role delete a,role add a," + grant,
+            "user delete ann,user add ann:p",
+            "keyspace drop wide,keyspace create wide --shards=2"
+          }) {
+        member.ok(ROOT + "user grant-role ann a");
+        member.ok(read);
+        Stream.of(commands.split(",")).forEach(each -> member.ok(ROOT + each));
+        assertThat(member.refused(read)).as(commands).contains("permission denied");
+      }
+      assertThat(member.refused(token)).contains("invalid auth token");
+    }
+  }
+
+  @Test
   void roles_in_a_sharded_namesake_gain_no_data() {
     try (var member =
         cluster(
