@@ -57,6 +57,15 @@ public final class AuditCommand {
       System.out.println(
           "entries %d to %d are unchanged; the last hash is %s"
               .formatted(result.first(), result.last(), result.lastHash()));
+      if (result.first() > 1) {
+        System.err.println(
+            "warning: entries 1 to %d are deleted, and were not checked"
+                .formatted(result.first() - 1));
+      }
+      if (key == null) {
+        System.err.println(
+            "warning: without a key, anyone who can write the log can also compute its hashes");
+      }
       return ExitCode.OK.number();
     } catch (ConfigException failed) {
       System.err.println("Error: " + failed.getMessage());

@@ -48,7 +48,21 @@ public final class EndpointCommand {
       if (!arguments.isEmpty()) {
         throw badArguments("the endpoints stand in --endpoints=" + String.join(",", arguments));
       }
-      return endpoints(parent.cluster);
+      if (!parent.cluster) {
+        return endpoints(false);
+      }
+      var given = options().client(session());
+      var members = client().cluster().members(false).getMembersList();
+      for (var member : members) {
+        if (member.getClientURLsCount() == 0) {
+          warn("member %x has no client URL yet, and is left out".formatted(member.getID()));
+        }
+      }
+      return members.stream().flatMap(member -> endpointsOf(member, given).stream()).toList();
+    }
+
+    void warn(String text) {
+      session().err().println("warning: " + text);
     }
 
     HealthPrinter healthPrinter() {
@@ -77,7 +91,10 @@ public final class EndpointCommand {
 
   @Command(
       name = "health",
-      description = "Check whether each endpoint can serve a linearizable read and has no alarm")
+      description = {
+        "Check whether each endpoint can serve a linearizable read and has no alarm",
+        "It checks one keyspace, that of --keyspace or the default one. concord doctor checks all."
+      })
   static final class Health extends Question {
     private static final RangeRequest ANY_KEY =
         RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("health")).build();
@@ -91,7 +108,7 @@ public final class EndpointCommand {
               endpoints,
               endpoint -> {
                 try (var client = ConcordClient.open(options.withEndpoints(List.of(endpoint)))) {
-                  return check(client);
+                  return check(client, endpoint);
                 }
               });
       healthPrinter().print(replies);
@@ -102,7 +119,7 @@ public final class EndpointCommand {
     }
 
     /// Returns the problem of a member, or an empty text.
-    private static String check(ConcordClient client) {
+    private String check(ConcordClient client, Endpoint endpoint) {
       try {
         client.kv().range(ANY_KEY);
       } catch (ClientException.Rejected e) {
@@ -114,7 +131,11 @@ public final class EndpointCommand {
       try {
         return alarms(client.maintenance().alarms());
       } catch (ClientException.Rejected e) {
-        return permissionDenied(e) ? "" : "Unable to fetch the alarm list";
+        if (!permissionDenied(e)) {
+          return "Unable to fetch the alarm list";
+        }
+        warn("the alarms of " + endpoint + " were not checked: this user may not list them");
+        return "";
       }
     }
 
@@ -154,7 +175,10 @@ public final class EndpointCommand {
 
   @Command(
       name = "hashkv",
-      description = "Print the hash of the data of each endpoint; equal at an equal revision")
+      description = {
+        "Print the hash of the keys of one keyspace at each endpoint",
+        "It compares nothing. Hashes are equal at an equal revision, and omit users and leases."
+      })
   static final class HashKv extends Question {
     @Option(
         names = "--rev",

@@ -1,5 +1,6 @@
 package io.concordkv.cli.process;
 
+import io.concordkv.base.CorruptionError;
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.outcome.CommandFailure;
@@ -15,6 +16,7 @@ import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.etcdfile.EtcdSnapshotFile;
 import io.concordkv.node.members.MemberIdentity;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -30,8 +32,18 @@ final class EtcdFileCommands {
     return EtcdSnapshotFile.open(RealEnv.filesUnder(file.getRoot()), file.toString());
   }
 
+  /// Succeeds for a wrong checksum, as `etcdutl` does, but warns of it.
   static EtcdSnapshotFile.Status status(Path file) {
     try (var snapshot = open(file)) {
+      try {
+        snapshot.verify();
+      } catch (CorruptionError damaged) {
+        var warning =
+            snapshot.hasDigest()
+                ? String.valueOf(damaged.getMessage())
+                : file + " has no checksum, so its content was not checked";
+        OmissionWarnings.print(List.of(warning), System.err);
+      }
       OmissionWarnings.print(snapshot.omitted().warnings(), System.err);
       return snapshot.status();
     }

@@ -55,7 +55,7 @@ public final class SnapshotFiles {
 
       A snapshot has one keyspace. The commands name the keyspaces that it lacks.
 
-      verify reads every file and compares it with what was saved.
+      verify reads every file and compares it with what was saved. status only warns of a wrong checksum.
 
       restore makes NEW the data directory of a founder of a NEW cluster that begins with what the snapshot
       has. Do it once for every founder, each with its --name and the same --initial-cluster and

@@ -227,6 +227,8 @@ public final class StandbyCommand {
             ExitCode.ERROR,
             "the standby differs. For a new copy, run standby detach here, and then standby follow PRIMARY --discard");
       }
+      out().flush();
+      session().err().println("Users and leases are up to date, but their content was not compared");
     }
   }
 

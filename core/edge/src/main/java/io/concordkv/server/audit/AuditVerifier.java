@@ -34,6 +34,9 @@ public final class AuditVerifier {
     for (int i = 0; i < files.size() && problem.isEmpty(); i++) {
       problem = verifier.read(files.get(i), i == files.size() - 1);
     }
+    if (problem.isEmpty() && verifier.first == 0) {
+      problem = "the audit log in " + directory + " has no complete line";
+    }
     return new Result(verifier.first, verifier.last, verifier.hash, problem);
   }
 

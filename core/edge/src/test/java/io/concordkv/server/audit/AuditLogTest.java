@@ -75,6 +75,15 @@ class AuditLogTest {
   }
 
   @Test
+  void an_emptied_log_does_not_pass() throws IOException {
+    write(3, 1 << 20, 1 << 20);
+    for (var rest : List.of("{", "")) {
+      Files.writeString(files().getFirst(), rest);
+      assertThat(AuditVerifier.verify(directory, KEY).problem()).contains("no complete line");
+    }
+  }
+
+  @Test
   void each_changed_or_missing_line_is_found() throws IOException {
     write(12, 700, 1 << 20);
     for (var file : files()) {

@@ -38,14 +38,19 @@ final class AuditIT {
       client.kv().put("second", "1");
       var verified = ServerUnderTest.run("audit", "verify", log.toString());
       assertThat(verified.succeeded()).contains("entries 1 to").contains("are unchanged");
+      assertThat(verified.err()).contains("without a key").doesNotContain("deleted");
     }
+    Path first;
     try (var files = Files.list(log)) {
-      var first = files.sorted().findFirst().orElseThrow();
+      first = files.sorted().findFirst().orElseThrow();
       Files.writeString(first, Files.readString(first).replace("audited-key", "another-key"));
     }
     var changed = ServerUnderTest.run("audit", "verify", log.toString());
     assertThat(changed.exit()).isEqualTo(3);
     assertThat(changed.err()).contains("line 2 of").contains("was changed");
+    Files.delete(first);
+    assertThat(ServerUnderTest.run("audit", "verify", log.toString()).err())
+        .contains("are deleted, and were not checked");
   }
 
   private static String text(Path log) {

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -137,6 +138,20 @@ final class RestorationIT {
     Files.move(data.resolve("member"), directory.resolve("member"));
     assertThat(served(data)).contains("member was removed, but this member keeps all its keys");
     assertThat(data.resolve("imported")).doesNotExist();
+  }
+
+  @Tag("long")
+  @Test
+  void the_status_of_a_snapshot_warns_of_a_wrong_or_missing_checksum() throws IOException {
+    var bytes = Files.readAllBytes(Path.of(file()));
+    bytes[bytes.length - 1] ^= 1;
+    var wrong = Files.write(directory.resolve("wrong.db"), bytes);
+    var bare = Files.write(directory.resolve("bare.db"), Arrays.copyOf(bytes, bytes.length - 32));
+    var ran = ServerUnderTest.run("snapshot", "status", wrong.toString());
+    assertThat(ran.succeeded()).isNotEmpty();
+    assertThat(ran.err()).contains("checksum does not match");
+    assertThat(ServerUnderTest.run("snapshot", "status", bare.toString()).err())
+        .contains("was not checked");
   }
 
   @Tag("long")
