@@ -2,6 +2,7 @@ package io.concordkv.server.grpc;
 
 import io.concordkv.server.arrival.ArrivingRequest;
 import io.concordkv.server.arrival.ConnectionArrivals;
+import io.concordkv.server.arrival.LargeHeaders;
 import io.concordkv.server.clients.ClientConnection;
 import io.concordkv.server.http.ClientHttp2Handler;
 import io.concordkv.server.wire.NetworkLimits;
@@ -63,7 +64,10 @@ public final class GrpcConnection extends ClientHttp2Handler {
   private static final int MAX_CALLS_OF_READ = 10_000;
 
   private static final long FAREWELL_PING = 0x627965;
-  private static final long FAREWELL_SECONDS = 5;
+
+  /// An idle client of gRPC's C core reads nothing, and so answers no ping. It repeats its next write
+  /// only if it finds the last stream named. So this must end before a drain aborts the connection.
+  private static final long FAREWELL_SECONDS = 1;
 
   private final GrpcService service;
   private final ConnectionArrivals arrivals;
@@ -207,7 +211,12 @@ public final class GrpcConnection extends ClientHttp2Handler {
       // Further headers of a stream are its trailers, which only end it.
       if (id > latestStream) {
         latestStream = id;
-        starts.start(connection().stream(id), headers, last);
+        var stream = connection().stream(id);
+        if (headers.size() > LargeHeaders.MANY_FIELDS) {
+          LargeHeaders.decode(() -> starts.start(stream, headers, last));
+        } else {
+          starts.start(stream, headers, last);
+        }
       }
       var call = last ? call(id) : null;
       if (call != null) {
