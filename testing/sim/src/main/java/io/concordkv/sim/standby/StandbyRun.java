@@ -133,6 +133,9 @@ public final class StandbyRun {
     disturb();
     pause();
     follow();
+    if (simulation.random("clone").nextInt(4) == 0) {
+      detachClone();
+    }
     for (int round = 0; round < 3; round++) {
       pause();
       if (random.nextBoolean()) {
@@ -224,6 +227,18 @@ public final class StandbyRun {
                 (node, reply) ->
                     node.standby().follow(primary.name, fence, history.failovers() > 0, reply)));
     awaitReady();
+  }
+
+  /// A clone of the standby follows beside it, and then becomes a cluster of its own.
+  private void detachClone() {
+    var standby = primary.other();
+    var clone = standby.startClone(standby.copyDisks());
+    pause();
+    until(
+        "the clone detaches",
+        () -> clone.is(pair -> pair.role() == PairRole.ALONE),
+        () -> this.<StandbyStatus>ask(clone, (node, reply) -> node.standby().detach(reply)));
+    clone.stop();
   }
 
   private void awaitReady() {

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// A copy of the disks of a primary or a standby has all its ids, but is not its partner's partner.
+/// A copy of the disks of a primary or a standby has all its ids, but must not take its place.
 final class ClonedSiteTest {
   private TwoSites sites = new TwoSites(1 << 20);
   private SimSite east = sites.east;
