@@ -23,8 +23,8 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /// The stored position of a sink: the `WatchRangeRequest` that continues its stream, as JSON. The
-/// further fields `history`, `reset` and `millis` have the id of its history, the number of the last
-/// reset and the time of the write. Only the present leader of the sink can advance it.
+/// further fields `history`, `reset` and `millis` have the id of its history, the number of the
+/// last reset and the time of the write. Only the present leader of the sink can advance it.
 ///
 /// The position is on the disks of the cluster, so an older snapshot or a clone has an older one.
 /// Only a process that has seen the newer position can notice that.

@@ -228,7 +228,7 @@ public final class StandbyCommand {
             "the standby differs. For a new copy, run standby detach here, and then standby follow PRIMARY --discard");
       }
       out().flush();
-      session().err().println("Users and leases are up to date, but their content was not compared");
+      session().err().println("note: users and leases were not compared");
     }
   }
 

@@ -35,7 +35,11 @@ final class PairCommands {
   private final boolean strictDetach;
 
   PairCommands(
-      ClusterJournals journals, PeerWatch watch, NewClusterHold hold, CloneCheck clones, boolean strictDetach) {
+      ClusterJournals journals,
+      PeerWatch watch,
+      NewClusterHold hold,
+      CloneCheck clones,
+      boolean strictDetach) {
     this.clones = clones;
     this.hold = hold;
     this.strictDetach = strictDetach;
