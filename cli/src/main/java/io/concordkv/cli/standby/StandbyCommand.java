@@ -225,7 +225,7 @@ public final class StandbyCommand {
       if (result.getShardsList().stream().anyMatch(shard -> !shard.getEqual())) {
         throw new CommandFailure(
             ExitCode.ERROR,
-            "the standby differs. For a new copy, run standby detach here, and then standby follow PRIMARY --discard");
+            "the standby differs. Check standby status first: the primary may be the one that has lost data. For a new copy, run standby detach here, and then standby follow PRIMARY --discard");
       }
       out().flush();
       session().err().println("note: users and leases were not compared");
