@@ -6,6 +6,7 @@ import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.JournalSink;
 import io.concordkv.backup.journal.ShardPositions;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.zip.CRC32C;
@@ -42,7 +43,7 @@ final class RecordFingerprints implements JournalSink {
     return -2 - ((record.millis() & 0x3fff_ffff) << 32 | crc.getValue());
   }
 
-  private TreeMap<Long, Long> of(long shard) {
+  private NavigableMap<Long, Long> of(long shard) {
     return known.computeIfAbsent(shard, _ -> new TreeMap<>());
   }
 
