@@ -52,7 +52,10 @@ final class StandbyDrillsIT {
       trial.expect("concord --endpoints=$EAST keyspace create bank --shards=4");
       try (var client = ConcordClient.open(trial.options("EAST", "WEST").withKeyspace("bank"))) {
         var accounts = IntStream.range(0, ACCOUNTS).mapToObj(i -> "account" + i).toList();
-        accounts.forEach(account -> client.kv().put(account, "100"));
+        // The standby may still lack the keyspace, and would refuse it for good.
+        try (var east = ConcordClient.open(trial.options("EAST").withKeyspace("bank"))) {
+          accounts.forEach(account -> east.kv().put(account, "100"));
+        }
         trial.expect(
             "concord --endpoints=$WEST --keyspace=bank get account --prefix --consistency=s",
             accounts.toArray(String[]::new));
