@@ -65,8 +65,9 @@ public final class GrpcConnection extends ClientHttp2Handler {
 
   private static final long FAREWELL_PING = 0x627965;
 
-  /// An idle client of gRPC's C core reads nothing, and so answers no ping. It repeats its next write
-  /// only if it finds the last stream named. So this must end before a drain aborts the connection.
+  /// An idle client of gRPC's C core reads nothing, and so answers no ping. It repeats its next
+  /// write only if it finds the last stream named. So this must end before a drain aborts the
+  /// connection.
   private static final long FAREWELL_SECONDS = 1;
 
   private final GrpcService service;

@@ -255,6 +255,8 @@ final class CopyAttempt {
         }
       } else if (group == ShardProgress.OF_DROP
           ? shard.group == ShardProgress.TRANSACTIONAL
+              // The first shard revokes the permissions in a keyspace before its drop.
+              || shard.id == shards.firstKey()
               || committed.of(shard.id) == ShardPositions.ABSENT
           : shard.group == group) {
         asked.add(shard.id);
