@@ -16,6 +16,8 @@ import io.concordkv.embedded.files.FileSystemDirectory;
 import io.concordkv.embedded.files.StoreIdentity;
 import io.concordkv.embedded.log.ArchiveLocation;
 import io.concordkv.embedded.log.LogArchive;
+import io.concordkv.embedded.files.StoreLayout;
+import io.concordkv.base.ErrorCode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -37,6 +39,17 @@ public final class Backups {
   public static String engineOf(Path directory) {
     requireNonNull(directory, "directory");
     return StoreIdentity.read(RealEnv.filesIn(directory), StoreIdentity.NAME).current().engine();
+  }
+
+  /// Throws if `directory` is a backup, or among the files of another store.
+  static void checkPlaceOfStore(Path directory) {
+    StoreLayout.checkOutsideStores(directory);
+    if (Files.isRegularFile(directory.resolve(BackupManifest.NAME))
+        && !Files.exists(directory.resolve(StoreIdentity.NAME))) {
+      throw new ConcordException(
+          ErrorCode.BAD_SETTING,
+          directory + " is a backup: restore it to a new directory, and open that one");
+    }
   }
 
   /// The directory to which the store in `directory` archives its log, or did when it was last
@@ -158,6 +171,7 @@ public final class Backups {
     requireNonNull(progress, "progress");
     var from = BackupLocation.of(backup);
     var to = BackupLocation.of(target);
+    StoreLayout.checkOutsideStores(target);
     if (Files.exists(target)) {
       throw new FileException(FileException.Kind.EXISTS, "restore to", target.toString(), null);
     }

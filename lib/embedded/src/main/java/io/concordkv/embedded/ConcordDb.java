@@ -114,7 +114,7 @@ public final class ConcordDb implements AutoCloseable {
   /// `LOCKED` if the store is already open, here or in another process, and a [CorruptionError] if
   /// files are damaged.
   public static ConcordDb open(Path directory, Options options) {
-    requireNonNull(directory, "directory");
+    Backups.checkPlaceOfStore(requireNonNull(directory, "directory"));
     requireNonNull(options, "options");
     var archivePath = options.backup().archive();
     if (archivePath != null) {
@@ -169,12 +169,12 @@ public final class ConcordDb implements AutoCloseable {
   }
 
   public void put(Bytes key, Bytes value) {
-    writeOwn(new WriteBatch().put(key, value));
+    writeOwn(new WriteBatch().put(Transaction.copyOf(key), value));
   }
 
   /// Does nothing if the key does not exist.
   public void delete(Bytes key) {
-    writeOwn(new WriteBatch().delete(key));
+    writeOwn(new WriteBatch().delete(Transaction.copyOf(key)));
   }
 
   /// Deletes all keys in `range`. [WriteBatch#deleteRange(KeyRange)] describes the cost.

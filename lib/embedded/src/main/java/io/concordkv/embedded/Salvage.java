@@ -11,6 +11,7 @@ import io.concordkv.embedded.files.DirectoryLock;
 import io.concordkv.embedded.store.OfflineStore;
 import io.concordkv.embedded.store.SalvageJob;
 import io.concordkv.storage.engine.Findings;
+import io.concordkv.embedded.files.StoreLayout;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.SortedMap;
@@ -55,6 +56,7 @@ public record Salvage(
     requireNonNull(to, "to");
     requireNonNull(order, "order");
     requireNonNull(progress, "progress");
+    StoreLayout.checkOutsideStores(to);
     var source = DirectoryLock.filesOf(from);
     var target = RealEnv.filesUnder(to);
     if (!target.list("").isEmpty()) {

@@ -67,8 +67,13 @@ public final class Transaction implements AutoCloseable {
     return read(key, true);
   }
 
-  private synchronized @Nullable Bytes read(Bytes key, boolean forUpdate) {
-    requireNonNull(key, "key");
+  /// Locks and checks for conflicts keep a key after the call, when the caller may reuse its array.
+  static Bytes copyOf(Bytes key) {
+    return Bytes.wrap(requireNonNull(key, "key").toArray());
+  }
+
+  private synchronized @Nullable Bytes read(Bytes given, boolean forUpdate) {
+    var key = copyOf(given);
     check();
     var own = writes.get(key);
     if (own != null) {
@@ -100,13 +105,13 @@ public final class Transaction implements AutoCloseable {
     }
   }
 
-  private synchronized void write(Bytes key, Optional<Bytes> value) {
-    requireNonNull(key, "key");
+  private synchronized void write(Bytes given, Optional<Bytes> value) {
+    var key = copyOf(given);
     check();
     if (!writes.containsKey(key)) {
       control.beforeWrite(key);
     }
-    writes.put(key, value);
+    writes.put(key, value.map(Transaction::copyOf));
   }
 
   /// Replaces the value of `key` with the result of `change`; null stands for no value. Returns the

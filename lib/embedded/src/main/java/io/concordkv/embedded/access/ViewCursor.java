@@ -27,6 +27,9 @@ public final class ViewCursor implements Cursor {
   private boolean positioned;
   private boolean ended;
 
+  /// Whether the last move was a seek that has found a pair.
+  private boolean sought;
+
   /// Closes the cursor once. It has no reference to the [ViewCursor], so a [Cleaner] can run it.
   private record Release(AtomicBoolean closed, Cursor cursor, Consumer<Runnable> then)
       implements Runnable {
@@ -127,7 +130,8 @@ public final class ViewCursor implements Cursor {
     }
     positioned = false;
     try {
-      return moved(!ended && cursor.seek(key));
+      sought = moved(!ended && cursor.seek(key));
+      return sought;
     } finally {
       Reference.reachabilityFence(this);
       checkOpen();
@@ -136,6 +140,7 @@ public final class ViewCursor implements Cursor {
 
   private boolean moved(boolean found) {
     positioned = found;
+    sought = false;
     ended = !found;
     return found;
   }
@@ -170,7 +175,26 @@ public final class ViewCursor implements Cursor {
   public Iterator<Map.Entry<Bytes, Bytes>> iterator() {
     checkOpen();
     var _ = Abandoned.CLEANER.register(this, release);
-    return Cursor.super.iterator();
+    var later = Cursor.super.iterator();
+    return sought ? startingWith(Map.entry(key(), value()), later) : later;
+  }
+
+  private static <T> Iterator<T> startingWith(T first, Iterator<T> later) {
+    return new Iterator<>() {
+      private boolean started;
+
+      @Override
+      public boolean hasNext() {
+        return !started || later.hasNext();
+      }
+
+      @Override
+      public T next() {
+        var next = started ? later.next() : first;
+        started = true;
+        return next;
+      }
+    };
   }
 
   @Override

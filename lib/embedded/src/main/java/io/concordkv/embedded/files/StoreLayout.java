@@ -2,6 +2,8 @@ package io.concordkv.embedded.files;
 
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
@@ -22,14 +24,34 @@ public final class StoreLayout {
 
   /// Throws a [ConcordException] if the store in `directory` may replace or delete `target`.
   public static void checkOutside(Path directory, Path target) {
-    var root = directory.toAbsolutePath().normalize();
-    var path = target.toAbsolutePath().normalize();
+    var root = real(directory);
+    var path = real(target);
     if (path.equals(root)
         || (path.startsWith(root)
             && OWN.matcher(root.relativize(path).getName(0).toString()).matches())) {
       throw new ConcordException(
           ErrorCode.BAD_SETTING,
           target + " is among the store's own files: choose a directory outside of " + directory);
+    }
+  }
+
+  /// As [#checkOutside], for all stores that exist above `target`.
+  public static void checkOutsideStores(Path target) {
+    for (var above = real(target).getParent(); above != null; above = above.getParent()) {
+      if (Files.isRegularFile(above.resolve(StoreIdentity.NAME))) {
+        checkOutside(above, target);
+      }
+    }
+  }
+
+  /// Resolves the symbolic links in the part of `path` that exists.
+  private static Path real(Path path) {
+    var absolute = path.toAbsolutePath().normalize();
+    var parent = absolute.getParent();
+    try {
+      return absolute.toRealPath();
+    } catch (IOException missing) {
+      return parent == null ? absolute : real(parent).resolve(parent.relativize(absolute));
     }
   }
 }

@@ -12,17 +12,17 @@ import java.util.function.Function;
 public final class Codec<T> {
   /// UTF-8, ordered by code points. A string with an unpaired surrogate is an
   /// [IllegalArgumentException].
-  public static final Codec<String> STRING = of(OrderedEncodings::text, Bytes::toUtf8);
+  public static final Codec<String> STRING = new Codec<>(OrderedEncodings::text, Bytes::toUtf8);
 
   /// 4 bytes, in numeric order.
-  public static final Codec<Integer> INTEGER = of(OrderedEncodings::ofInt, OrderedEncodings::toInt);
+  public static final Codec<Integer> INTEGER = new Codec<>(OrderedEncodings::ofInt, OrderedEncodings::toInt);
 
   /// 8 bytes, in numeric order.
-  public static final Codec<Long> LONG = of(OrderedEncodings::ofLong, OrderedEncodings::toLong);
+  public static final Codec<Long> LONG = new Codec<>(OrderedEncodings::ofLong, OrderedEncodings::toLong);
 
   /// 8 bytes, in the order of [Double#compare].
   public static final Codec<Double> DOUBLE =
-      of(OrderedEncodings::ofDouble, OrderedEncodings::toDouble);
+      new Codec<>(OrderedEncodings::ofDouble, OrderedEncodings::toDouble);
 
   /// The bytes themselves.
   public static final Codec<Bytes> BYTES = of(bytes -> bytes, Bytes::detached);
@@ -36,15 +36,18 @@ public final class Codec<T> {
   }
 
   /// A codec of two functions that are inverse to each other. They run in the thread that calls the
-  /// map, and must not return null.
+  /// map, and must not return null. The result of `encoder` is copied, so it may reuse a buffer.
   public static <T> Codec<T> of(
       Function<? super T, Bytes> encoder, Function<Bytes, ? extends T> decoder) {
-    return new Codec<>(encoder, decoder);
+    requireNonNull(encoder, "encoder");
+    return new Codec<>(
+        value -> Bytes.wrap(requireNonNull(encoder.apply(value), "the encoder returned null").toArray()),
+        decoder);
   }
 
   public Bytes encode(T value) {
     requireNonNull(value, "a stored key or value is never null");
-    return requireNonNull(encoder.apply(value), "the encoder returned null");
+    return encoder.apply(value);
   }
 
   public T decode(Bytes bytes) {

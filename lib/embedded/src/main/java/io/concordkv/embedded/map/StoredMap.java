@@ -72,7 +72,7 @@ public final class StoredMap<K, V> extends AbstractMap<K, V>
     }
   }
 
-  /// This map as a part of `transaction`, until that ends.
+  /// This map as a part of `transaction`, until that ends. It uses the store of `transaction`.
   public StoredMap<K, V> in(Transaction transaction) {
     var part = new MapSource.OfTransaction(requireNonNull(transaction, "transaction"));
     return new StoredMap<>(part, layout, bounds, order);

@@ -7,9 +7,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.base.Bytes;
 import io.concordkv.base.ConcordException;
+import io.concordkv.embedded.Backups;
 import io.concordkv.embedded.ConcordDb;
+import io.concordkv.embedded.Control;
+import io.concordkv.embedded.Isolation;
 import io.concordkv.embedded.PreparedTable;
 import io.concordkv.embedded.StoppedException;
+import io.concordkv.embedded.Until;
+import io.concordkv.embedded.map.Codec;
+import io.concordkv.embedded.map.StoredMap;
 import io.concordkv.storage.engine.ComputedPairs;
 import io.concordkv.storage.engine.KeyRange;
 import io.concordkv.storage.engine.Order;
@@ -179,6 +185,61 @@ final class LateUseTest {
             .hasMessageContaining("own files");
       }
       var _ = store.db.backup(store.directory.resolve("backups/first"), _ -> {});
+    }
+  }
+
+  @Test
+  void no_link_restore_or_opening_reaches_the_files_of_a_store() throws IOException {
+    try (var store = open("lsm")) {
+      var link = Files.createSymbolicLink(directory.resolve("link"), store.directory);
+      var backup = directory.resolve("backup");
+      var _ = store.db.backup(backup, _ -> {});
+      var inside = link.resolve("engine/x");
+      assertThatThrownBy(() -> store.db.backup(inside, _ -> {})).hasMessageContaining("own files");
+      assertThatThrownBy(() -> Backups.restore(backup, inside, null, Until.NEWEST, _ -> {}))
+          .hasMessageContaining("own files");
+      assertThatThrownBy(() -> ConcordDb.open(link.resolve("log"))).hasMessageContaining("own files");
+      assertThatThrownBy(() -> ConcordDb.open(backup)).hasMessageContaining("is a backup");
+      assertThat(backup.resolve("STORE")).doesNotExist();
+    }
+  }
+
+  @Test
+  void a_reused_array_changes_no_write_and_hides_no_conflict() {
+    try (var store = open("lsm")) {
+      var array = new byte[1];
+      Codec<Integer> reusing =
+          Codec.of(
+              number -> {
+                array[0] = number.byteValue();
+                return Bytes.wrap(array);
+              },
+              bytes -> (int) bytes.at(0));
+      var map = StoredMap.of(store.db, "map", reusing, reusing);
+      map.putAll(Map.of(1, 2, 3, 4));
+      assertThat(map).isEqualTo(Map.of(1, 2, 3, 4));
+
+      try (var tx = store.db.begin(Isolation.SERIALIZABLE, Control.OPTIMISTIC)) {
+        array[0] = 'a';
+        tx.put(Bytes.wrap(array), Bytes.wrap(array));
+        array[0] = 'b';
+        assertThat(tx.get(Bytes.of("a"))).isEqualTo(Bytes.of("a"));
+        assertThat(tx.get(Bytes.wrap(array))).isNull();
+        store.db.put(Bytes.wrap(array), VALUE);
+        array[0] = 'c';
+        assertThatThrownBy(tx::commit).hasMessageContaining("has written b first");
+      }
+    }
+  }
+
+  @Test
+  void a_stream_after_a_seek_starts_at_the_found_pair() {
+    try (var store = open("lsm")) {
+      List.of(1, 2, 3).forEach(number -> store.db.put(key(number), VALUE));
+      try (var cursor = store.db.prefix(Bytes.of("row/"))) {
+        assertThat(cursor.seek(key(2))).isTrue();
+        assertThat(cursor.stream().map(Map.Entry::getKey)).containsExactly(key(2), key(3));
+      }
     }
   }
 

@@ -38,7 +38,8 @@ public interface Cursor extends AutoCloseable, Iterable<Map.Entry<Bytes, Bytes>>
     return value().length();
   }
 
-  /// The pairs after the current one. The iterator closes the cursor after the last pair.
+  /// The pairs after the current one. The cursors of an embedded store also include the pair that
+  /// [#seek] has just found. The iterator closes the cursor after the last pair.
   @Override
   default Iterator<Map.Entry<Bytes, Bytes>> iterator() {
     return new CursorIterator(this);
