@@ -69,6 +69,10 @@ final class BackupsCommand implements Callable<Integer> {
           state);
     }
     table.print(session.out());
+    if (verify && number == 0) {
+      session.err().println("Error: nothing was verified, since " + directory + " has no backup");
+      usable = false;
+    }
     return (usable ? ExitCode.OK : ExitCode.INVALID_INPUT).number();
   }
 

@@ -27,7 +27,7 @@ public final class ClusterCommand {
            concord cluster cut DATACENTER... | heal
 
     Runs some nodes on this machine for trials. delete also deletes their data.
-    run is start in the foreground, until Ctrl-C. endpoints prints CLIENT_SERVERS, or else those of the nodes.
+    run is start in the foreground, until Ctrl-C. endpoints prints those of the running nodes, or else CLIENT_SERVERS.
     cut ends the links of datacenters, until heal. stop east stops one cluster of a standby pair.
 
       --config=FILE             file with settings (default: config.env beside the directory of this program)
@@ -112,9 +112,9 @@ public final class ClusterCommand {
 
   private static String endpoints(LocalSettings settings, LocalCluster cluster) {
     var nodes = cluster.exists() ? cluster.known() : List.<LocalNode>of();
-    return settings
-        .text(LocalSetting.CLIENT_SERVERS)
-        .orElse(nodes.stream().map(LocalNode::address).collect(Collectors.joining(",")));
+    return nodes.stream().anyMatch(node -> node.process().isPresent())
+        ? nodes.stream().map(LocalNode::address).collect(Collectors.joining(","))
+        : settings.text(LocalSetting.CLIENT_SERVERS).orElse("");
   }
 
   private static int run(List<String> arguments, String usage, Consumer<CommandWords> command) {

@@ -8,6 +8,10 @@ final class ColumnDates {
   private static final String OPTIONS = "--date-order=dmy or --date-order=mdy";
 
   private final CellReadings readings = new CellReadings();
+
+  /// Dates with dots come from another source, and say nothing about these.
+  private final CellReadings withoutDots = new CellReadings();
+
   private final RowOptions options;
   private long doubtful;
   private boolean timeOfDay;
@@ -30,6 +34,9 @@ final class ColumnDates {
     var date = DateCells.of(cell);
     if (date == null || !readings.add(date.local(true), date.local(false), line, cell)) {
       return false;
+    }
+    if (!date.hasDots()) {
+      var _ = withoutDots.add(date.local(true), date.local(false), line, cell);
     }
     boolean declared = options.dateOrder == DateOrder.YMD && date.beginsWithYear();
     doubtful += date.isDoubtful() && !declared ? 1 : 0;
@@ -82,6 +89,8 @@ final class ColumnDates {
       return new CellReadings.Doubt(unclearYear, OPTIONS + " for the years 1969 to 2068");
     } else if (ambiguous != null && (dots ? readings.onlySecond > 0 : readings.proof() == 0)) {
       return new CellReadings.Doubt(ambiguous, OPTIONS);
+    } else if (withoutDots.ambiguous != null && withoutDots.proof() == 0) {
+      return new CellReadings.Doubt(withoutDots.ambiguous, OPTIONS);
     } else {
       dayFirst = readings.onlyFirst >= readings.onlySecond;
     }

@@ -25,6 +25,9 @@ final class CommaPairs {
   /// Whether a cell is like `0,75`.
   private boolean belowOne;
 
+  /// Whether a cell is like `12,99`: its two decimals are much larger than its integer part.
+  private boolean cents;
+
   /// The items of the pairs, and the integers: each up to one more than [#MAX_DISTINCT].
   private final Set<String> items = new HashSet<>();
 
@@ -45,6 +48,10 @@ final class CommaPairs {
       similarItems |= second.length() > LONG_FRACTION_DIGITS && first.length() == second.length();
       onlyHalves &= second.equals("5");
       belowOne |= first.equals("0") && second.length() > 1;
+      cents |=
+          second.length() == 2
+              && !second.endsWith("0")
+              && Long.parseLong(second) > 2 * Long.parseLong(first);
       remember(items, first);
       remember(items, second);
     } else if (INTEGER.matcher(cell).matches()) {
@@ -71,6 +78,6 @@ final class CommaPairs {
       return false;
     }
     return longFractions
-        || (semicolons ? pairs < integers && alone.containsAll(items) : pairs <= 2 * integers);
+        || (semicolons ? pairs < integers && alone.containsAll(items) : !cents && pairs <= 2 * integers);
   }
 }

@@ -35,7 +35,7 @@ final class DateCells {
 
   /// `10:00-12:00` is a time with an offset, or two hours.
   private static final Pattern PERIOD =
-      Pattern.compile("(?i) \\d+:\\d\\d\\h?([ap]m)? ?-\\d\\d(:\\d\\d)?$");
+      Pattern.compile("(?i) \\d+:\\d\\d(\\h?[ap]m)?( ?-\\d\\d(:\\d\\d)?|-\\d{4})$");
 
   /// The offsets of all time zones lie between these.
   private static final ZoneOffset LEAST_OFFSET = ZoneOffset.ofHours(-12);

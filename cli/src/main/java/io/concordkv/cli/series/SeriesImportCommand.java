@@ -35,6 +35,7 @@ final class SeriesImportCommand extends OfSeries {
   private static final int BATCH_BYTES = 512 << 10;
   private static final int POINT_BYTES = 18;
   private static final int SERIES_BYTES = 64;
+  private static final Pattern NOT_ZERO = Pattern.compile("[-+]?[0.]*[1-9]");
   private static final Pattern LONG_NUMBER = Pattern.compile("[-+]?\\d{16,300}(\\.\\d*)?");
 
   @Option(
@@ -126,11 +127,19 @@ final class SeriesImportCommand extends OfSeries {
       var value = RowFields.find(row, column);
       if (value != null && !isNumber(RowFields.text(value))) {
         throw new RefusedRow("%.60s in %s is no number".formatted(value, column));
+      } else if (value != null && isOutOfRange(RowFields.text(value))) {
+        throw new RefusedRow("%.60s in %s is out of the range of a double".formatted(value, column));
       } else if (value != null) {
         points.put(name(row, column), RowFields.text(value));
       }
     }
     points.forEach((series, value) -> batch.add(series, millis, value));
+  }
+
+  /// Whether a finite number would become infinite, or another number than 0 would become 0.
+  private static boolean isOutOfRange(String number) {
+    double value = Double.parseDouble(number);
+    return (value == 0 || Double.isInfinite(value)) && NOT_ZERO.matcher(number).lookingAt();
   }
 
   private SeriesName name(JsonNode row, String column) {

@@ -21,13 +21,13 @@ final class ExpandedSymbols extends TokenFilter {
   /// - a part of a word;
   /// - a symbol that stands alone;
   /// - a space. The rules of Unicode would join words at a narrow no-break space;
-  /// - the apostrophe that is a letter.
+  /// - an apostrophe that is a letter or an accent.
   ///
   /// The rest is an invisible space in a script without spaces.
   private static final Pattern SYMBOL =
       Pattern.compile(
           "(?<raised>[²³¹⁰⁴-⁹](?<=(?:[\\p{L}\\p{M}]{3}|\\d).)[²³¹⁰⁴-⁹]*+)|(?<part>[²³¹⁰⁴-⁹₀-₉㋿-㏿])|(?<alone>[\\p{No}℃℉№㈀-㋾🈀-🉑])"
-              + "|(?<space>[\\p{Zs}&&[^ ]])|(?<apostrophe>\\u02bc)|\\u200b(?=\\u200b{0,8}%s)"
+              + "|(?<space>[\\p{Zs}&&[^ ]])|(?<apostrophe>[\\u02bc´])|\\u200b(?=\\u200b{0,8}%s)"
                   .formatted(CharacterSplitter.UNSPACED));
 
   private static final char NO_BREAK_SPACE = 0xa0;

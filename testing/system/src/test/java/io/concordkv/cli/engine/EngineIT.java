@@ -295,6 +295,8 @@ final class EngineIT {
     assertThat(list.exit()).isZero();
     assertThat(list.out()).contains("verified").doesNotContain("it was never completed");
     assertThat(backup("bad")).doesNotExist();
+    var none = engine("backups", "--verify", Files.createTempDirectory(directory, "").toString());
+    assertThat(none.exit()).isEqualTo(3);
   }
 
   /// Returns the first file in `directory` whose name ends with `end`.

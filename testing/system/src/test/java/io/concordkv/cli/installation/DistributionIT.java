@@ -105,7 +105,6 @@ final class DistributionIT {
   void a_cluster_in_the_foreground_stops_its_nodes_at_its_end() throws Exception {
     var endpoint = "127.0.0.1:" + configureOneNode();
     var file = home.resolve("config.env");
-    Files.writeString(file, Files.readString(file).replace("CLIENT_SERVERS=", "# "));
     var foreground = start("cluster", "run");
     try {
       awaitPut(endpoint);
