@@ -173,6 +173,12 @@ final class RepositoryCommands {
       if (fork.isPresent()) {
         throw failure(fork.get());
       }
+      var headless = backup.isBlank() ? repository.headless() : List.<String>of();
+      if (!headless.isEmpty()) {
+        throw failure(
+            "the newest backup lacks the object backups/%s, so a restore would use an older one. Copy the repository again, or make a new backup"
+                .formatted(headless.getFirst()));
+      }
     }
 
     private void replay(Repository repository) throws IOException {

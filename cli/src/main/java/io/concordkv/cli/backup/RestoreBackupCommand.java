@@ -167,6 +167,12 @@ final class RestoreBackupCommand extends OfRepository {
         }
       }
     }
+    if (dryRun) {
+      session()
+          .err()
+          .println(
+              "Note: a dry run does not check the saved data, or whether the cluster is empty and the names are free");
+    }
     var names = point.catalog().keyspaces().stream().map(ClusterCatalog.Keyspace::name).toList();
     result(
         "%s %s as of %s from backup %s%s"

@@ -78,6 +78,8 @@ final class CommaPairs {
       return false;
     }
     return longFractions
-        || (semicolons ? pairs < integers && alone.containsAll(items) : !cents && pairs <= 2 * integers);
+        || (semicolons
+            ? pairs < integers && alone.containsAll(items)
+            : !cents && pairs <= 2 * integers);
   }
 }

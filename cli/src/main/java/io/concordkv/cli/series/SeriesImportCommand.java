@@ -128,7 +128,8 @@ final class SeriesImportCommand extends OfSeries {
       if (value != null && !isNumber(RowFields.text(value))) {
         throw new RefusedRow("%.60s in %s is no number".formatted(value, column));
       } else if (value != null && isOutOfRange(RowFields.text(value))) {
-        throw new RefusedRow("%.60s in %s is out of the range of a double".formatted(value, column));
+        throw new RefusedRow(
+            "%.60s in %s is out of the range of a double".formatted(value, column));
       } else if (value != null) {
         points.put(name(row, column), RowFields.text(value));
       }

@@ -127,7 +127,8 @@ final class ImportedPairsTest {
 
   @Test
   void one_cell_that_may_be_a_period_keeps_its_column_text() {
-    for (var last : List.of(" 14:00-16:00", " 10:00 -11:00", " 9:00am-10", " 09:00-1030", "T14:00:00-16:00")) {
+    for (var last :
+        List.of(" 14:00-16:00", " 10:00 -11:00", " 9:00am-10", " 09:00-1030", "T14:00:00-16:00")) {
       var file = "t\n2026-03-02 09:00\n2026-03-03 09:00\n2026-03-04" + last;
       assertThat(pairs(file, "{#}", "--date-order=ymd"))
           .endsWith("3 {'t':'2026-03-04" + last + "'}");

@@ -123,6 +123,28 @@ final class BackupForksTest {
   }
 
   @Test
+  void nor_between_two_clusters_that_saved_at_different_times() {
+    clone = new ScheduledCluster(2, null);
+    clone.simulation.runFor(Duration.ofMinutes(1));
+    clone.cluster.ids = new HistoryIds(4, 4, 4, false);
+    clone.schedule = schedule(1, false);
+    clone.run(1500, () -> clone.cluster.put(1));
+    copyTogether();
+    assertThat(problem()).contains(owner.state.current(), clone.state.current());
+  }
+
+  @Test
+  void a_newest_backup_without_its_first_index_is_noticed() {
+    owner.schedule = schedule(2, false);
+    write(owner, 1000, 20);
+    var ids = owner.repository.backups();
+    owner.store.delete("backups/" + ids.getFirst());
+    assertThat(owner.repository.headless()).as("as after an interrupted pruning").isEmpty();
+    owner.store.delete("backups/" + ids.getLast());
+    assertThat(owner.repository.headless()).startsWith(ids.getLast());
+  }
+
+  @Test
   void nor_between_two_bases_with_other_hashes() {
     clone.cluster.keysHash = 1;
     var _ = clone.worker.env().entropy(1);

@@ -99,6 +99,30 @@ final class WriterLeaseTest {
   }
 
   @Test
+  void a_new_schedule_of_a_copy_is_refused_while_the_owner_is_down() {
+    var old = owner.state;
+    owner.run(2000, () -> {});
+    for (var copied : List.of(old, TargetState.NONE)) {
+      var clone = new Clone(copied);
+      clone.runAlone(10_000);
+      assertThat(clone.state.error()).contains(REFUSAL, old.current());
+      clone.runner.stop(true);
+    }
+    assertThat(owner.repository.backups()).containsExactly(old.current());
+  }
+
+  @Test
+  void a_schedule_that_ends_just_after_a_restart_can_be_created_again() {
+    var restarted = new Clone(owner.state);
+    restarted.runAlone(100);
+    restarted.runner.stop(true);
+    var again = new Clone(TargetState.NONE);
+    again.runAlone(3000);
+    assertThat(again.state.error()).isEmpty();
+    assertThat(owner.repository.backups()).hasSize(2);
+  }
+
+  @Test
   void an_adoption_starts_a_new_backup_and_stops_the_previous_writer() {
     var clone = new Clone(owner.state);
     var old = owner.state.current();
@@ -141,8 +165,8 @@ final class WriterLeaseTest {
             });
     var second = new WriterLease(racing, token, WriterLease.Takeover.NEVER);
     assertThat(second.renew(token + 4, 2, 0, 1000, "")).isFalse();
-    assertThatThrownBy(second::look).hasMessageContaining(REFUSAL);
-    assertThat(first.look().token()).isEqualTo(token + 2);
+    assertThatThrownBy(() -> second.look(0)).hasMessageContaining(REFUSAL);
+    assertThat(first.look(0).token()).isEqualTo(token + 2);
   }
 
   @Test

@@ -56,12 +56,22 @@ public final class BackupForks {
       var later = branches.get(i);
       for (var earlier : branches.subList(0, i)) {
         if (!earlier.backup.equals(later.backup)
-            && ifReadable(() -> BranchComparison.divergeBetween(earlier, later), false)) {
+            && (found.isImported(earlier, later)
+                || ifReadable(() -> BranchComparison.divergeBetween(earlier, later), false))) {
           found.forks.add(new Fork(earlier, later, later.fromMillis() - 1));
         }
       }
     }
     return found;
+  }
+
+  /// Whether two clusters have saved into two repositories, and no adoption lies between them.
+  private boolean isImported(BackupBranch earlier, BackupBranch later) {
+    return BranchComparison.haveOtherOwners(earlier, later)
+        && adoptions.stream()
+            .noneMatch(each ->
+                each.fromMillis() > earlier.fromMillis()
+                    && each.fromMillis() <= later.fromMillis());
   }
 
   /// The forks among which a reader of `backup` would choose.
@@ -188,7 +198,7 @@ public final class BackupForks {
         .map(Fork::commonMillis)
         .min(Comparator.naturalOrder())
         .map(millis ->
-            "%s: two clusters have saved different data after --time=%s (the last common state). The branches are %s"
+            "%s: two clusters have saved different data after --time=%s (the last time with one state). The branches are %s"
                 .formatted(HEADLINE, Instant.ofEpochMilli(millis), branches));
   }
 

@@ -51,6 +51,14 @@ final class BranchComparison {
         || haveDifferentHashes(earlier, later);
   }
 
+  /// Whether they were saved by different clusters into different repositories.
+  static boolean haveOtherOwners(BackupBranch one, BackupBranch other) {
+    return one.first.repository() != 0
+        && other.first.repository() != 0
+        && one.first.repository() != other.first.repository()
+        && !haveSameHistory(one, other);
+  }
+
   /// Whether its writer has made sure that no other copy of the cluster writes the repository.
   private static boolean isFenced(BackupBranch branch) {
     return branch.first.repository() != 0

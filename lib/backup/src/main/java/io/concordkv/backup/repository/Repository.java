@@ -123,6 +123,20 @@ public final class Repository {
     return ids;
   }
 
+  /// The backups after the newest complete one that have later indexes or receipts, but have lost
+  /// their first index. Pruning never leaves those.
+  public List<String> headless() {
+    var continued =
+        ids(STARTED).reversed().stream()
+            .takeWhile(id -> store.get(IndexChain.Link.FIRST.name(id), 0, 1) == null)
+            .filter(
+                id -> store.list(id).stream().anyMatch(name -> name.matches(".*/(index|saved)-.*")))
+            .toList();
+    // A backup may have become complete meanwhile.
+    var complete = ids(COMPLETE);
+    return continued.stream().filter(id -> !complete.contains(id)).toList();
+  }
+
   /// The backup or the [branch][BackupForks] `id`, or all backups if it is empty. Fails if there is
   /// none.
   public List<String> select(String id) {

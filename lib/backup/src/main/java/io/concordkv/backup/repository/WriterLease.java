@@ -28,7 +28,8 @@ public final class WriterLease {
   /// The right to replace a writer with a newer token.
   public enum Takeover {
     NEVER,
-    /// The writer of the first look, unless it renews its lease.
+    /// The writer of the first look, unless it renews its lease, or is a copy of this cluster whose
+    /// schedule has not ended.
     IF_IDLE,
     /// Any writer, until the first renewal.
     ALWAYS
@@ -49,6 +50,7 @@ public final class WriterLease {
   private final Repository repository;
   private long writer;
   private long acceptedToken;
+  private long ownFounding;
   private Takeover takeover;
   private @Nullable Holder held;
 
@@ -68,7 +70,10 @@ public final class WriterLease {
   }
 
   /// Fails if another cluster has the lease.
-  public Previous look() {
+  ///
+  /// @param founding that of this cluster; 0: unknown
+  public Previous look(long founding) {
+    ownFounding = founding;
     var holder = check();
     boolean takesOver = holder != null && isForeign(holder);
     if (takeover == Takeover.IF_IDLE) {
@@ -94,10 +99,10 @@ public final class WriterLease {
 
   /// Lets another schedule or cluster continue at once.
   public void release() {
-    var last = held;
-    var holder = readForUpdate();
-    if (last != null && holder != null && holder.writer == writer) {
-      var _ = store(new Holder(holder.token, writer, last.founding, last.millis, 0, last.backup));
+    var last = readForUpdate();
+    if (last != null && !isForeign(last) && (held == null || last.writer == writer)) {
+      var _ =
+          store(new Holder(last.token, last.writer, last.founding, last.millis, 0, last.backup));
     }
   }
 
@@ -119,7 +124,7 @@ public final class WriterLease {
 
   private @Nullable Holder check() {
     var holder = readForUpdate();
-    if (holder != null && isForeign(holder) && takeover == Takeover.NEVER) {
+    if (holder != null && isForeign(holder) && !mayReplace(holder)) {
       throw BackupException.refused(
           "another copy of this cluster was the writer of %s at %s. So this cluster is a clone, or it has lost writes through older disks or an unsafe recovery.%s This schedule saves and prunes nothing. Give a clone another target. Otherwise restore the lost writes, or accept their loss, and run `concord backup schedule NAME --adopt`"
               .formatted(
@@ -130,6 +135,16 @@ public final class WriterLease {
                       : " The backup " + holder.backup + " may have writes that it lacks."));
     }
     return holder;
+  }
+
+  private boolean mayReplace(Holder holder) {
+    return switch (takeover) {
+      case NEVER -> false;
+      // Only a copy lacks a schedule that its own cluster has not ended.
+      case IF_IDLE ->
+          ownFounding == 0 || holder.founding != ownFounding || holder.periodMillis == 0;
+      case ALWAYS -> true;
+    };
   }
 
   private boolean isForeign(Holder holder) {

@@ -89,7 +89,7 @@ final class LeaseRenewal {
           () -> {
             lease.accept(ofOtherLeader);
             ownership.run();
-            return lease.look();
+            return lease.look(founding);
           },
           Completion.of(previous -> looked(previous, replicated), this::failed));
     }

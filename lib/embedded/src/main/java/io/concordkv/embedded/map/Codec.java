@@ -15,10 +15,12 @@ public final class Codec<T> {
   public static final Codec<String> STRING = new Codec<>(OrderedEncodings::text, Bytes::toUtf8);
 
   /// 4 bytes, in numeric order.
-  public static final Codec<Integer> INTEGER = new Codec<>(OrderedEncodings::ofInt, OrderedEncodings::toInt);
+  public static final Codec<Integer> INTEGER =
+      new Codec<>(OrderedEncodings::ofInt, OrderedEncodings::toInt);
 
   /// 8 bytes, in numeric order.
-  public static final Codec<Long> LONG = new Codec<>(OrderedEncodings::ofLong, OrderedEncodings::toLong);
+  public static final Codec<Long> LONG =
+      new Codec<>(OrderedEncodings::ofLong, OrderedEncodings::toLong);
 
   /// 8 bytes, in the order of [Double#compare].
   public static final Codec<Double> DOUBLE =
@@ -41,7 +43,8 @@ public final class Codec<T> {
       Function<? super T, Bytes> encoder, Function<Bytes, ? extends T> decoder) {
     requireNonNull(encoder, "encoder");
     return new Codec<>(
-        value -> Bytes.wrap(requireNonNull(encoder.apply(value), "the encoder returned null").toArray()),
+        value ->
+            Bytes.wrap(requireNonNull(encoder.apply(value), "the encoder returned null").toArray()),
         decoder);
   }
 

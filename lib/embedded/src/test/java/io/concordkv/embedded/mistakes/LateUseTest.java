@@ -198,7 +198,8 @@ final class LateUseTest {
       assertThatThrownBy(() -> store.db.backup(inside, _ -> {})).hasMessageContaining("own files");
       assertThatThrownBy(() -> Backups.restore(backup, inside, null, Until.NEWEST, _ -> {}))
           .hasMessageContaining("own files");
-      assertThatThrownBy(() -> ConcordDb.open(link.resolve("log"))).hasMessageContaining("own files");
+      assertThatThrownBy(() -> ConcordDb.open(link.resolve("log")))
+          .hasMessageContaining("own files");
       assertThatThrownBy(() -> ConcordDb.open(backup)).hasMessageContaining("is a backup");
       assertThat(backup.resolve("STORE")).doesNotExist();
     }

@@ -151,7 +151,10 @@ final class ImportExportIT {
     assertThat(ran.err())
         .contains("rounded values: 1, such as 9007199254740993")
         .doesNotContain("--number");
-    assertThat(server.run("time,v\n2026-01-01,1e400\n2026-01-02,1e-400\n2026-01-03,0e5", command).err())
+    assertThat(
+            server
+                .run("time,v\n2026-01-01,1e400\n2026-01-02,1e-400\n2026-01-03,0e5", command)
+                .err())
         .contains("out of the range", "refused rows: 2");
     var unclear = server.run("time;v\n2026-01-01;1.234", command);
     assertThat(unclear.exit()).isEqualTo(3);

@@ -32,7 +32,10 @@ final class BackupChecks {
                         + (each.getError().isEmpty()
                             ? ""
                             : " The error is: " + each.getError() + "."))
-                .setRemedy("Correct the cause. The schedule then continues by itself.")
+                .setRemedy(
+                    each.getError().contains("--adopt")
+                        ? "Follow the error. For lost writes, see docs/operate/recovery.md#lost-writes."
+                        : "Correct the cause. The schedule then continues by itself.")
                 .setCommand("concord backup status"));
   }
 
