@@ -70,19 +70,11 @@ public final class ClusterCommand {
       throw bad();
     }
     Runnable start = pair.exists() || plan.isPair() ? pair::start : cluster::start;
-    Runnable stop =
-        () -> {
-          if (pair.exists()) {
-            pair.stop(sites);
-          } else {
-            cluster.stop();
-          }
-        };
     Runnable action =
         switch (verb) {
           case "start" -> start;
-          case "run" -> () -> runInForeground(start, stop);
-          case "stop" -> stop;
+          case "run" -> () -> runInForeground(start);
+          case "stop" -> pair.exists() ? () -> pair.stop(sites) : cluster::stop;
           case "endpoints" -> () -> System.out.println(endpoints(settings, cluster));
           case "delete" -> pair.exists() ? pair::delete : cluster::delete;
           case "cut", "heal" -> () -> links.cut(sites);
@@ -93,13 +85,14 @@ public final class ClusterCommand {
   }
 
   /// Nodes that ran before this call keep running.
-  private static void runInForeground(Runnable start, Runnable stop) {
+  private static void runInForeground(Runnable start) {
     var self = ProcessHandle.current();
+    // The list of the nodes may be incomplete during the start.
     Runnable stopOwn =
         () -> {
-          if (self.children().findAny().isPresent()) {
-            stop.run();
-          }
+          var own = self.children().toList();
+          own.forEach(ProcessHandle::destroy);
+          own.forEach(each -> each.onExit().join());
         };
     Runtime.getRuntime().addShutdownHook(new Thread(stopOwn));
     start.run();

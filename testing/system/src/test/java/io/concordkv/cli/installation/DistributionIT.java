@@ -1,12 +1,16 @@
 package io.concordkv.cli.installation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.concordkv.cli.LocalCommand;
 import io.concordkv.cli.cluster.Eventually;
 import io.concordkv.cli.programs.Ran;
 import io.concordkv.transport.LoopbackPorts;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -103,7 +107,8 @@ final class DistributionIT {
   @Tag("long")
   @Test
   void a_cluster_in_the_foreground_stops_its_nodes_at_its_end() throws Exception {
-    var endpoint = "127.0.0.1:" + configureOneNode();
+    int port = configureOneNode();
+    var endpoint = "127.0.0.1:" + port;
     var file = home.resolve("config.env");
     var foreground = start("cluster", "run");
     try {
@@ -111,10 +116,10 @@ final class DistributionIT {
       Eventually.until(
           () -> run(Map.of(), "concord", "cluster", "endpoints").succeeded(),
           (endpoint + "\n")::equals);
-      var nodes = foreground.children().toList();
       foreground.destroy();
       foreground.waitFor();
-      assertThat(nodes).isNotEmpty().noneMatch(ProcessHandle::isAlive);
+      assertThatThrownBy(() -> new Socket(InetAddress.getLoopbackAddress(), port).close())
+          .isInstanceOf(ConnectException.class);
     } finally {
       foreground.destroyForcibly();
       run(Map.of(), "concord", "cluster", "delete");
