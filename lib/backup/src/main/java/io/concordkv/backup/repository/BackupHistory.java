@@ -233,7 +233,8 @@ public final class BackupHistory {
                   cut.of(each.id()) != ShardPositions.ABSENT
                       && cut.of(each.id()) != ShardPositions.DROPPED)
               .toList();
-      if (!present.isEmpty()) {
+      if (!present.isEmpty()
+          && (!keyspace.name().contains("~replaced-") || hasSuccessor(keyspace, cut))) {
         byName.putLast(
             ownName(keyspace),
             new ClusterCatalog.Keyspace(
@@ -245,6 +246,15 @@ public final class BackupHistory {
       }
     }
     return catalog.withKeyspaces(List.copyOf(byName.values()));
+  }
+
+  /// A replaced keyspace stands in until its successor is in the cut, but not after the drop of
+  /// that.
+  private boolean hasSuccessor(ClusterCatalog.Keyspace replaced, ShardPositions cut) {
+    return keyspaces.values().stream()
+        .filter(each -> each.id() > replaced.id() && ownName(each).equals(ownName(replaced)))
+        .flatMap(each -> requireNonNull(shards.get(each.id())).keySet().stream())
+        .anyMatch(shard -> cut.of(shard) != ShardPositions.DROPPED);
   }
 
   /// A keyspace that a restore replaces has a suffix until its deletion.

@@ -33,6 +33,12 @@ class OperatorRunTest {
   }
 
   @Test
+  @Tag("long")
+  void a_replaced_keyspace_does_not_return_after_the_drop_of_its_successor() {
+    assertThat(OperatorRun.run(3258, _ -> {}).violation()).isNull();
+  }
+
+  @Test
   void a_state_has_all_earlier_writes_and_no_later_one() {
     var timeline = new KeyTimeline();
     timeline.begin(10, Map.of("a", Set.of("old")));
