@@ -19,6 +19,9 @@ final class CommaPairs {
   private boolean longFractions;
   private boolean onlyHalves = true;
 
+  /// Whether all cells ascend slightly, as the sizes `38,40` do.
+  private boolean onlyNeighbours = true;
+
   /// Whether a cell has two long items of one length, as years and ports do.
   private boolean similarItems;
 
@@ -52,6 +55,8 @@ final class CommaPairs {
           second.length() == 2
               && !second.endsWith("0")
               && Long.parseLong(second) > 2 * Long.parseLong(first);
+      long step = Long.parseLong(second) - Long.parseLong(first);
+      onlyNeighbours &= step > 0 && step <= Long.parseLong(first) / 10;
       remember(items, first);
       remember(items, second);
     } else if (INTEGER.matcher(cell).matches()) {
@@ -78,6 +83,7 @@ final class CommaPairs {
       return false;
     }
     return longFractions
+        || onlyNeighbours
         || (semicolons
             ? pairs < integers && alone.containsAll(items)
             : !cents && pairs <= 2 * integers);
