@@ -165,6 +165,7 @@ final class CallRouter implements MemberOrder, AutoCloseable {
             ? HostResolver.channel(endpoint.host())
             : HostResolver.channel(endpoint.host(), endpoint.port());
     proxy.applyTo(builder);
+    builder.intercept(new IdleChannelRetry());
     if (secure(endpoint)) {
       builder.sslContext(tls(endpoint));
     } else {

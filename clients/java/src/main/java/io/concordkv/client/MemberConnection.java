@@ -168,7 +168,12 @@ final class MemberConnection {
     if (current == null || current.isDone()) {
       current = new CompletableFuture<>();
       check = current;
-      ask(current);
+      try {
+        ask(current);
+      } catch (RuntimeException notStarted) {
+        // An open check would be shared by all later callers.
+        current.complete(new Health.Unreachable(Status.UNAVAILABLE.withCause(notStarted)));
+      }
     }
     return current;
   }

@@ -37,13 +37,7 @@ public final class NodeChannels implements AutoCloseable {
   ///
   /// If all have failed, the next calls dial them again.
   public @Nullable Channel to(List<Long> nodes) {
-    var known = new ArrayList<ManagedChannel>();
-    for (long node : nodes) {
-      var url = addresses.apply(node);
-      if (url != null) {
-        known.add(channels.computeIfAbsent(url.toString(), _ -> dial.apply(url)));
-      }
-    }
+    var known = channels(nodes);
     if (known.stream().skip(1).anyMatch(each -> each.getState(false) == ConnectivityState.READY)) {
       // The first node is the nearest. Later calls return to it once it is connected.
       var _ = known.getFirst().getState(true);
@@ -60,9 +54,22 @@ public final class NodeChannels implements AutoCloseable {
         return channel;
       }
     }
-    // gRPC would refuse calls until the end of its back-off, which grows to 2 minutes.
-    known.forEach(ManagedChannel::enterIdle);
-    return known.isEmpty() ? null : known.getFirst();
+    // gRPC would refuse calls until the end of its back-off, which grows to 2 minutes. The channels
+    // are replaced, because `enterIdle` lets concurrent calls throw.
+    channels.values().removeAll(known);
+    known.forEach(ManagedChannel::shutdown);
+    return channels(nodes).stream().findFirst().orElse(null);
+  }
+
+  private List<ManagedChannel> channels(List<Long> nodes) {
+    var known = new ArrayList<ManagedChannel>();
+    for (long node : nodes) {
+      var url = addresses.apply(node);
+      if (url != null) {
+        known.add(channels.computeIfAbsent(url.toString(), _ -> dial.apply(url)));
+      }
+    }
+    return known;
   }
 
   /// Lets further calls use new channels. Open calls go on.

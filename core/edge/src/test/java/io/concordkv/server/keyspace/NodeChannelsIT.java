@@ -79,11 +79,8 @@ final class NodeChannelsIT {
   }
 
   /// Calls an unknown method: a node that answers says so.
-  private Status.Code call(List<Long> nodes) throws InterruptedException {
+  private Status.Code call(List<Long> nodes) {
     Channel channel = Objects.requireNonNull(channels.to(nodes));
-    for (var each : dialled) {
-      awaitQueuedWork(each);
-    }
     var options = CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_SECONDS, TimeUnit.SECONDS);
     try {
       ClientCalls.blockingUnaryCall(
@@ -94,19 +91,12 @@ final class NodeChannelsIT {
     }
   }
 
-  /// gRPC queues the reset of a channel while another thread handles a failed connection. A call in
-  /// this moment is still refused.
-  private static void awaitQueuedWork(ManagedChannel channel) throws InterruptedException {
-    var done = new CountDownLatch(1);
-    channel.notifyWhenStateChanged(ConnectivityState.SHUTDOWN, done::countDown);
-    assertThat(done.await(PATIENCE_SECONDS, TimeUnit.SECONDS)).isTrue();
-  }
-
   /// Lets all connections fail as often as in an outage of many minutes.
   private void outage(List<Long> nodes) throws InterruptedException {
     for (int i = 0; i < nodes.size(); i++) {
       assertThat(call(nodes)).isEqualTo(Status.Code.UNAVAILABLE);
     }
+    dialled.removeIf(ManagedChannel::isShutdown);
     for (var channel : dialled) {
       for (int i = 0; i < FAILURES; i++) {
         await(channel, ConnectivityState.TRANSIENT_FAILURE);
