@@ -35,7 +35,7 @@ final class RevertedSinkIT {
       var file = receiver.sinkFile();
       BackgroundCommand sink;
       try (var server = start("real")) {
-        sink = BackgroundCommand.sink(server, file, "--ttl=600");
+        sink = BackgroundCommand.sink(server, file);
         deliver(server, "order/kept", receiver);
       }
       copy(directory.resolve("real"), directory.resolve("copy"));
