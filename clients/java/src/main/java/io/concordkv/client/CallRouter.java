@@ -1,6 +1,7 @@
 package io.concordkv.client;
 
 import io.concordkv.client.connect.HostResolver;
+import io.concordkv.client.connect.IdleChannelRetry;
 import io.concordkv.client.connect.ProxyRule;
 import io.concordkv.client.site.NearestSite;
 import io.concordkv.client.site.PrimaryGenerations;

@@ -1,4 +1,4 @@
-package io.concordkv.client;
+package io.concordkv.client.connect;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -12,7 +12,7 @@ import io.grpc.MethodDescriptor;
 /// created, the start of that call throws. Nothing was sent, so the call is created again.
 ///
 /// It must be the innermost interceptor, so that the others see one start.
-final class IdleChannelRetry implements ClientInterceptor {
+public final class IdleChannelRetry implements ClientInterceptor {
   private static final String RACE = "Resolution is pending";
 
   @Override
