@@ -48,6 +48,9 @@ final class ColumnNumbers {
 
   private boolean point;
 
+  /// Whether the cells count as fractions, although no cell and no option excludes lists.
+  private boolean presumed;
+
   ColumnNumbers(RowOptions options, char separator) {
     this.options = options;
     this.separator = separator;
@@ -122,6 +125,7 @@ final class ColumnNumbers {
     } else if (dotted == readings.onlySecond) {
       return separator == ';' && groups.byPoints();
     } else if (pairs + dotted == readings.onlySecond) {
+      presumed = !declared && dotted == 0;
       return separator != ',' && (declared || !lists.mayBeLists(separator == ';'));
     }
     return separator != ',' || readings.ambiguous == null || !hasPoints;
@@ -140,7 +144,11 @@ final class ColumnNumbers {
   }
 
   /// Shows a reading that depends on the separator, for the list of columns.
-  String remark() {
+  String remark(String column) {
+    if (presumed && marked != null) {
+      return "; warning: %s is read as a fraction, --text=%s keeps it as a list"
+          .formatted(marked.cell(), column);
+    }
     var example = readings.ambiguous;
     if (example == null
         || options.decimal != null

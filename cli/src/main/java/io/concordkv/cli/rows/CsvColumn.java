@@ -198,7 +198,9 @@ final class CsvColumn {
       return "; " + doubt.hint();
     } else if (type != Type.TEXT) {
       var reading =
-          type == Type.NUMBER ? numbers.remark() : type == Type.BOOLEAN ? "" : dates.remark(name);
+          type == Type.NUMBER
+              ? numbers.remark(name)
+              : type == Type.BOOLEAN ? "" : dates.remark(name);
       return reading
           + (missingWords.isEmpty() ? "" : "; no field for " + String.join(" and ", missingWords));
     } else if (isMost(numbers.cells())) {

@@ -127,6 +127,16 @@ final class ImportedPairsTest {
   }
 
   @Test
+  void a_fraction_that_could_be_a_list_names_the_option_for_lists() {
+    var file = "a;b\n1,2;x\n3;y";
+    hints(file, "warning: 1,2 is read as a fraction, --text=a keeps it as a list");
+    assertThat(pairs(file, "{#}", "--text=a")).startsWith("1 {'a':'1,2','b':'x'}");
+    assertThat(run(file, "{#}", "--decimal=comma").err()).doesNotContain("warning");
+    assertThat(run(file, "{#}", "--number=a").err()).doesNotContain("warning");
+    assertThat(run(file + "\n1,05;z", "{#}").err()).doesNotContain("warning");
+  }
+
+  @Test
   void one_cell_that_may_be_a_period_keeps_its_column_text() {
     for (var last :
         List.of(" 14:00-16:00", " 10:00 -11:00", " 9:00am-10", " 09:00-1030", "T14:00:00-16:00")) {
