@@ -19,7 +19,8 @@ import java.util.function.Consumer;
 /// How a store is opened. The constructor throws a [ConcordException] with [ErrorCode#BAD_SETTING]
 /// and the valid range for a value out of range.
 ///
-/// @param engine the name of an engine ([io.concordkv.storage.engine.Engines])
+/// @param engine the name of an engine ([io.concordkv.storage.engine.Engines]). A store with
+///   another one is refused, unless the name is still that of [#DEFAULT]
 /// @param settings of the engine, by name
 /// @param durability when a write is acknowledged
 /// @param logBytes when the engine lacks this many bytes of the log, it is flushed and the log is
@@ -31,8 +32,6 @@ import java.util.function.Consumer;
 /// @param attempts how often [ConcordDb#transact] runs its work
 /// @param locks how transactions lock
 /// @param backup how the log is archived, and how backups are made
-/// @param engineRequired whether an existing store must have `engine`. If not, `engine` is only for
-///   a new store, and an existing one opens with its own
 public record Options(
     String engine,
     SortedMap<String, String> settings,
@@ -43,14 +42,18 @@ public record Options(
     int recentKeys,
     int attempts,
     LockOptions locks,
-    BackupOptions backup,
-    boolean engineRequired) {
+    BackupOptions backup) {
   private static final long GIB = 1L << 30;
+
+  /// The engine of options that have not chosen one. It is recognized by its identity, because a
+  /// further component of this record would break the record patterns of programs.
+  @SuppressWarnings("StringCopy")
+  private static final String UNCHOSEN = new String("lsm");
 
   /// The engine of the store, or `lsm` for a new one, and [Durability#GROUPED].
   public static final Options DEFAULT =
       new Options(
-          "lsm",
+          UNCHOSEN,
           new TreeMap<>(),
           Durability.GROUPED,
           128 << 20,
@@ -59,8 +62,7 @@ public record Options(
           100_000,
           50,
           LockOptions.DEFAULT,
-          BackupOptions.DEFAULT,
-          false);
+          BackupOptions.DEFAULT);
 
   public Options {
     requireNonNull(engine, "engine");
@@ -81,35 +83,10 @@ public record Options(
     }
   }
 
-  /// Options that require `engine`.
-  public Options(
-      String engine,
-      SortedMap<String, String> settings,
-      Durability durability,
-      long logBytes,
-      long segmentBytes,
-      int batchBytes,
-      int recentKeys,
-      int attempts,
-      LockOptions locks,
-      BackupOptions backup) {
-    this(
-        engine,
-        settings,
-        durability,
-        logBytes,
-        segmentBytes,
-        batchBytes,
-        recentKeys,
-        attempts,
-        locks,
-        backup,
-        true);
-  }
-
   /// These options with the engine of the store in `directory`, unless they require one.
+  @SuppressWarnings("ReferenceEquality")
   Options forStoreIn(Path directory) {
-    return engineRequired || !RealEnv.filesIn(directory).exists(StoreIdentity.NAME)
+    return engine != UNCHOSEN || !RealEnv.filesIn(directory).exists(StoreIdentity.NAME)
         ? this
         : withEngine(Backups.engineOf(directory));
   }
@@ -150,10 +127,8 @@ public record Options(
 
   /// Requires the engine `name`: a store with another one is refused.
   public Options withEngine(String name) {
-    return with(it -> {
-      it.engine = name;
-      it.engineRequired = true;
-    });
+    var chosen = requireNonNull(name, "engine").intern();
+    return with(it -> it.engine = chosen);
   }
 
   /// Adds a setting of the engine, or replaces it.
@@ -214,7 +189,6 @@ public record Options(
     private int attempts;
     private LockOptions locks;
     private BackupOptions backup;
-    private boolean engineRequired;
 
     Builder(Options options) {
       engine = options.engine;
@@ -227,7 +201,6 @@ public record Options(
       attempts = options.attempts;
       locks = options.locks;
       backup = options.backup;
-      engineRequired = options.engineRequired;
     }
 
     Options build() {
@@ -241,8 +214,7 @@ public record Options(
           recentKeys,
           attempts,
           locks,
-          backup,
-          engineRequired);
+          backup);
     }
   }
 }

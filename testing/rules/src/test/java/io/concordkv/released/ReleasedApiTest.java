@@ -86,6 +86,18 @@ class ReleasedApiTest {
     }
   }
 
+  /// A record pattern names all components.
+  @Test
+  void no_released_record_has_a_further_component() throws IOException {
+    var present = TYPES.signatures();
+    read(Files.readAllLines(FILE))
+        .forEach((type, lines) ->
+            assertThat(present.getOrDefault(type, Set.of()))
+                .as(type)
+                .filteredOn(line -> line.startsWith("component "))
+                .isSubsetOf(lines));
+  }
+
   @Test
   void a_break_is_noticed() {
     var released = Map.of("Door", Set.of("interface", "abstract void open(int)", "void shut()"));
