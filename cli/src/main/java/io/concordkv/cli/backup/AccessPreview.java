@@ -15,6 +15,7 @@ import io.concordkv.cli.copy.RemoteLink;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.auth.AuthRole;
+import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
 import io.concordkv.node.cluster.PortableKeyspace;
 import io.concordkv.node.cluster.ShardMap;
@@ -75,14 +76,19 @@ final class AccessPreview {
       }
       var whole = RestorePoint.at(repository, point.branch(), point.millis());
       var roles = new ArrayList<AuthRole>();
+      var members = new ArrayList<AuthUser>();
       if (whole.cut().of(ShardMap.DEFAULT_SHARD) != ShardPositions.ABSENT) {
         ShardedPermissions.saved(whole, original)
             .forEach((role, permissions) ->
                 roles.add(
                     new AuthRole(role, List.of(), new TreeMap<>(Map.of(original, permissions)))));
+        var name = KeyspaceDescriptor.DEFAULT.name();
+        SavedUsers.of(whole.only(name, name)).values().stream()
+            .flatMap(all -> all.users().stream())
+            .filter(user -> roles.stream().anyMatch(role -> user.roles().contains(role.name())))
+            .forEach(members::add);
       }
-      return Map.of(
-          point.catalog().shardIds().getFirst(), new AuthCopy(false, 1, List.of(), roles));
+      return Map.of(point.catalog().shardIds().getFirst(), new AuthCopy(false, 1, members, roles));
     } catch (BackupException failed) {
       unreadable = failed;
     } catch (CorruptionError malformed) {

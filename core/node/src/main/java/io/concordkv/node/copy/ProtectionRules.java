@@ -6,8 +6,10 @@ import io.concordkv.node.auth.AuthRole;
 import io.concordkv.node.auth.AuthUser;
 import io.concordkv.node.auth.PasswordHash;
 import io.concordkv.node.cluster.KeyspaceDescriptor;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -183,6 +185,32 @@ record ProtectionRules(
                 .formatted(role.name()));
       }
     }
+  }
+
+  /// Throws if a role would get the saved permissions of a namesake. Roles have no ids, so a common
+  /// user shows the same role. So does a lack of users on both sides. Passwords may have changed.
+  void requireSavedRoles(AuthCopy cluster, AuthCopy saved) {
+    for (var role : cluster.roles()) {
+      boolean gains =
+          saved.roles().stream()
+              .filter(each -> each.name().equals(role.name()))
+              .flatMap(each -> each.sharded().values().stream())
+              .anyMatch(had -> !role.permissionsIn(name).containsAll(had));
+      var members = members(cluster, role);
+      var savedMembers = members(saved, role);
+      if (gains && !members.equals(savedMembers) && Collections.disjoint(members, savedMembers)) {
+        throw SinkCalls.refusal(
+            "the role %s has none of its saved users, and may only have the name of the saved role. Restore without --users=saved: the command then prints the saved permissions"
+                .formatted(role.name()));
+      }
+    }
+  }
+
+  private static Set<String> members(AuthCopy all, AuthRole role) {
+    return all.users().stream()
+        .filter(user -> user.roles().contains(role.name()))
+        .map(AuthUser::name)
+        .collect(Collectors.toSet());
   }
 
   private static ConcordException otherOwner(KeyspaceDescriptor namesake, String reason) {

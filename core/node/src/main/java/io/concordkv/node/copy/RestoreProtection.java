@@ -187,6 +187,9 @@ final class RestoreProtection {
           if (stranger != null && users.enabled()) {
             rules.requireSavedPermissions(stranger, users, question.saved());
           }
+          if (choice == RestoreRequest.Users.SAVED) {
+            rules.requireSavedRoles(users, question.saved());
+          }
           return rules.shardedAccess(
               users, choice == RestoreRequest.Users.SAVED ? question.saved().roles() : List.of());
         };

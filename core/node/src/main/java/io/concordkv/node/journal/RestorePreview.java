@@ -15,7 +15,8 @@ import io.concordkv.node.command.StoredNames;
 /// @param clusterId that of the saved cluster
 /// @param ids those of the saved cluster
 /// @param keyspace with its name after the restore
-/// @param saved its saved users. For a sharded keyspace: the saved roles of `default`
+/// @param saved its saved users. For a sharded keyspace: the roles of `default` with permissions in
+///   it, and their users
 public record RestorePreview(
     String original,
     RestoreRequest.Users users,

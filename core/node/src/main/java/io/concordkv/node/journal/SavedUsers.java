@@ -14,10 +14,13 @@ import io.concordkv.node.command.EnvelopeCodec;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
-/// Finds the names and password hashes of the users in a backup, and whether authentication is on.
+/// Finds the names, password hashes and roles of the users in a backup, and whether authentication
+/// is on.
 public final class SavedUsers {
   private final TreeMap<String, PasswordHash> users = new TreeMap<>();
+  private final TreeMap<String, TreeSet<String>> roles = new TreeMap<>();
   private boolean enabled;
 
   /// The run and the last position of the previous object.
@@ -30,8 +33,8 @@ public final class SavedUsers {
 
   private SavedUsers() {}
 
-  /// The users of each shard of `point`, without roles. It skips objects that only continue a base.
-  /// Blocks.
+  /// The users of each shard of `point`, without permissions. It skips objects that only continue a
+  /// base. Blocks.
   public static Map<Long, AuthCopy> of(RestorePoint point) {
     var shards = new TreeMap<Long, SavedUsers>();
     point.catalog().shardIds().forEach(shard -> shards.put(shard, new SavedUsers()));
@@ -69,6 +72,7 @@ public final class SavedUsers {
     if (item instanceof JournalItem.BasePiece piece) {
       if (piece.number() == 0) {
         users.clear();
+        roles.clear();
         enabled = false;
       }
       BaseRows.forEach(piece, this::add);
@@ -85,6 +89,7 @@ public final class SavedUsers {
     var user = StoredAuth.userIn(key, value);
     if (user != null) {
       users.put(user.name(), user.password());
+      rolesOf(user.name()).addAll(user.roles());
     }
   }
 
@@ -95,8 +100,11 @@ public final class SavedUsers {
       case AuthChange.AddUser(var name, var password, _) -> users.put(name, password);
       case AuthChange.ChangePassword(var name, var password) -> users.put(name, password);
       case AuthChange.Enroll(var name, _, _) -> users.putIfAbsent(name, PasswordHash.EXTERNAL);
-      case AuthChange.DeleteUser(var name) -> users.remove(name);
-      case AuthChange.DeleteExternal(var name, _) -> users.remove(name);
+      case AuthChange.DeleteUser(var name) -> remove(name);
+      case AuthChange.DeleteExternal(var name, _) -> remove(name);
+      case AuthChange.GrantRole(var name, var role) -> rolesOf(name).add(role);
+      case AuthChange.RevokeRole(var name, var role) -> rolesOf(name).remove(role);
+      case AuthChange.DeleteRole(var role) -> roles.values().forEach(each -> each.remove(role));
       case AuthChange.ResetRoot(var password) -> {
         users.put(AuthUser.ROOT, password);
         enabled = true;
@@ -105,12 +113,23 @@ public final class SavedUsers {
     }
   }
 
+  private void remove(String user) {
+    users.remove(user);
+    roles.remove(user);
+  }
+
+  private TreeSet<String> rolesOf(String user) {
+    return roles.computeIfAbsent(user, _ -> new TreeSet<>());
+  }
+
   private AuthCopy copy() {
     return new AuthCopy(
         enabled,
         1,
         users.entrySet().stream()
-            .map(each -> new AuthUser(each.getKey(), each.getValue(), false, List.of(), 0))
+            .map(each ->
+                new AuthUser(
+                    each.getKey(), each.getValue(), false, List.copyOf(rolesOf(each.getKey())), 0))
             .toList(),
         List.of());
   }

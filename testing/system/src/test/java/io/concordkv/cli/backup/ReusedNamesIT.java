@@ -158,6 +158,33 @@ final class ReusedNamesIT {
   }
 
   @Test
+  void a_new_role_gets_no_saved_permissions_of_its_namesake() {
+    try (var member =
+        cluster(
+            "data",
+            "keyspace create wide --shards=2",
+            "role add a",
+            "user add ann:p",
+            "user add bob:p",
+            "user grant-role ann a",
+            "--keyspace=wide role grant-permission a --prefix read k",
+            save(),
+            "user add eve:p",
+            "user grant-role eve a")) {
+      assertThat(member.ok(restore("--keyspace=wide --as=same --users=saved")))
+          .contains("Granted a saved permission");
+
+      Stream.of("role delete a", "role add a").forEach(each -> member.ok(ROOT + each));
+      var again = restore("--keyspace=wide --as=other --users=saved");
+      assertThat(member.refused(again)).contains("the role a has none of its saved users");
+      member.ok(ROOT + "user grant-role bob a");
+      assertThat(member.refused(again)).contains("the role a has none of its saved users");
+      assertThat(member.ok(restore("--keyspace=wide --as=other"))).contains("To grant it");
+      assertThat(member.refused("--keyspace=other --user=bob:p get k")).contains("denied");
+    }
+  }
+
+  @Test
   void the_preview_has_the_changes_of_users_after_the_full_backup() {
     var target = "--backup-target=t=" + directory.resolve("backups");
     try (var member =
