@@ -345,6 +345,10 @@ public final class ScheduleRunner {
     completedNanos = clock().nanos();
     upkeep.note(saved);
     upkeep.verify(currentId);
+    if (adoptedMillis != 0 && requestedMillis == adoptedMillis) {
+      // The refusal of the last pruning no longer applies.
+      upkeep.clearError();
+    }
     if (schedule.continuous()) {
       previous = current;
       current = running.upload;

@@ -175,6 +175,10 @@ final class TargetUpkeep {
     return List.copyOf(listed.values());
   }
 
+  void clearError() {
+    error = "";
+  }
+
   String error() {
     return error;
   }

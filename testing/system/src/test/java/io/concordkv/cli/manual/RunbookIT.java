@@ -115,6 +115,43 @@ final class RunbookIT {
   }
 
   @Test
+  void the_writes_that_an_older_disk_lacks_return() throws IOException {
+    try (var cluster = cluster("east", 1).withUsers().found();
+        var runbook = new Runbook("Lost writes", cluster)) {
+      fill(cluster);
+      schedule(cluster);
+      var data = cluster.dataDirectory(0);
+      var older = directory.resolve("older");
+      cluster.member(0).stop();
+      try (var paths = Files.walk(data)) {
+        for (var path : paths.toList()) {
+          Files.copy(path, older.resolve(data.relativize(path)));
+        }
+      }
+      cluster.restart(0);
+      cluster.member(0).awaitReady(TestCluster.READY);
+      cluster.ok("--keyspace=shop put order/1 shipped");
+      cluster.ok("user delete web");
+      cluster.ok("backup status --wait=1m");
+      cluster.member(0).stop();
+      TestCluster.delete(data);
+      Files.move(older, data);
+      cluster.restart(0);
+      cluster.member(0).awaitReady(TestCluster.READY);
+
+      var finding =
+          Eventually.until(
+              () -> cluster.run("doctor"), ran -> ran.out().contains("recovery.md#lost-writes"));
+      runbook.set("REPOSITORY", repository());
+      runbook.set("ID", find("The backup (\\S+) may have", finding.out()));
+      runbook.step();
+      runbook.step();
+      assertThat(cluster.ok(READ)).isEqualTo("shipped");
+      assertThat(cluster.ok("user list")).doesNotContain("web");
+    }
+  }
+
+  @Test
   void a_lost_cluster_returns_with_its_users_and_its_schedule() throws IOException {
     try (var lost = cluster("lost", 1).withUsers().found()) {
       fill(lost);
