@@ -106,10 +106,7 @@ final class SaveBackupCommand extends OfRepository {
                 RepositorySink.create(
                     new RepositoryWorker(env, env.workers(), repository),
                     OBJECT_BYTES,
-                    RepositoryClaim.first(repository, adopt)
-                        .checkedBy(
-                            new SingleSaveCheck(
-                                this::schedules, time -> LockSupport.parkNanos(time.toNanos()))),
+                    RepositoryClaim.first(repository, adopt).checkedBy(check()),
                     left);
             follow(
                 env,
@@ -151,7 +148,6 @@ final class SaveBackupCommand extends OfRepository {
               + repository.location()
               + ". Check that it is mounted");
     }
-    warnOfOtherWriter(repository, status, saved.id());
     if (allowStale && status.getPaused()) {
       warn("the cluster is not the primary, so the data is older than the time of the backup");
     } else if (left.isEmpty()) {
@@ -164,38 +160,30 @@ final class SaveBackupCommand extends OfRepository {
     }
   }
 
-  /// Without a schedule, only the cluster's record of its last backup tells it from a clone. An
-  /// interrupted command leaves no record either, so this is no reason for a refusal.
-  private void warnOfOtherWriter(Repository repository, BackupStatusResponse before, String id) {
-    var ids = repository.backups();
-    int own = ids.indexOf(id);
-    if (adopt || before.getSchedulesCount() > 0 || own < 2) {
-      return;
-    }
-    var previous = ids.get(own - 1);
-    if (before.getManual().getBackupsList().stream()
-            .anyMatch(recorded -> ids.subList(0, own - 1).contains(recorded.getId()))
-        && repository
-            .summaryIfIntact(previous)
-            .filter(each -> each.first().skipped().isEmpty() && !each.coverage().continuous())
-            .isPresent()) {
-      warn(
-          "this cluster has no record of the backup "
-              + previous
-              + ". Check that no clone saves into this repository");
-    }
+  private SingleSaveCheck check() {
+    return new SingleSaveCheck(this::schedules, time -> LockSupport.parkNanos(time.toNanos()))
+        .comparing(() -> {
+          var last = currentStatus().getManual();
+          return new SingleSaveCheck.LastSave(
+              last.getLocation(), last.getBackupsCount() == 0 ? "" : last.getBackups(0).getId());
+        });
   }
 
   /// A member of an older release tells no token, so its schedules count as the writer.
   private List<SingleSaveCheck.Schedule> schedules() {
+    return currentStatus().getSchedulesList().stream()
+        .map(each ->
+            new SingleSaveCheck.Schedule(
+                each.hasWriterToken() ? each.getWriterToken() : Long.MAX_VALUE,
+                each.getLocation(),
+                each.getBackupsList().stream().map(ListedBackup::getId).toList()))
+        .toList();
+  }
+
+  /// For the thread of the repository.
+  private BackupStatusResponse currentStatus() {
     try {
-      return status().getSchedulesList().stream()
-          .map(each ->
-              new SingleSaveCheck.Schedule(
-                  each.hasWriterToken() ? each.getWriterToken() : Long.MAX_VALUE,
-                  each.getLocation(),
-                  each.getBackupsList().stream().map(ListedBackup::getId).toList()))
-          .toList();
+      return status();
     } catch (ClientException | CommandFailure failed) {
       throw BackupException.refused("the schedules cannot be read: " + failed.getMessage());
     }
@@ -254,10 +242,13 @@ final class SaveBackupCommand extends OfRepository {
                   .setEncrypted(repository.isEncrypted())
                   .setBackup(backup)
                   .build());
+      SingleSaveCheck.noteRecorded(repository, saved.id());
     } catch (ClientException failed) {
       warn(
           "the backup is complete, but the metrics of the cluster do not show it: "
               + failed.getMessage());
+    } catch (BackupException failed) {
+      warn("the backup is complete, but it does not keep a clone out: " + failed.getMessage());
     }
   }
 }

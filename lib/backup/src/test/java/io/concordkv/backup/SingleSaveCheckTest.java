@@ -11,6 +11,7 @@ import io.concordkv.backup.repository.SingleSaveCheck;
 import io.concordkv.backup.schedule.BackupSchedule;
 import io.concordkv.backup.schedule.TargetState;
 import io.concordkv.backup.store.BackupException;
+import io.concordkv.base.Bytes;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Supplier;
@@ -36,9 +37,12 @@ final class SingleSaveCheckTest {
 
   /// The error of a claim; empty: none.
   private String claim(Supplier<List<SingleSaveCheck.Schedule>> schedules, boolean ownerRuns) {
-    var check =
+    return claim(
         new SingleSaveCheck(
-            schedules, pause -> owner.run(ownerRuns ? (int) pause.toMillis() : 0, () -> {}));
+            schedules, pause -> owner.run(ownerRuns ? (int) pause.toMillis() : 0, () -> {})));
+  }
+
+  private String claim(SingleSaveCheck check) {
     try {
       RepositoryClaim.first(owner.repository, false)
           .checkedBy(check)
@@ -74,6 +78,35 @@ final class SingleSaveCheckTest {
     assertThat(owner.repository.backups()).isEqualTo(backups);
     assertThat(save(true)).isEmpty();
     assertThat(save(false)).isEmpty();
+  }
+
+  @Test
+  void a_recorded_backup_keeps_out_the_clusters_with_an_older_record() {
+    var here = owner.repository.location();
+    assertThat(save(false)).isEmpty();
+    var first = owner.repository.backups().getLast();
+    SingleSaveCheck.noteRecorded(owner.repository, first);
+    assertThat(claimAfter("", "")).contains(REFUSAL, first);
+    assertThat(claimAfter(here, first)).isEmpty();
+
+    // The command of the second backup is killed before its record.
+    assertThat(save(false)).isEmpty();
+    assertThat(claimAfter(here, first)).isEmpty();
+    var second = owner.repository.backups().getLast();
+    SingleSaveCheck.noteRecorded(owner.repository, second);
+    assertThat(claimAfter(here, second)).isEmpty();
+    assertThat(claimAfter("another mount", first)).contains(REFUSAL, second);
+    assertThat(claimAfter(here, "0-pruned")).contains(REFUSAL);
+    assertThat(claimAfter("another repository", "0-slow")).isEmpty();
+
+    owner.store.put("RECORDED", Bytes.of("damaged"));
+    assertThat(claimAfter(here, first)).isEmpty();
+  }
+
+  private String claimAfter(String location, String id) {
+    return claim(
+        new SingleSaveCheck(() -> schedules(owner.state), _ -> {})
+            .comparing(() -> new SingleSaveCheck.LastSave(location, id)));
   }
 
   private String save(boolean adopts) {

@@ -3,18 +3,23 @@ package io.concordkv.backup.repository;
 import io.concordkv.backup.journal.HistoryIds;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.backup.store.BackupException;
+import io.concordkv.backup.store.BlockSeal;
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Keeps the single backup of a clone, or of a cluster that has lost writes, out of a repository.
 /// Only the thread of the repository may use it.
 ///
 /// A single backup holds no [WriterLease], since it may run beside the schedule of its cluster.
 /// Instead, the cluster must have the token of a running schedule, and the writes of the newest
-/// backup.
+/// backup. If a cluster has recorded that backup, it must be this cluster.
 public final class SingleSaveCheck {
+  private static final String RECORDED = "RECORDED";
   private static final Duration POLL = Duration.ofMillis(250);
   private static final String ADVICE =
       ". So this cluster is a clone, or it has lost writes. Give a clone another directory or prefix."
@@ -22,6 +27,7 @@ public final class SingleSaveCheck {
 
   private final Supplier<List<Schedule>> schedules;
   private final Consumer<Duration> pause;
+  private @Nullable Supplier<LastSave> lastSave;
   private String newestId = "";
   private ShardPositions newestCut = ShardPositions.NONE;
 
@@ -38,18 +44,71 @@ public final class SingleSaveCheck {
     this.pause = pause;
   }
 
+  /// The last single backup that the cluster has recorded, in any repository.
+  ///
+  /// @param id empty: none
+  public record LastSave(String location, String id) {}
+
+  /// Also compares the record of the cluster with that of the repository.
+  ///
+  /// @param lastSave blocks, and returns the state after all acknowledged changes
+  public SingleSaveCheck comparing(Supplier<LastSave> lastSave) {
+    this.lastSave = lastSave;
+    return this;
+  }
+
+  /// Notes in the repository that the cluster has recorded the backup `id`. A backup without this
+  /// note proves nothing, since its command may have been killed before the record.
+  public static void noteRecorded(Repository repository, String id) {
+    var _ = repository.write(RECORDED, new ByteWriter().text(id).finish());
+  }
+
   /// Runs before the first base is read.
   void begin(Repository repository, HistoryIds ids) {
     requireNoOtherWriter(repository, ids.founding());
     // The cut is read now, because a schedule of this cluster may overtake the single backup.
-    repository.ids(Repository.COMPLETE).reversed().stream()
-        .limit(1)
-        .flatMap(id -> repository.summaryIfIntact(id).stream())
-        .filter(newest -> ids.isKnown() && ids.equals(newest.last().evidence().source().ids()))
-        .forEach(newest -> {
-          newestId = newest.id();
-          newestCut = newest.last().cut();
-        });
+    var backups = repository.ids(Repository.COMPLETE);
+    var newest =
+        backups.isEmpty() ? null : repository.summaryIfIntact(backups.getLast()).orElse(null);
+    if (newest == null || !ids.isKnown()) {
+      return;
+    }
+    var saved = newest.last().evidence().source().ids();
+    if (saved.founding() == ids.founding()) {
+      requireRecord(repository, backups);
+    }
+    if (saved.equals(ids)) {
+      newestId = newest.id();
+      newestCut = newest.last().cut();
+    }
+  }
+
+  /// A record of another repository proves nothing, since it replaces the record of this one.
+  private void requireRecord(Repository repository, List<String> backups) {
+    var newest = backups.getLast();
+    if (lastSave == null || !isRecorded(repository, newest)) {
+      return;
+    }
+    var own = lastSave.get();
+    boolean comparable =
+        own.id.isEmpty() || own.location.equals(repository.location()) || backups.contains(own.id);
+    if (comparable && own.id.compareTo(newest) < 0) {
+      throw BackupException.refused(
+          "another copy of this cluster has saved the backup %s in %s%s"
+              .formatted(newest, repository.location(), ADVICE));
+    }
+  }
+
+  private static boolean isRecorded(Repository repository, String id) {
+    try {
+      var stored = repository.store.get(RECORDED, 0, BlockSeal.MAX_BYTES);
+      return stored != null && repository.decode(RECORDED, stored, ByteReader::text).equals(id);
+    } catch (BackupException failed) {
+      if (failed.kind() != BackupException.Kind.DAMAGED) {
+        throw failed;
+      }
+      return false;
+    }
   }
 
   /// Waits for one renewal if the cluster lacks the token, since its own schedule may just be

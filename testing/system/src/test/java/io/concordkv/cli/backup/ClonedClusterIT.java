@@ -12,6 +12,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// A cluster and a copy of its disks use the same repository.
 final class ClonedClusterIT {
@@ -91,24 +93,32 @@ final class ClonedClusterIT {
     }
   }
 
-  @Test
+  @ParameterizedTest
   @Tag("long")
-  void without_a_schedule_a_clone_is_refused_or_warned() throws IOException {
+  @ValueSource(booleans = {true, false})
+  void without_a_schedule_the_first_copy_that_saves_keeps_the_repository(boolean savedBefore)
+      throws IOException {
     try (var owner = member("owner")) {
-      owner.ok("backup save --yes", repository());
+      owner.ok("put a 0");
+      if (savedBefore) {
+        owner.ok("backup save --yes", repository());
+      }
     }
     copyDisks();
     try (var owner = member("owner");
         var clone = member("clone")) {
-      for (int i = 0; i < 20; i++) {
-        owner.ok("put a 1");
-      }
-      assertThat(owner.run("backup save", repository()).err()).doesNotContain("Warning");
-      assertThat(clone.refused("backup save", repository())).contains("this cluster lacks");
+      owner.ok("backup save --yes", repository());
       for (int i = 0; i < 40; i++) {
         clone.ok("put a 2");
       }
-      assertThat(clone.run("backup save", repository()).err()).contains("has no record");
+      assertThat(clone.refused("backup save --yes", repository())).contains("another", "--adopt");
+      owner.ok("backup save", repository());
+      owner.ok("backup save", directory.resolve("other"));
+      owner.ok("backup save", repository());
+
+      clone.ok("backup save --yes --adopt", repository());
+      clone.ok("backup save", repository());
+      assertThat(owner.refused("backup save", repository())).contains("another");
     }
   }
 }
