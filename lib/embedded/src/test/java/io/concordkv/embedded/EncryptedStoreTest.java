@@ -12,8 +12,10 @@ import io.concordkv.base.crypt.KeyUsage;
 import io.concordkv.base.env.RealEnv;
 import io.concordkv.storage.engine.WriteBatch;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,8 +47,18 @@ class EncryptedStoreTest {
     Encryption.use(directory, EncryptionKeys.parse(String.join("\n", lines), "the test"));
   }
 
-  /// The files that contain a part of a key or value.
+  /// The files that contain a part of a key or value. An open store renames files meanwhile.
   private List<Path> revealing() throws IOException {
+    for (int attempts = 1; ; attempts++) {
+      try {
+        return search();
+      } catch (NoSuchFileException | UncheckedIOException renamed) {
+        assertThat(attempts).as("%s", renamed).isLessThan(100);
+      }
+    }
+  }
+
+  private List<Path> search() throws IOException {
     var found = new ArrayList<Path>();
     try (var files = Files.walk(directory)) {
       for (var file : files.filter(Files::isRegularFile).toList()) {
