@@ -252,7 +252,7 @@ public final class ConcordDb implements AutoCloseable {
 
   /// The content at this moment, for any number of reads. The caller must close the snapshot.
   public Snapshot snapshot() {
-    return new Snapshot(acquireView());
+    return new Snapshot(acquireView(), this);
   }
 
   /// Begins an optimistic transaction. The caller must commit or close it.

@@ -1,5 +1,7 @@
 package io.concordkv.embedded;
 
+import static java.util.Objects.requireNonNull;
+
 import io.concordkv.base.Bytes;
 import io.concordkv.embedded.access.SharedView;
 import io.concordkv.embedded.access.ViewCursor;
@@ -17,8 +19,21 @@ public final class Snapshot implements AutoCloseable {
   private final SharedView content;
   private final AtomicBoolean closed = new AtomicBoolean();
 
+  /// Null: unknown.
+  private final @Nullable ConcordDb store;
+
   public Snapshot(SharedView content) {
+    this(content, null);
+  }
+
+  Snapshot(SharedView content, @Nullable ConcordDb store) {
     this.content = content;
+    this.store = store;
+  }
+
+  /// Whether `db` has made this snapshot.
+  public boolean belongsTo(ConcordDb db) {
+    return requireNonNull(db, "db").equals(store);
   }
 
   public @Nullable Bytes get(Bytes key) {

@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// }
 /// ```
 public final class Transaction implements AutoCloseable {
+  private final ConcordDb store;
   private final ConcurrencyControl control;
   private final LoopCalls calls;
   private final TreeMap<Bytes, Optional<Bytes>> writes = new TreeMap<>();
@@ -49,9 +50,15 @@ public final class Transaction implements AutoCloseable {
   private @Nullable WriteBatch committed;
   private boolean over;
 
-  Transaction(ConcurrencyControl control, LoopCalls calls) {
+  Transaction(ConcordDb store, ConcurrencyControl control, LoopCalls calls) {
+    this.store = store;
     this.calls = calls;
     this.control = control;
+  }
+
+  /// Whether `db` has begun this transaction.
+  public boolean belongsTo(ConcordDb db) {
+    return requireNonNull(db, "db").equals(store);
   }
 
   public @Nullable Bytes get(Bytes key) {

@@ -64,14 +64,14 @@ final class TransactionRunner {
   private Transaction optimistic(Isolation isolation) {
     if (isolation == Isolation.READ_COMMITTED) {
       calls.ensureRunning();
-      return new Transaction(new OptimisticControl(db, isolation, null), calls);
+      return new Transaction(db, new OptimisticControl(db, isolation, null), calls);
     }
     // Count the transaction before taking the view: then the store remembers all later commits.
     open.incrementAndGet();
     boolean begun = false;
     try {
       var transaction =
-          new Transaction(new OptimisticControl(db, isolation, db.acquireView()), calls);
+          new Transaction(db, new OptimisticControl(db, isolation, db.acquireView()), calls);
       begun = true;
       return transaction;
     } finally {
@@ -86,7 +86,7 @@ final class TransactionRunner {
     if (isolation == Isolation.SNAPSHOT) {
       open.incrementAndGet();
     }
-    return new Transaction(new PessimisticControl(db, isolation, number, expected), calls);
+    return new Transaction(db, new PessimisticControl(db, isolation, number, expected), calls);
   }
 
   void transactionEnded() {

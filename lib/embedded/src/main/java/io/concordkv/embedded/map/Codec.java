@@ -12,7 +12,8 @@ import java.util.function.Function;
 public final class Codec<T> {
   /// UTF-8, ordered by code points. A string with an unpaired surrogate is an
   /// [IllegalArgumentException].
-  public static final Codec<String> STRING = new Codec<>(OrderedEncodings::text, Bytes::toUtf8);
+  public static final Codec<String> STRING =
+      new Codec<>(OrderedEncodings::text, OrderedEncodings::toText);
 
   /// 4 bytes, in numeric order.
   public static final Codec<Integer> INTEGER =

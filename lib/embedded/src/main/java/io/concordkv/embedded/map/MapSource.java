@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /// The store, transaction or snapshot that a map reads and writes.
 sealed interface MapSource {
+  ConcordDb db();
+
   @Nullable Bytes get(Bytes key);
 
   Cursor scan(KeyRange range, Order order);
@@ -51,7 +53,7 @@ sealed interface MapSource {
     }
   }
 
-  record OfTransaction(Transaction tx) implements MapSource {
+  record OfTransaction(ConcordDb db, Transaction tx) implements MapSource {
     @Override
     public @Nullable Bytes get(Bytes key) {
       return tx.get(key);
@@ -90,7 +92,7 @@ sealed interface MapSource {
     }
   }
 
-  record OfSnapshot(Snapshot snapshot) implements MapSource {
+  record OfSnapshot(ConcordDb db, Snapshot snapshot) implements MapSource {
     @Override
     public @Nullable Bytes get(Bytes key) {
       return snapshot.get(key);

@@ -19,6 +19,15 @@ final class OrderedEncodings {
     return Bytes.of(text);
   }
 
+  /// Java would replace malformed bytes, and so hide a wrong codec.
+  static String toText(Bytes bytes) {
+    var text = bytes.toUtf8();
+    if (text.indexOf('\uFFFD') >= 0 && !Bytes.of(text).equals(bytes)) {
+      throw new IllegalArgumentException("the stored bytes are not UTF-8: check the codec");
+    }
+    return text;
+  }
+
   static Bytes ofInt(int number) {
     return Bytes.wrap(
         ByteBuffer.allocate(Integer.BYTES).putInt(number ^ Integer.MIN_VALUE).array());

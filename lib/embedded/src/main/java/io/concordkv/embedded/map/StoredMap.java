@@ -72,15 +72,21 @@ public final class StoredMap<K, V> extends AbstractMap<K, V>
     }
   }
 
-  /// This map as a part of `transaction`, until that ends. It uses the store of `transaction`.
+  /// This map as a part of `transaction`, until that ends.
   public StoredMap<K, V> in(Transaction transaction) {
-    var part = new MapSource.OfTransaction(requireNonNull(transaction, "transaction"));
+    if (!requireNonNull(transaction, "transaction").belongsTo(source.db())) {
+      throw new IllegalArgumentException("the transaction belongs to another store than this map");
+    }
+    var part = new MapSource.OfTransaction(source.db(), transaction);
     return new StoredMap<>(part, layout, bounds, order);
   }
 
   /// This map at the moment of `snapshot`, read-only, until that is closed.
   public StoredMap<K, V> in(Snapshot snapshot) {
-    var moment = new MapSource.OfSnapshot(requireNonNull(snapshot, "snapshot"));
+    if (!requireNonNull(snapshot, "snapshot").belongsTo(source.db())) {
+      throw new IllegalArgumentException("the snapshot belongs to another store than this map");
+    }
+    var moment = new MapSource.OfSnapshot(source.db(), snapshot);
     return new StoredMap<>(moment, layout, bounds, order);
   }
 

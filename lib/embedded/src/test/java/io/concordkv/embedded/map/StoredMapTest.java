@@ -98,6 +98,21 @@ final class StoredMapTest {
   }
 
   @Test
+  void a_map_refuses_the_views_of_another_store_and_text_that_is_none(@TempDir Path second) {
+    try (var db = open("redblack");
+        var other = ConcordDb.open(second, Options.DEFAULT.withEngine("redblack"));
+        var tx = other.begin(Isolation.SERIALIZABLE, Control.OPTIMISTIC);
+        var snapshot = other.snapshot()) {
+      var map = StoredMap.of(db, "m", Codec.STRING, Codec.LONG);
+      map.set("k", 1L);
+      assertThatThrownBy(() -> map.in(tx)).hasMessageContaining("another store");
+      assertThatThrownBy(() -> map.in(snapshot)).hasMessageContaining("another store");
+      assertThatThrownBy(() -> StoredMap.of(db, "m", Codec.STRING, Codec.STRING).get("k"))
+          .hasMessageContaining("check the codec");
+    }
+  }
+
+  @Test
   void a_transaction_changes_several_maps_or_none() {
     try (var db = open("lsm")) {
       var stock = StoredMap.of(db, "stock", Codec.STRING, Codec.LONG);

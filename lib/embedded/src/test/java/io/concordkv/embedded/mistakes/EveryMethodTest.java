@@ -99,7 +99,7 @@ final class EveryMethodTest {
   private static List<Method> methods(Class<?> type) {
     return Arrays.stream(type.getDeclaredMethods())
         .filter(method -> Modifier.isPublic(method.getModifiers()) && !method.isSynthetic())
-        .filter(method -> !method.getName().equals("equals"))
+        .filter(method -> !method.getName().matches("equals|belongsTo"))
         .sorted(Comparator.comparing(Method::toString))
         .toList();
   }
