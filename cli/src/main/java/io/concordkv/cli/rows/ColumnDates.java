@@ -23,6 +23,11 @@ final class ColumnDates {
 
   private CellReadings.@Nullable Example unclearYear;
   private CellReadings.@Nullable Example period;
+
+  /// A cell such as `10:00:00-11:00`. It may be a period if other times have no offset.
+  private CellReadings.@Nullable Example laterOffset;
+
+  private boolean localTimes;
   private boolean dayFirst;
 
   ColumnDates(RowOptions options) {
@@ -50,6 +55,11 @@ final class ColumnDates {
     if (period == null && !options.utcOffsets && date.mayBePeriod()) {
       period = new CellReadings.Example(line, cell);
     }
+    if (laterOffset == null && !options.utcOffsets && date.hasLaterOffset()) {
+      laterOffset = new CellReadings.Example(line, cell);
+    }
+    localTimes |= date.hasTime() && date.offset() == null;
+    period = period == null && localTimes ? laterOffset : period;
     return true;
   }
 

@@ -103,8 +103,9 @@ final class ColumnNumbers {
 
   /// Chooses the decimal mark by the cells and the separator. Returns null if that succeeds.
   ///
-  /// @param declared whether the user says that the cells are numbers
-  CellReadings.@Nullable Doubt decide(boolean declared) {
+  /// @param declared whether the cells must be numbers
+  /// @param named whether the user names the column in `--number`
+  CellReadings.@Nullable Doubt decide(boolean declared, boolean named) {
     var ambiguous = readings.ambiguous;
     if (options.decimal != null) {
       point = options.decimal == RowOptions.DecimalMark.POINT;
@@ -112,13 +113,13 @@ final class ColumnNumbers {
     }
     boolean decided =
         (ambiguous == null || readings.proof() != 0)
-            ? decideByCells(declared)
+            ? decideByCells(declared, named)
             : decideBySeparator(declared);
     var example = ambiguous == null ? marked : ambiguous;
     return decided || example == null ? null : new CellReadings.Doubt(example, OPTIONS);
   }
 
-  private boolean decideByCells(boolean declared) {
+  private boolean decideByCells(boolean declared, boolean named) {
     point = readings.onlyFirst >= readings.onlySecond;
     if (point) {
       return hasPoints || !hasCommas || declared || groups.byCommas();
@@ -126,7 +127,8 @@ final class ColumnNumbers {
       return separator == ';' && groups.byPoints();
     } else if (pairs + dotted == readings.onlySecond) {
       presumed = !declared && dotted == 0;
-      return separator != ',' && (declared || !lists.mayBeLists(separator == ';'));
+      return separator != ','
+          && (declared ? named || !lists.areLists() : !lists.mayBeLists(separator == ';'));
     }
     return separator != ',' || readings.ambiguous == null || !hasPoints;
   }
@@ -137,7 +139,7 @@ final class ColumnNumbers {
       return false;
     }
     return switch (separator) {
-      case ',' -> hasPoints || groups.byCommas();
+      case ',' -> hasPoints ? !groups.byPoints() : groups.byCommas();
       case ';' -> hasPoints ? groups.byPoints() : declared && !groups.hasHundreds();
       default -> hasPoints && declared && !groups.hasHundreds();
     };

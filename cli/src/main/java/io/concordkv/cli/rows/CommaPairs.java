@@ -73,11 +73,16 @@ final class CommaPairs {
     }
   }
 
+  /// Whether a cell is evidently a list.
+  boolean areLists() {
+    return longerLists || similarItems;
+  }
+
   /// Whether lists are plausible. Many lists have one item, but few measurements are integers.
   ///
   /// @param semicolons whether they separate the cells, as in countries with a decimal comma
   boolean mayBeLists(boolean semicolons) {
-    if (longerLists || similarItems) {
+    if (areLists()) {
       return true;
     } else if (integers == 0 || onlyHalves || belowOne) {
       return false;

@@ -102,7 +102,7 @@ final class CsvColumn {
     boolean declared = declaredNumber || measurement;
     doubt =
         switch (likely) {
-          case NUMBER -> numbers.decide(declared);
+          case NUMBER -> numbers.decide(declared, declaredNumber);
           case DATE, TIME -> dates.decide();
           case TEXT, BOOLEAN -> null;
         };

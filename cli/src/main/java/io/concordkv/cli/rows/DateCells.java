@@ -131,6 +131,15 @@ final class DateCells {
             || PERIOD.matcher(parts.group()).find());
   }
 
+  /// Whether the offset, read as a time of day, is after the time of the cell.
+  boolean hasLaterOffset() {
+    var offset = offset();
+    var local = local(true) == null ? local(false) : local(true);
+    return offset != null
+        && local != null
+        && -offset.getTotalSeconds() > local.toLocalTime().toSecondOfDay();
+  }
+
   /// Whether a year of two digits leaves its place or its century open.
   boolean hasUnclearYear() {
     return hasShortYear() && (!hasName() || year() >= FIRST_DISPUTED_YEAR);

@@ -27,6 +27,11 @@ final class RowFileTest {
 
   /// Returns the rows, the reports and the error.
   private static String read(byte[] content, String... flags) throws IOException {
+    return read(content, List.of(), flags);
+  }
+
+  private static String read(byte[] content, List<String> measurements, String... flags)
+      throws IOException {
     var out = new ByteArrayOutputStream();
     var print = new PrintStream(out, true, StandardCharsets.UTF_8);
     var options = new RowOptions();
@@ -37,7 +42,11 @@ final class RowFileTest {
             options,
             new CommandSession(
                 new ByteArrayInputStream(content), new ResultOutput(out), print, Map.of()))) {
-      file.read(List.of("id"), List.of(), (_, row) -> print.println(row));
+      if (measurements.isEmpty()) {
+        file.read(List.of("id"), List.of(), (_, row) -> print.println(row));
+      } else {
+        file.readMeasurements(measurements, List.of(), (_, row) -> print.println(row));
+      }
     } catch (CommandFailure e) {
       print.println(e.getMessage());
     }
@@ -47,6 +56,14 @@ final class RowFileTest {
 
   private static String read(String text, String... flags) throws IOException {
     return read(text.getBytes(StandardCharsets.UTF_8), flags);
+  }
+
+  @Test
+  void measurements_with_another_evident_reading_stop_the_import() throws IOException {
+    for (var text : List.of("id;a\n1;1,2\n2;1,2,3\n3;4,5", "id,a\n1,1.250\n2,12.000\n3,900")) {
+      assertThat(read(text.getBytes(StandardCharsets.UTF_8), List.of("a")))
+          .contains("several readings", "--decimal");
+    }
   }
 
   @Test

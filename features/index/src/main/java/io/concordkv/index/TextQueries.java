@@ -73,7 +73,7 @@ final class TextQueries extends SimpleQueryParser {
     allowance.reserve((long) CHAR_BYTES * WordAnalyzer.expanded(text).length() * fields.size());
 
     // Phones and word processors type these quotes and spaces.
-    var plain = text.replaceAll("[“”„]", "\"").replaceAll("\\h", " ");
+    var plain = text.replaceAll("[“”„]", "\"").replaceAll("[\\h\\v]|\\u200b(?=-)", " ");
     plain =
         WIDE_OPERATOR
             .matcher(plain)

@@ -54,7 +54,7 @@ final class WordSearchTest {
       ; CO₂ m² 5㎏ ㍿ Acme™ 1½ ①Tea H2O; co2,m2,5kg,株式会社,会社,㍿,acme,tea,H₂O,"co2 m2"; 11,co
       thai; ภาษา\u200bไทย one\u200btwo; ภาษาไทย,ภาษา\u200bไทย,two; ไทยภาษา
       ; 华为手机 上海 phone; （上海｜北京）,手机 －苹果,ｐｈ＊,phane～１; 手机 －华为,＂上海 手机＂,上海～北京
-      french; «\u202fParis\u202f» 10\u202fkg prix\u00a0net; paris,kg,10\u202fkg,"prix net",prix\u00a0-brut; 10kg,prix\u2009-net
+      french; «\u202fParis\u202f» 10\u202fkg prix\u00a0net; paris,kg,10\u202fkg,"prix net",prix\u00a0-brut; 10kg,prix\u2009-net,prix\u200b-net
       english; Einstein²³ don\u02bct won´t 10² km²; einstein,won't,don't,don’t,km2,km²,10; 102,don,km
       swedish; affärer; affär,AFFÄREN,affarer; afton
       norwegian; nivåene; nivå,nivaene; niv
