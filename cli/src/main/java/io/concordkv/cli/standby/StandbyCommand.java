@@ -210,7 +210,13 @@ public final class StandbyCommand {
   static final class Lost extends OfPair {
     @Override
     public void run() {
-      pairPrinter().lost(standby().lost());
+      var loss = standby().lost();
+      pairPrinter().lost(loss);
+      if (loss.getUnknownKeyspacesCount() > 0) {
+        throw new CommandFailure(
+            ExitCode.ERROR,
+            "the list is incomplete. Save this cluster with `concord backup save --allow-stale` before you discard its data");
+      }
     }
   }
 

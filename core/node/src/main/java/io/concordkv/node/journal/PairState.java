@@ -16,7 +16,8 @@ import io.concordkv.node.command.StoredNames;
 /// @param attempt the number of the last switchover that was asked for or begun. In a new cluster
 ///   that waits, the generation of its peer
 /// @param complete whether a standby has its first complete copy
-/// @param cut the positions of the old primary that the last failover has kept
+/// @param cut the positions of the old primary that the last failover has kept, as
+///   [SinkShard#cutWithFingerprints]
 public record PairState(
     PairRole role,
     long id,

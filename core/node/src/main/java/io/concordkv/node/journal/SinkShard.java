@@ -59,6 +59,15 @@ public record SinkShard(
     return new ShardPositions(positions);
   }
 
+  /// As [#cut], with the known fingerprints of the last records under the negated ids.
+  public static ShardPositions cutWithFingerprints(Collection<SinkShard> shards) {
+    var entries = new TreeMap<>(cut(shards).byShard());
+    shards.stream()
+        .filter(each -> each.newestMillis < ShardPositions.ABSENT)
+        .forEach(each -> entries.put(-each.source, each.newestMillis));
+    return new ShardPositions(entries);
+  }
+
   public void write(ByteWriter out) {
     out.varint(source).u32(keyspace).varint(local).varint(items).varint(position).varint(revision);
   }

@@ -61,7 +61,7 @@ final class LostRecords {
   private void readShards(long lostSettings, Completion<Standby.Loss> reply) {
     ParallelCalls.<Long, Long>all(
         map.shards().stream().map(ShardDescriptor::id).toList(),
-        (shard, each) -> read(shard, cut.of(shard), each),
+        this::readIfContinued,
         reply.after(counts -> {
           changes.sort(Comparator.comparingLong(Standby.LostChange::millis));
           reply.done(
@@ -69,6 +69,32 @@ final class LostRecords {
                   changes,
                   lostSettings + counts.values().stream().mapToLong(Long::longValue).sum(),
                   List.copyOf(unknown)));
+        }));
+  }
+
+  /// On older disks, other records than the copied ones can precede the cut.
+  private void readIfContinued(long shard, Completion<Long> reply) {
+    long last = cut.of(shard);
+    long copied = cut.of(-shard);
+    if (last <= 0) {
+      read(shard, last, reply);
+      return;
+    }
+    source.records(
+        shard,
+        last - 1,
+        reply.after(found -> {
+          boolean differs =
+              copied != ShardPositions.ABSENT
+                  && found.records().stream()
+                      .filter(each -> each.position() == last)
+                      .anyMatch(each -> RecordFingerprints.fingerprint(each) != copied);
+          if (differs || found.position() < last) {
+            unknown.add(map.nameOfShard(shard) + " (it has run on an earlier state of its disks)");
+            reply.done(0L);
+          } else {
+            read(shard, last, reply);
+          }
         }));
   }
 

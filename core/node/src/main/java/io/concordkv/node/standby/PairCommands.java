@@ -221,7 +221,7 @@ final class PairCommands {
         pair.nextGeneration(PairRole.PROMOTING)
             .withFence(pair.wantedFenceMillis(), primaryIsStopped ? 0 : pair.fenceMillis());
     return List.of(
-        ClusterCopies.row(next.withCut(SinkShard.cut(copies.liveShards()))),
+        ClusterCopies.row(next.withCut(SinkShard.cutWithFingerprints(copies.liveShards()))),
         ClusterCopies.row(copies.sink().settle(context.floor())));
   }
 

@@ -37,7 +37,7 @@ final class RecordFingerprints implements JournalSink {
   }
 
   /// Below [ShardPositions#ABSENT]. The time tells equal writes in two histories apart.
-  private static long fingerprint(JournalItem.Change record) {
+  static long fingerprint(JournalItem.Change record) {
     var crc = new CRC32C();
     crc.update(record.command().toByteBuffer());
     return -2 - ((record.millis() & 0x3fff_ffff) << 32 | crc.getValue());

@@ -149,6 +149,25 @@ final class ClonedSiteTest {
     assertThat(sites.keys(west, "default")).containsExactly("lost0", "lost1");
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 4})
+  void a_reverted_primary_does_not_claim_to_list_its_lost_changes(int writes) {
+    sites.follow(west, 0);
+    var image = east.copyDisks();
+    put(east, "copied", 2);
+    east.startFrom(image);
+    sites.pass(15);
+    put(east, "only-here", writes);
+    east.stop();
+    sites.failover(west, true);
+    east.start();
+    sites.until(() -> east.is(pair -> pair.role() == PairRole.FENCED));
+    sites.pass(3);
+
+    Standby.Loss loss = sites.ask(reply -> node(east).standby().lost(10, reply));
+    assertThat(loss.keyspaces()).singleElement().asString().contains("default", "earlier state");
+  }
+
   @Test
   void a_cloned_primary_says_so_and_cannot_change_the_pair() {
     sites.follow(west, 5);
