@@ -34,6 +34,8 @@ final class AccessPreview {
   /// Limit of the saved users of one keyspace in a request.
   private static final int MAX_USERS = 2000;
 
+  private static final String DEFAULT = KeyspaceDescriptor.DEFAULT.name();
+
   /// Stands for unreadable users: the strictest assumption.
   private static final AuthCopy UNKNOWN = new AuthCopy(true, 1, List.of(), List.of());
 
@@ -53,14 +55,20 @@ final class AccessPreview {
       RestoreRequest.Users users) {
     var saved = saved(repository, point, original);
     var ids = repository.first(point.backup()).evidence().source().ids();
-    for (var each : point.catalog().keyspaces()) {
+    var keyspaces = new ArrayList<>(point.catalog().keyspaces());
+    if (original.equals(DEFAULT)
+        && keyspaces.getFirst().name().equals(DEFAULT)
+        && users == RestoreRequest.Users.SAVED) {
+      keyspaces.addAll(reachedByRoles(repository, point, saved));
+    }
+    for (var each : keyspaces) {
       var all = saved.getOrDefault(each.shards().getFirst().id(), UNKNOWN);
       questions.add(
           new RestorePreview(
               original,
               users,
               scope == RestoreSink.Scope.REPLACE
-                  || (original.isEmpty() && each.name().equals(KeyspaceDescriptor.DEFAULT.name())),
+                  || (original.isEmpty() && each.name().equals(DEFAULT)),
               point.catalog().clusterId(),
               ids,
               each,
@@ -70,31 +78,64 @@ final class AccessPreview {
   }
 
   private Map<Long, AuthCopy> saved(Repository repository, RestorePoint point, String original) {
+    var found = new TreeMap<Long, AuthCopy>();
+    read(
+        point,
+        () -> {
+          if (original.isEmpty() || !isSharded(point.catalog().keyspaces().getFirst())) {
+            found.putAll(SavedUsers.of(point));
+          } else {
+            var whole = RestorePoint.at(repository, point.branch(), point.millis());
+            found.put(point.catalog().shardIds().getFirst(), admitted(whole, original));
+          }
+        });
+    return found;
+  }
+
+  /// The sharded keyspaces in which the saved roles have permissions. Adds these to `saved`.
+  private List<ClusterCatalog.Keyspace> reachedByRoles(
+      Repository repository, RestorePoint point, Map<Long, AuthCopy> saved) {
+    var reached = new ArrayList<ClusterCatalog.Keyspace>();
+    read(
+        point,
+        () -> {
+          var whole = RestorePoint.at(repository, point.branch(), point.millis());
+          for (var each : whole.catalog().keyspaces()) {
+            var admitted = isSharded(each) ? admitted(whole, each.name()) : UNKNOWN;
+            if (!admitted.roles().isEmpty()) {
+              saved.put(each.shards().getFirst().id(), admitted);
+              reached.add(each);
+            }
+          }
+        });
+    return reached;
+  }
+
+  /// The saved roles with permissions in a sharded keyspace, and their users.
+  private static AuthCopy admitted(RestorePoint whole, String keyspace) {
+    var roles = new ArrayList<AuthRole>();
+    var members = new ArrayList<AuthUser>();
+    if (whole.cut().of(ShardMap.DEFAULT_SHARD) != ShardPositions.ABSENT) {
+      ShardedPermissions.saved(whole, keyspace)
+          .forEach((role, permissions) ->
+              roles.add(
+                  new AuthRole(role, List.of(), new TreeMap<>(Map.of(keyspace, permissions)))));
+      SavedUsers.of(whole.only(DEFAULT, DEFAULT)).values().stream()
+          .flatMap(all -> all.users().stream())
+          .filter(user -> roles.stream().anyMatch(role -> user.roles().contains(role.name())))
+          .forEach(members::add);
+    }
+    return new AuthCopy(false, 1, members, roles);
+  }
+
+  private void read(RestorePoint point, Runnable reading) {
     try {
-      if (original.isEmpty() || !isSharded(point.catalog().keyspaces().getFirst())) {
-        return SavedUsers.of(point);
-      }
-      var whole = RestorePoint.at(repository, point.branch(), point.millis());
-      var roles = new ArrayList<AuthRole>();
-      var members = new ArrayList<AuthUser>();
-      if (whole.cut().of(ShardMap.DEFAULT_SHARD) != ShardPositions.ABSENT) {
-        ShardedPermissions.saved(whole, original)
-            .forEach((role, permissions) ->
-                roles.add(
-                    new AuthRole(role, List.of(), new TreeMap<>(Map.of(original, permissions)))));
-        var name = KeyspaceDescriptor.DEFAULT.name();
-        SavedUsers.of(whole.only(name, name)).values().stream()
-            .flatMap(all -> all.users().stream())
-            .filter(user -> roles.stream().anyMatch(role -> user.roles().contains(role.name())))
-            .forEach(members::add);
-      }
-      return Map.of(point.catalog().shardIds().getFirst(), new AuthCopy(false, 1, members, roles));
+      reading.run();
     } catch (BackupException failed) {
       unreadable = failed;
     } catch (CorruptionError malformed) {
       unreadable = BackupException.damaged(point.backup(), String.valueOf(malformed.getMessage()));
     }
-    return Map.of();
   }
 
   static boolean isSharded(ClusterCatalog.Keyspace keyspace) {

@@ -153,6 +153,10 @@ final class RepositoryCommands {
                 id,
                 "objects",
                 verifier.objects());
+            var skipped = repository.first(id).skipped();
+            if (!skipped.isEmpty()) {
+              warn("the backup " + id + " is partial: it lacks " + String.join(", ", skipped));
+            }
           },
           () -> {});
       for (var gap : repository.gaps()) {

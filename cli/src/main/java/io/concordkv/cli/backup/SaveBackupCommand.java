@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -163,9 +164,9 @@ final class SaveBackupCommand extends OfRepository {
   private SingleSaveCheck check() {
     return new SingleSaveCheck(this::schedules, time -> LockSupport.parkNanos(time.toNanos()))
         .comparing(() -> {
-          var last = currentStatus().getManual();
-          return new SingleSaveCheck.LastSave(
-              last.getLocation(), last.getBackupsCount() == 0 ? "" : last.getBackups(0).getId());
+          var status = currentStatus();
+          return Optional.<List<String>>of(status.getManualIdsList())
+              .filter(ids -> !ids.isEmpty() || !status.hasManual());
         });
   }
 
@@ -242,8 +243,12 @@ final class SaveBackupCommand extends OfRepository {
                   .setEncrypted(repository.isEncrypted())
                   .setBackup(backup)
                   .build());
-      SingleSaveCheck.noteRecorded(repository, saved.id());
-    } catch (ClientException failed) {
+      // The record of a concurrent command can replace this one.
+      LockSupport.parkNanos(POLL.toNanos());
+      if (status().getManualIdsList().contains(saved.id())) {
+        SingleSaveCheck.noteRecorded(repository, saved.id());
+      }
+    } catch (ClientException | CommandFailure failed) {
       warn(
           "the backup is complete, but the metrics of the cluster do not show it: "
               + failed.getMessage());

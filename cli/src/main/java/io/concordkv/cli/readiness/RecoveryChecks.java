@@ -103,10 +103,11 @@ final class RecoveryChecks {
     return status.getTimeMillis() - proven - PROOF_GRACE.toMillis() > schedule.getProveMillis()
         ? failed(subject + " has proven no restore since " + time + ".", look)
         : passed(
-            "%s is current, and has proven a restore at %s, with the hashes of %d of %d shards. A disaster loses about %s of writes."
+            "%s is current, and has proven a restore at %s, with %d keys and the hashes of %d of %d shards. Later damage shows only in the next proof. A disaster loses about %s of writes."
                 .formatted(
                     subject,
                     time,
+                    schedule.getProof().getKeys(),
                     schedule.getProof().getComparedShards(),
                     schedule.getProof().getShards(),
                     loss));

@@ -14,6 +14,7 @@ import io.concordkv.backup.store.BackupException;
 import io.concordkv.base.Bytes;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -82,31 +83,30 @@ final class SingleSaveCheckTest {
 
   @Test
   void a_recorded_backup_keeps_out_the_clusters_with_an_older_record() {
-    var here = owner.repository.location();
     assertThat(save(false)).isEmpty();
     var first = owner.repository.backups().getLast();
     SingleSaveCheck.noteRecorded(owner.repository, first);
-    assertThat(claimAfter("", "")).contains(REFUSAL, first);
-    assertThat(claimAfter(here, first)).isEmpty();
+    assertThat(claimAfter()).contains(REFUSAL, first);
+    assertThat(claimAfter(first)).isEmpty();
 
     // The command of the second backup is killed before its record.
     assertThat(save(false)).isEmpty();
-    assertThat(claimAfter(here, first)).isEmpty();
+    assertThat(claimAfter(first)).isEmpty();
     var second = owner.repository.backups().getLast();
     SingleSaveCheck.noteRecorded(owner.repository, second);
-    assertThat(claimAfter(here, second)).isEmpty();
-    assertThat(claimAfter("another mount", first)).contains(REFUSAL, second);
-    assertThat(claimAfter(here, "0-pruned")).contains(REFUSAL);
-    assertThat(claimAfter("another repository", "0-slow")).isEmpty();
+    assertThat(claimAfter(first, second, "0-slow")).isEmpty();
+    assertThat(claimAfter(first)).contains(REFUSAL, second);
+    assertThat(claimAfter(first, "9-elsewhere")).contains(REFUSAL);
+    assertThat(claimAfter("9-elsewhere")).as("all earlier records are forgotten").isEmpty();
 
     owner.store.put("RECORDED", Bytes.of("damaged"));
-    assertThat(claimAfter(here, first)).isEmpty();
+    assertThat(claimAfter(first)).isEmpty();
   }
 
-  private String claimAfter(String location, String id) {
+  private String claimAfter(String... recorded) {
     return claim(
         new SingleSaveCheck(() -> schedules(owner.state), _ -> {})
-            .comparing(() -> new SingleSaveCheck.LastSave(location, id)));
+            .comparing(() -> Optional.of(List.of(recorded))));
   }
 
   private String save(boolean adopts) {

@@ -52,7 +52,13 @@ public final class BackupMessages {
               .setOverdue(backups.isPrimary() && schedule.isOverdue(state, now)));
     }
     if (table.state("").savedMillis() != 0) {
-      status.setManual(message(table.state("")));
+      var manual = message(table.state(""));
+      var all = List.copyOf(manual.getBackupsList());
+      all.forEach(each -> status.addManualIds(each.getId()));
+      status.setManual(
+          manual
+              .clearBackups()
+              .addAllBackups(all.subList(Math.max(0, all.size() - 1), all.size())));
     }
     return status.build();
   }

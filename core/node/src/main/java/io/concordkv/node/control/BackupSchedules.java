@@ -197,13 +197,15 @@ public final class BackupSchedules {
         });
   }
 
-  /// Notes a backup that a client has just completed.
+  /// Notes a backup that a client has just completed. Of two concurrent notes, one can be lost.
   public void record(
       String location, boolean encrypted, TargetState.Listed backup, Reply<Boolean> reply) {
-    submit(
-        new ScheduleChange.Report(
-            "", TargetState.ofSingle(location, encrypted, backup, nowMillis())),
-        reply);
+    shards.await(
+        reply,
+        () -> {
+          var state = TargetState.ofSingle(location, encrypted, backup, nowMillis());
+          submit(new ScheduleChange.Report("", state.after(table().state(""))), reply);
+        });
   }
 
   private void submit(ScheduleChange change, Reply<Boolean> reply) {

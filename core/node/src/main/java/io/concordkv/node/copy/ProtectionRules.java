@@ -9,7 +9,7 @@ import io.concordkv.node.cluster.KeyspaceDescriptor;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -188,7 +188,7 @@ record ProtectionRules(
   }
 
   /// Throws if a role would get the saved permissions of a namesake. Roles have no ids, so a common
-  /// user shows the same role. So does a lack of users on both sides. Passwords may have changed.
+  /// user with the same password hash shows the same role. So do equal names of all its users.
   void requireSavedRoles(AuthCopy cluster, AuthCopy saved) {
     for (var role : cluster.roles()) {
       boolean gains =
@@ -198,7 +198,9 @@ record ProtectionRules(
               .anyMatch(had -> !role.permissionsIn(name).containsAll(had));
       var members = members(cluster, role);
       var savedMembers = members(saved, role);
-      if (gains && !members.equals(savedMembers) && Collections.disjoint(members, savedMembers)) {
+      if (gains
+          && !members.keySet().equals(savedMembers.keySet())
+          && Collections.disjoint(members.entrySet(), savedMembers.entrySet())) {
         throw SinkCalls.refusal(
             "the role %s has none of its saved users, and may only have the name of the saved role. Restore without --users=saved: the command then prints the saved permissions"
                 .formatted(role.name()));
@@ -206,11 +208,44 @@ record ProtectionRules(
     }
   }
 
-  private static Set<String> members(AuthCopy all, AuthRole role) {
+  /// Names the users that a restore of `default` would admit to this sharded keyspace. Throws if a
+  /// role would gain permissions in a namesake of the saved keyspace.
+  ///
+  /// @param present null: no keyspace has the name
+  /// @param same whether `present` is the saved keyspace
+  static String returningAccess(
+      String name,
+      @Nullable KeyspaceDescriptor present,
+      boolean same,
+      AuthCopy cluster,
+      AuthCopy saved) {
+    for (var role : saved.roles()) {
+      var has =
+          cluster.roles().stream()
+              .filter(each -> each.name().equals(role.name()))
+              .flatMap(each -> each.permissionsIn(name).stream())
+              .toList();
+      if (present != null
+          && present.isSharded()
+          && !same
+          && !has.containsAll(role.permissionsIn(name))) {
+        throw otherOwner(
+            present,
+            "the saved role %s of default would gain access to it. Keep the present users, or drop that keyspace first. If it has the same owner, grant the saved permissions first"
+                .formatted(role.name()));
+      }
+    }
+    return "root, and these saved users of default: "
+        + names(saved.users())
+        + (present == null ? ". They also get access to a new sharded keyspace of this name" : "");
+  }
+
+  private static Map<String, PasswordHash> members(AuthCopy all, AuthRole role) {
     return all.users().stream()
         .filter(user -> user.roles().contains(role.name()))
-        .map(AuthUser::name)
-        .collect(Collectors.toSet());
+        .collect(
+            Collectors.toMap(
+                AuthUser::name, AuthUser::password, (first, _) -> first, TreeMap::new));
   }
 
   private static ConcordException otherOwner(KeyspaceDescriptor namesake, String reason) {

@@ -153,6 +153,22 @@ final class RestoreProtection {
     var map = context.map();
     var name = question.keyspace().name();
     var saved = CopiedKeyspaces.settings(question.keyspace());
+    boolean sameCluster =
+        question.ids().isKnown()
+            ? question.ids().lineage() == context.ids().lineage()
+            : question.clusterId() == context.clusterId();
+    if (saved.descriptor().isSharded()
+        && question.original().equals(KeyspaceDescriptor.DEFAULT.name())) {
+      var present = map.keyspace(name);
+      boolean same = present != null && sameCluster && isSame(present, saved);
+      CallPayloads.attempt(
+          reply,
+          () ->
+              reply.done(
+                  ProtectionRules.returningAccess(
+                      name, present, same, cluster().copy(), question.saved())));
+      return;
+    }
     var namesake = map.keyspace(question.original());
     var choice = question.users();
     var rules =
@@ -166,10 +182,6 @@ final class RestoreProtection {
                 ? null
                 : namesake,
             false);
-    boolean sameCluster =
-        question.ids().isKnown()
-            ? question.ids().lineage() == context.ids().lineage()
-            : question.clusterId() == context.clusterId();
     var stranger = stranger(rules, question.original(), choice, saved, sameCluster);
     Function<Optional<ProtectionRules.Guard>, String> access =
         guard -> {
@@ -215,11 +227,12 @@ final class RestoreProtection {
         || (isDefault(namesake) && isDefault(rules.target()))) {
       return null;
     }
-    boolean same =
-        sameCluster
-            && context.map().shardsOf(namesake.id()).stream()
-                .anyMatch(shard -> shard.cursorId() == saved.cursorId());
-    return same ? null : namesake;
+    return sameCluster && isSame(namesake, saved) ? null : namesake;
+  }
+
+  private boolean isSame(KeyspaceDescriptor present, PortableKeyspace saved) {
+    return context.map().shardsOf(present.id()).stream()
+        .anyMatch(shard -> shard.cursorId() == saved.cursorId());
   }
 
   /// Repeats the check of [#preview]: an older command omits it, and the name may have changed

@@ -10,7 +10,8 @@ import io.concordkv.node.command.StoredNames;
 
 /// The question who would have access to one keyspace after a restore. It is never stored.
 ///
-/// @param original as [RestoreRequest#original]
+/// @param original as [RestoreRequest#original]. With `default` and a sharded `keyspace`, the
+///   question is about the saved permissions in it, which return with `default`
 /// @param replaces whether the restore may replace a keyspace of the same name
 /// @param clusterId that of the saved cluster
 /// @param ids those of the saved cluster

@@ -8,9 +8,9 @@ import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// Keeps the single backup of a clone, or of a cluster that has lost writes, out of a repository.
 /// Only the thread of the repository may use it.
@@ -27,7 +27,7 @@ public final class SingleSaveCheck {
 
   private final Supplier<List<Schedule>> schedules;
   private final Consumer<Duration> pause;
-  private @Nullable Supplier<LastSave> lastSave;
+  private Supplier<Optional<List<String>>> recorded = Optional::empty;
   private String newestId = "";
   private ShardPositions newestCut = ShardPositions.NONE;
 
@@ -44,16 +44,12 @@ public final class SingleSaveCheck {
     this.pause = pause;
   }
 
-  /// The last single backup that the cluster has recorded, in any repository.
+  /// Also compares the records of the cluster with that of the repository.
   ///
-  /// @param id empty: none
-  public record LastSave(String location, String id) {}
-
-  /// Also compares the record of the cluster with that of the repository.
-  ///
-  /// @param lastSave blocks, and returns the state after all acknowledged changes
-  public SingleSaveCheck comparing(Supplier<LastSave> lastSave) {
-    this.lastSave = lastSave;
+  /// @param recorded blocks, and returns the ids of the cluster's last single backups in all
+  ///   repositories, after all acknowledged changes; empty: unknown
+  public SingleSaveCheck comparing(Supplier<Optional<List<String>>> recorded) {
+    this.recorded = recorded;
     return this;
   }
 
@@ -75,7 +71,7 @@ public final class SingleSaveCheck {
     }
     var saved = newest.last().evidence().source().ids();
     if (saved.founding() == ids.founding()) {
-      requireRecord(repository, backups);
+      requireRecord(repository, newest.id());
     }
     if (saved.equals(ids)) {
       newestId = newest.id();
@@ -83,16 +79,12 @@ public final class SingleSaveCheck {
     }
   }
 
-  /// A record of another repository proves nothing, since it replaces the record of this one.
-  private void requireRecord(Repository repository, List<String> backups) {
-    var newest = backups.getLast();
-    if (lastSave == null || !isRecorded(repository, newest)) {
-      return;
-    }
-    var own = lastSave.get();
-    boolean comparable =
-        own.id.isEmpty() || own.location.equals(repository.location()) || backups.contains(own.id);
-    if (comparable && own.id.compareTo(newest) < 0) {
+  /// The cluster may have forgotten a backup that is older than all of its records.
+  private void requireRecord(Repository repository, String newest) {
+    var own = isRecorded(repository, newest) ? recorded.get().orElse(null) : null;
+    if (own != null
+        && !own.contains(newest)
+        && (own.isEmpty() || own.stream().anyMatch(id -> id.compareTo(newest) < 0))) {
       throw BackupException.refused(
           "another copy of this cluster has saved the backup %s in %s%s"
               .formatted(newest, repository.location(), ADVICE));

@@ -42,8 +42,10 @@ final class ScheduledProofs {
   }
 
   private boolean isDue(long periodMillis, String backup) {
+    // The proof of an empty cluster says little about its later data.
+    long pause = last.keys() == 0 ? Math.min(periodMillis, RETRY_MILLIS) : periodMillis;
     return failure == null
-        ? Math.abs(nowMillis() - last.millis()) >= periodMillis
+        ? Math.abs(nowMillis() - last.millis()) >= pause
         : !backup.equals(tried)
             || Math.abs(nowMillis() - triedMillis) >= Math.min(periodMillis, RETRY_MILLIS);
   }

@@ -3,6 +3,7 @@ package io.concordkv.backup.schedule;
 import io.concordkv.base.ByteReader;
 import io.concordkv.base.ByteWriter;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// The results of a schedule. The cluster replicates them, so that each member can report them and
 /// a new leader continues the same backup.
@@ -31,6 +32,7 @@ public record TargetState(
       new TargetState("", false, "", 0, 0, 0, 0, -1, "", List.of());
 
   private static final int MAX_TEXT = 1000;
+  private static final int MAX_SINGLE_BACKUPS = 100;
 
   /// A backup with its first and last restorable time.
   public record Listed(String id, long fromMillis, long toMillis, long sizeBytes) {
@@ -94,6 +96,25 @@ public record TargetState(
         -1,
         "",
         List.of(backup));
+  }
+
+  /// This state of a single backup, which also lists the backups that `earlier` has listed.
+  public TargetState after(TargetState earlier) {
+    var all =
+        Stream.concat(
+                earlier.backups.stream().filter(each -> !each.id.equals(current)), backups.stream())
+            .toList();
+    return new TargetState(
+        location,
+        encrypted,
+        current,
+        count,
+        startedMillis,
+        requestedMillis,
+        savedMillis,
+        copiedBytes,
+        error,
+        all.subList(Math.max(0, all.size() - MAX_SINGLE_BACKUPS), all.size()));
   }
 
   /// This state while no backup can run.

@@ -112,6 +112,10 @@ final class ClonedClusterIT {
         clone.ok("put a 2");
       }
       assertThat(clone.refused("backup save --yes", repository())).contains("another", "--adopt");
+      if (savedBefore) {
+        clone.ok("backup save", directory.resolve("own"));
+        assertThat(clone.refused("backup save", repository())).contains("another copy");
+      }
       owner.ok("backup save", repository());
       owner.ok("backup save", directory.resolve("other"));
       owner.ok("backup save", repository());

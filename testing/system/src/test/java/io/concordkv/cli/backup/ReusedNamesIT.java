@@ -177,10 +177,37 @@ final class ReusedNamesIT {
       Stream.of("role delete a", "role add a").forEach(each -> member.ok(ROOT + each));
       var again = restore("--keyspace=wide --as=other --users=saved");
       assertThat(member.refused(again)).contains("the role a has none of its saved users");
-      member.ok(ROOT + "user grant-role bob a");
+      Stream.of(
+              "user delete ann",
+              "user add ann:new",
+              "user grant-role ann a",
+              "user grant-role bob a")
+          .forEach(each -> member.ok(ROOT + each));
       assertThat(member.refused(again)).contains("the role a has none of its saved users");
       assertThat(member.ok(restore("--keyspace=wide --as=other"))).contains("To grant it");
       assertThat(member.refused("--keyspace=other --user=bob:p get k")).contains("denied");
+    }
+  }
+
+  @Test
+  void the_saved_roles_of_default_get_no_access_to_a_sharded_namesake() {
+    try (var member =
+        cluster(
+            "data",
+            "keyspace create wide --shards=2",
+            "role add a",
+            "user add ann:p",
+            "user grant-role ann a",
+            "--keyspace=wide role grant-permission a --prefix read k",
+            save(),
+            "role delete a")) {
+      var restore = restore("--keyspace=default --replace --users=saved");
+      assertThat(member.run(restore + " --dry-run").err())
+          .contains("Access to wide: root, and these saved users of default: ann\n");
+      member.ok(ROOT + "keyspace drop wide");
+      assertThat(member.run(restore + " --dry-run").err()).contains("a new sharded keyspace");
+      member.ok(ROOT + "keyspace create wide --shards=2");
+      assertThat(member.refused(restore)).contains("another owner", "the saved role a");
     }
   }
 
