@@ -4,6 +4,7 @@ import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.config.EncryptionSettings;
+import io.concordkv.cli.join.InitCommand;
 import io.concordkv.cli.local.ClusterCommand;
 import io.concordkv.cli.logging.LogProvider;
 import io.concordkv.cli.maintenance.AuditCommand;
@@ -61,7 +62,7 @@ public final class Concord {
         switch (words.isEmpty() ? "" : words.getFirst()) {
           case "server" -> ServerCommand.server().run(rest);
           case "etcd" -> ServerCommand.etcd().run(rest);
-          case "cluster" -> quiet(() -> ClusterCommand.run(rest));
+          case "cluster" -> quiet(() -> cluster(rest));
           case "demo" -> quiet(() -> ClusterCommand.demo(rest));
           case "audit" -> quiet(() -> AuditCommand.run(rest));
           case "encryption" -> quiet(() -> EncryptionCommand.run(rest));
@@ -81,6 +82,12 @@ public final class Concord {
           default -> client(output, session -> execute(session, exact));
         };
     System.exit(output.finish(exit, System.err));
+  }
+
+  private static int cluster(List<String> words) {
+    return words.indexOf("init") == 0
+        ? InitCommand.run(words.subList(1, words.size()), System.getenv(), System.out, System.err)
+        : ClusterCommand.run(words);
   }
 
   /// Runs a command other than a server, and returns the exit code.

@@ -4,6 +4,7 @@ import io.concordkv.base.Check;
 import io.concordkv.base.budget.MemoryBudget;
 import io.concordkv.base.budget.MemoryUse;
 import io.concordkv.node.Node;
+import io.concordkv.node.join.ReplicaCatchUp;
 import io.concordkv.server.ClientPorts.Kind;
 import io.concordkv.server.arrival.ArrivalMemory;
 import io.concordkv.server.arrival.ConnectionGate;
@@ -15,6 +16,7 @@ import io.concordkv.server.feature.ServerContext;
 import io.concordkv.server.feature.ServerFeature;
 import io.concordkv.server.gateway.JsonGateway;
 import io.concordkv.server.grpc.GrpcService;
+import io.concordkv.server.health.CatchUpHealth;
 import io.concordkv.server.health.StoreHealth;
 import io.concordkv.server.http.HealthChecks;
 import io.concordkv.server.http.HttpPaths;
@@ -125,7 +127,7 @@ public final class ConcordServer implements AutoCloseable {
     }
     var checks =
         new HealthChecks(
-            new StoreHealth(node.defaultShard()),
+            new CatchUpHealth(new StoreHealth(node.defaultShard()), ReplicaCatchUp.start(node)),
             page.health(),
             () -> assembled.site().remark(keyspaces.remark()));
     var browsers = rules.browsers(config.keyspaces().domain(), others.members()::hosts);

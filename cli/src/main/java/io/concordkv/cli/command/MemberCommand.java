@@ -1,6 +1,9 @@
 package io.concordkv.cli.command;
 
 import io.concordkv.base.NetworkUrl;
+import io.concordkv.cli.members.ClusterShrink;
+import io.concordkv.cli.members.PlannedRemoval;
+import io.concordkv.cli.members.StopCheck;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ClusterPrinter;
@@ -28,7 +31,9 @@ import picocli.CommandLine.Parameters;
       MemberCommand.Remove.class,
       MemberCommand.Update.class,
       MemberCommand.Promote.class,
-      MemberCommand.Replace.class
+      MemberCommand.Replace.class,
+      MemberCommand.Shrink.class,
+      MemberCommand.CanStop.class
     })
 final class MemberCommand {
   @Command(name = "list", description = "List all members")
@@ -183,6 +188,54 @@ final class MemberCommand {
       long id = id();
       var removal = new PlannedRemoval(client(), session().err()::println);
       memberPrinter().removed(id, removal.remove(id));
+    }
+  }
+
+  @Command(
+      name = "shrink",
+      description = {
+        "Remove the members with the last names, until COUNT are left",
+        "Their replicas first move to the others. The command can be repeated."
+      })
+  static final class Shrink extends ClientCommand {
+    @Parameters(paramLabel = "COUNT", description = "the number of members that stay")
+    private int count;
+
+    @Option(names = "--yes", description = "remove them; otherwise only print their names")
+    private boolean yes;
+
+    @Override
+    public void run() throws InterruptedException {
+      if (count < 1) {
+        throw badArguments("at least one member must stay");
+      }
+      var shrink = new ClusterShrink(client(), session().err()::println);
+      var surplus = shrink.surplus(count);
+      if (!surplus.isEmpty() && !yes) {
+        var names = surplus.stream().map(ClusterShrink::name).toList();
+        throw new CommandFailure(
+            ExitCode.ERROR, "this would remove " + String.join(", ", names) + ". Add --yes");
+      }
+      for (var member : surplus.reversed()) {
+        shrink.remove(member);
+        out().line("Removed " + ClusterShrink.name(member));
+        out().flush();
+      }
+      out().line("No member is left over");
+    }
+  }
+
+  @Command(
+      name = "can-stop",
+      description = "Exit with 0 if each keyspace keeps its quorum without these members: NAME...")
+  static final class CanStop extends ClientCommand {
+    @Parameters(arity = "1..*", paramLabel = "NAME", description = "the name or the id of a member")
+    private List<String> names = List.of();
+
+    @Override
+    public void run() {
+      new StopCheck(client()).require(names);
+      out().line("Each keyspace keeps its quorum without " + String.join(", ", names));
     }
   }
 

@@ -25,6 +25,10 @@ public enum ServerSetting {
   INITIAL_CLUSTER_STATE(
       "new", "new: create a cluster; existing: join one; ignored once there is data"),
   INITIAL_CLUSTER_TOKEN("etcd-cluster", "distinguishes clusters whose members have the same URLs"),
+  JOIN(
+      "",
+      "peer URLs of all members, or a DNS name for them: an empty member joins or replaces itself"),
+  JOIN_SECRET_FILE("", "file with the secret that all members with --join share"),
   SNAPSHOT_COUNT(
       "100000", "applied entries between two flushes of the state, which truncate the log"),
   SNAPSHOT_CATCHUP_ENTRIES("5000", "entries kept in memory for slow members"),

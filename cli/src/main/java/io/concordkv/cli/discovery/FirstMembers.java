@@ -1,6 +1,7 @@
 package io.concordkv.cli.discovery;
 
 import io.concordkv.cli.options.DiscoveryOptions;
+import io.concordkv.cli.options.JoinOptions;
 import io.concordkv.cli.options.ServerOptions;
 import java.util.List;
 import java.util.SortedMap;
@@ -23,7 +24,7 @@ public record FirstMembers(String token, SortedMap<String, List<String>> urls) {
   /// @throws io.concordkv.base.ConcordException if they cannot be found
   public static FirstMembers find(ServerOptions options) {
     return switch (options.start().discovery()) {
-      case DiscoveryOptions.Named _ -> named(options);
+      case DiscoveryOptions.Named _, JoinOptions _ -> named(options);
       case DiscoveryOptions.Dns dns ->
           new FirstMembers(
               options.token(),

@@ -142,6 +142,8 @@ public final class CommandExamples {
       concord member replace 91bc3c398fb3c146 n5 --peer-urls=http://10.0.0.5:2380
       concord member update 91bc3c398fb3c146 --peer-urls=http://10.0.1.4:2380
       concord member remove 91bc3c398fb3c146
+      concord member shrink 3 --yes
+      concord member can-stop n2
       concord move-leader 91bc3c398fb3c146
       concord node list
       concord node label n1 zone=a

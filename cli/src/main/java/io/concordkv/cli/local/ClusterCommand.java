@@ -25,6 +25,7 @@ public final class ClusterCommand {
     return """
     Usage: concord cluster start|run|stop|delete|endpoints [FLAGS]
            concord cluster cut DATACENTER... | heal
+           concord cluster init --join=URL,...    founds a real cluster; see concord cluster init --help
 
     Runs some nodes on this machine for trials. delete also deletes their data.
     run is start in the foreground, until Ctrl-C. endpoints prints those of the running nodes, or else CLIENT_SERVERS.

@@ -1,4 +1,4 @@
-package io.concordkv.cli.command;
+package io.concordkv.cli.members;
 
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ConcordClient;
@@ -10,11 +10,11 @@ import java.util.function.Consumer;
 /// Removes a member, and waits while its replicas of keyspaces move to other members.
 ///
 /// @param progress receives a line when the number of replicas on the member changes
-record PlannedRemoval(ConcordClient client, Consumer<String> progress) {
+public record PlannedRemoval(ConcordClient client, Consumer<String> progress) {
   /// Gives up when no replica has moved for this time.
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  MemberRemoveResponse remove(long id) {
+  public MemberRemoveResponse remove(long id) {
     long replicas = -1;
     long sinceNanos = System.nanoTime();
     while (true) {

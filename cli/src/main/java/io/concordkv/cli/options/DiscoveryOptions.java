@@ -11,7 +11,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /// The way in which a new member learns the first members of its cluster.
-public sealed interface DiscoveryOptions {
+public sealed interface DiscoveryOptions
+    permits DiscoveryOptions.Named, DiscoveryOptions.Dns, DiscoveryOptions.Registry, JoinOptions {
   /// `--initial-cluster` names them.
   record Named() implements DiscoveryOptions {}
 
@@ -27,6 +28,12 @@ public sealed interface DiscoveryOptions {
 
   /// @throws ConfigException if several ways are configured, or one incompletely
   static DiscoveryOptions of(ServerSettings settings) {
+    if (settings.given(ServerSetting.JOIN)) {
+      return JoinOptions.ofMember(settings);
+    } else if (settings.given(ServerSetting.JOIN_SECRET_FILE)) {
+      // Without this error, the member would found a cluster of its own.
+      throw new ConfigException(settings.origin(ServerSetting.JOIN_SECRET_FILE) + " needs --join");
+    }
     boolean dns = settings.given(ServerSetting.DISCOVERY_SRV);
     boolean token = settings.given(ServerSetting.DISCOVERY_TOKEN);
     boolean endpoints = settings.given(ServerSetting.DISCOVERY_ENDPOINTS);

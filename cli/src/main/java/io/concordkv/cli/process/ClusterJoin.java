@@ -3,21 +3,16 @@ package io.concordkv.cli.process;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.NetworkUrl;
+import io.concordkv.cli.join.PeerPages;
 import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.node.api.Bootstrap.Existing;
 import io.concordkv.node.table.Member;
-import io.concordkv.tls.TlsContext;
 import io.concordkv.tls.TlsException;
 import io.concordkv.tls.TlsFailure;
-import io.concordkv.transport.grpc.GrpcMembers;
 import io.concordkv.transport.peer.Roster;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -25,15 +20,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /// Lets a node without data join an existing cluster. It requests the member list from the
 /// configured peer URLs and finds itself by its own peer URL.
 final class ClusterJoin {
-  /// Time limit of a request. On a slow processor, the first TLS connection of a process takes
-  /// seconds.
-  private static final Duration ASK = Duration.ofSeconds(5);
-
   /// Time limit for retries: the queried member may not know yet that this node was added.
   private static final Duration PATIENCE = Duration.ofSeconds(6);
 
@@ -107,32 +97,12 @@ final class ClusterJoin {
     for (var host : InetAddress.getAllByName(named.getHostString())) {
       var address = new InetSocketAddress(host, named.getPort());
       try {
-        return switch (options.peerWire()) {
-          case TCP -> overHttp(NetworkUrl.schemeOf(url), address, secure);
-          case GRPC -> GrpcMembers.ask(address, ASK, secure);
-        };
+        return PeerPages.read(options.peerWire(), address, secure, "/members");
       } catch (IOException e) {
         failure = e;
       }
     }
     throw failure;
-  }
-
-  private static Roster.Page overHttp(
-      String scheme, InetSocketAddress address, @Nullable TlsContext secure)
-      throws IOException, InterruptedException {
-    // The IP address stands for the host name: the HTTP client refuses names with an underscore.
-    var url = new NetworkUrl(scheme, address.getAddress().getHostAddress(), address.getPort(), "");
-    var builder = HttpClient.newBuilder().connectTimeout(ASK).version(HttpClient.Version.HTTP_1_1);
-    if (secure != null) {
-      builder.sslContext(secure.java());
-    }
-    try (var http = builder.build()) {
-      var request = HttpRequest.newBuilder(URI.create(url + "/members")).timeout(ASK).build();
-      var answer = http.send(request, HttpResponse.BodyHandlers.ofString());
-      var cluster = answer.headers().firstValue("X-Etcd-Cluster-Id").orElse("");
-      return new Roster.Page(Long.parseUnsignedLong(cluster, 16), answer.body());
-    }
   }
 
   private static InetSocketAddress address(String url) {

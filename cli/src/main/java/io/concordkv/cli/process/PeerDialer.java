@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +36,7 @@ final class PeerDialer implements MemberDialer {
   private final ServerOptions options;
   private final Consumer<Expulsion> expelled;
   private final PeerCertificates tls;
+  private UnaryOperator<String> pages = _ -> "";
   private @Nullable PeerTransport transport;
   private long self;
   private long cluster;
@@ -61,6 +63,22 @@ final class PeerDialer implements MemberDialer {
       Security.setProperty(name, seconds);
       System.setProperty(name, seconds);
     }
+  }
+
+  /// Serves further paths at the peer port. Call it before the port opens.
+  void serve(UnaryOperator<String> pages) {
+    this.pages = pages;
+  }
+
+  /// Opens the peer port for its paths alone. It refuses all members.
+  PeerTransport listenWithoutCluster() {
+    var config =
+        PeerConfig.of(
+            1, 0, 0, "", ListenAddresses.of(options.listenPeer()), env.random("wait"), _ -> {});
+    var opened = PeerTransport.open(env.loop(), config, wire(), env.fileBudget());
+    var page = new Roster.Page(0, "[]", this::probe);
+    opened.roster(new Roster(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), page));
+    return opened;
   }
 
   @Override
@@ -125,17 +143,17 @@ final class PeerDialer implements MemberDialer {
     last = members;
     lastRemoved = removed;
     if (transport != null) {
-      var page = new Roster.Page(cluster, MembersPage.of(members), PeerDialer::probe);
+      var page = new Roster.Page(cluster, MembersPage.of(members), this::probe);
       transport.roster(new Roster(peers, directoryIds, new TreeSet<>(removed), page, further));
     }
   }
 
   /// The response to a path that monitoring calls at the peer port of etcd; empty: none.
-  private static String probe(String path) {
+  private String probe(String path) {
     return switch (path) {
       case "/version" -> ApiLevel.JSON;
       case "/raft/probing" -> "{\"OK\":true,\"Now\":\"" + Instant.now() + "\"}\n";
-      default -> "";
+      default -> pages.apply(path);
     };
   }
 

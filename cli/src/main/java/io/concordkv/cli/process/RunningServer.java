@@ -9,7 +9,9 @@ import io.concordkv.cli.backup.MemberProver;
 import io.concordkv.cli.config.ConfigException;
 import io.concordkv.cli.copy.RemoteLink;
 import io.concordkv.cli.discovery.FirstMembers;
+import io.concordkv.cli.join.JoinPort;
 import io.concordkv.cli.options.DiscoveryOptions;
+import io.concordkv.cli.options.JoinOptions;
 import io.concordkv.cli.options.RequestOptions;
 import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.cli.outcome.ProgramVersion;
@@ -21,6 +23,7 @@ import io.concordkv.node.Node;
 import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.copy.ClusterLink;
+import io.concordkv.node.join.OwnMembership;
 import io.concordkv.node.members.MemberIdentity;
 import io.concordkv.server.ConcordServer;
 import io.concordkv.server.IoLoop;
@@ -83,8 +86,8 @@ public final class RunningServer implements AutoCloseable {
     this.loop = loop;
   }
 
-  /// Prepares the data directory, and returns when the ports are open. A failed start closes all
-  /// parts that it has opened.
+  /// Prepares the data directory, and returns when the ports are open. With the setting `join`, an
+  /// empty member first waits for its cluster. A failed start closes all parts that it has opened.
   ///
   /// @param fatal called if the state of the node can no longer be trusted. It should end the
   ///   process
@@ -156,10 +159,23 @@ public final class RunningServer implements AutoCloseable {
                     .withMaxAnswerBytes(env.memory().limitBytes(MemoryUse.ANSWERS)))
             .acceptRequests(limits.requestBytes(), limits.txnOperations())
             .build();
-    var bootstrap = bootstrap(options, env.files(), peerTls);
+    var dialer = new PeerDialer(env, options, peerTls, expelled);
+    var joins = options.start().discovery() instanceof JoinOptions it ? new JoinPort(it) : null;
+    if (joins != null) {
+      dialer.serve(joins::page);
+    }
+    var bootstrap =
+        joins == null || Node.isSettled(env.files())
+            ? bootstrap(options, env.files(), peerTls)
+            : JoinWait.await(env, options, dialer, joins);
     var measured = new MeasuredEnv(env, options.server().httpRules().metrics());
-    var node = onLoop(measured, config, bootstrap, new PeerDialer(env, options, peerTls, expelled));
+    var node = onLoop(measured, config, bootstrap, dialer);
     this.node = node;
+    if (joins != null) {
+      joins.connect(node);
+      OwnMembership.complete(
+          node, options.advertisePeer(), why -> LOG.info("membership waits: {}", why));
+    }
     warnOfIgnoredSettings(bootstrap, node);
     var links = new TreeMap<String, ClusterLink>();
     peerClusters.forEach((name, client) -> links.put(name, new RemoteLink(client, env.loop())));

@@ -177,6 +177,11 @@ public final class Node {
     env.loop().post(this::sweep);
   }
 
+  /// The clock and the loop of this node.
+  public Env env() {
+    return env;
+  }
+
   /// The budget that this node shares with its server.
   public MemoryBudget memory() {
     return env.memory();

@@ -39,7 +39,9 @@ import io.concordkv.server.call.UnaryCall;
 import io.concordkv.server.site.SiteMessages;
 import io.concordkv.server.spec.MethodSpec;
 import io.grpc.ServerServiceDefinition;
+import java.util.List;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /// Lists the nodes and shards of the cluster, and changes their placement.
 final class PlacementService {
@@ -149,14 +151,16 @@ final class PlacementService {
 
   private void listShards(ListShardsRequest request, UnaryCall<ListShardsResponse> call) {
     placement.shards(
-        call.handle(shards ->
-            call.answer(
-                ListShardsResponse.newBuilder()
-                    .addAllShards(shards.stream().map(this::message).toList())
-                    .build())));
+        call.handle(shards -> {
+          var voters = placement.voters();
+          var response = ListShardsResponse.newBuilder();
+          shards.forEach(each -> response.addShards(message(each, voters.get(each.shard().id()))));
+          call.answer(response.build());
+        }));
   }
 
-  private ShardState message(ClusterPlacement.ShardState state) {
+  private ShardState message(
+      ClusterPlacement.ShardState state, ClusterPlacement.@Nullable Voters voters) {
     return ShardState.newBuilder()
         .setId(state.shard().id())
         .setKeyspace(state.keyspace())
@@ -164,6 +168,8 @@ final class PlacementService {
         .setLeader(state.leader())
         .addAllPlacement(state.shard().placement())
         .addAllMembers(state.members())
+        .addAllVoters(voters == null ? List.of() : voters.all())
+        .addAllCurrentVoters(voters == null ? List.of() : voters.current())
         .setCopies(state.copies().present())
         .setWantedCopies(state.copies().wanted())
         .setBytes(state.bytes())

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -104,6 +105,11 @@ public final class ClusterPlacement {
     }
   }
 
+  /// The voters of a shard, including witnesses.
+  ///
+  /// @param current those that are connected and have caught up
+  public record Voters(List<Long> all, List<Long> current) {}
+
   ClusterPlacement(
       Env env,
       ControlledShards shards,
@@ -157,6 +163,11 @@ public final class ClusterPlacement {
                 survey.gather(() ->
                     reply.done(map.shards().stream().map(shard -> state(map, shard)).toList())),
             reply::failed));
+  }
+
+  /// The voters by shard. On the loop, in the reply of [#shards].
+  public Map<Long, Voters> voters() {
+    return survey.shardVoters();
   }
 
   private ShardState state(ShardMap map, ShardDescriptor shard) {

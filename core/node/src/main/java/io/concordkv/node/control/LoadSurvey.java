@@ -11,7 +11,10 @@ import io.concordkv.node.table.Member;
 import io.concordkv.transport.Frame;
 import io.concordkv.transport.Transport;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /// Asks all nodes for their replicas, and answers such questions. On the loop.
 final class LoadSurvey {
@@ -19,6 +22,9 @@ final class LoadSurvey {
 
   /// Time for which [#gather] waits for a connected node. One of an older release never answers.
   private static final Duration PATIENCE = Duration.ofSeconds(2);
+
+  /// A replica that lacks more entries has not caught up. The reports are of different moments.
+  private static final long MAX_LAG_ENTRIES = 5000;
 
   private final Env env;
   private final ControlledShards shards;
@@ -88,6 +94,33 @@ final class LoadSurvey {
         .map(shard -> map.nameOfShard(shard.id()))
         .distinct()
         .toList();
+  }
+
+  /// The voters of each reported shard, after [#gather].
+  Map<Long, ClusterPlacement.Voters> shardVoters() {
+    long since = env.clock().nanos() - 2 * PATIENCE.toNanos();
+    var applied = new TreeMap<Long, Map<Long, Long>>();
+    for (long node : voters()) {
+      if (reports.hasReportedSince(node, since)) {
+        for (var replica : reports.replicas(node)) {
+          applied
+              .computeIfAbsent(replica.shard(), _ -> new TreeMap<>())
+              .put(node, replica.entries());
+        }
+      }
+    }
+    var found = new TreeMap<Long, ClusterPlacement.Voters>();
+    applied.forEach((shard, byNode) -> {
+      long least = Math.max(1, Collections.max(byNode.values()) - MAX_LAG_ENTRIES);
+      var all = reports.voters(shard);
+      var current =
+          all.stream()
+              .filter(this::isAlive)
+              .filter(node -> reports.isWitness(node) || byNode.getOrDefault(node, 0L) >= least)
+              .toList();
+      found.put(shard, new ClusterPlacement.Voters(all, current));
+    });
+    return found;
   }
 
   private boolean needs(List<Long> voters, long node) {

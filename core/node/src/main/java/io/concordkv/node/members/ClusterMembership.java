@@ -195,6 +195,15 @@ public final class ClusterMembership {
         .toList();
   }
 
+  /// Submits an addition or a replacement whose new ids the caller has chosen.
+  public void submit(Command.Membership command, Reply<Answer<List<Member>>> reply) {
+    requests.start(
+        reply,
+        caller ->
+            leave(
+                command, caller, () -> members(caller), env.clock().nanos() + DEPARTURE.toNanos()));
+  }
+
   /// A learner becomes a voter.
   public void promote(long member, Reply<Answer<List<Member>>> reply) {
     change(new Command.PromoteMember(member), reply);

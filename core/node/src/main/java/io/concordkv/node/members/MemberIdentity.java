@@ -201,7 +201,7 @@ public record MemberIdentity(
   /// mounted disk.
   ///
   /// @param lenient whether only the files of stores count
-  private static void refuseForeign(FileSystem files, boolean lenient) {
+  public static void refuseForeign(FileSystem files, boolean lenient) {
     for (var name : lenient ? OF_STORES.stream().filter(files::exists).toList() : files.list("")) {
       boolean mounted = name.equals(LOG) && files.list(LOG).stream().allMatch("lost+found"::equals);
       if (!mounted && !HARMLESS.contains(name)) {

@@ -26,8 +26,18 @@ public final class GrpcMembers extends ClientCall.Listener<Bytes> {
   /// Asks the node at `address`. Blocks for at most `patience`.
   ///
   /// @param tls null if the node expects a plain connection
+  /// @deprecated use the overload with a path
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
   public static Roster.Page ask(
       InetSocketAddress address, Duration patience, @Nullable TlsContext tls) throws IOException {
+    return ask(address, patience, tls, "/members");
+  }
+
+  /// As the other method, for any path of the peer port. An older release ignores the path.
+  public static Roster.Page ask(
+      InetSocketAddress address, Duration patience, @Nullable TlsContext tls, String path)
+      throws IOException {
     var found =
         address.isUnresolved()
             ? new InetSocketAddress(address.getHostString(), address.getPort())
@@ -43,7 +53,7 @@ public final class GrpcMembers extends ClientCall.Listener<Bytes> {
       var call = channel.newCall(RawMessages.MEMBERS, options);
       call.start(listener, new Metadata());
       call.request(2);
-      call.sendMessage(Bytes.EMPTY);
+      call.sendMessage(path.equals("/members") ? Bytes.EMPTY : Bytes.of(path));
       call.halfClose();
       var in = new ByteReader(listener.answer.join());
       return new Roster.Page(in.u64(), in.rest().toUtf8());

@@ -7,10 +7,17 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 
 /// Answers a call for the list of members, like `GET /members` on plain TCP. Such a call has no
-/// hello.
+/// hello. A request that is not empty names another path.
 final class GrpcPage extends GrpcSource {
+  private String path = "";
+
   GrpcPage(ServerCall<Bytes, Bytes> call) {
     super(call);
+  }
+
+  @Override
+  public void onMessage(Bytes message) {
+    path = message.toUtf8();
   }
 
   @Override
@@ -20,8 +27,9 @@ final class GrpcPage extends GrpcSource {
     }
     over = true;
     var page = incoming.page();
+    var json = path.isEmpty() ? page.json() : page.probes().apply(path);
     call.sendHeaders(new Metadata());
-    call.sendMessage(new ByteWriter().u64(page.cluster()).raw(Bytes.of(page.json())).finish());
+    call.sendMessage(new ByteWriter().u64(page.cluster()).raw(Bytes.of(json)).finish());
     call.close(Status.OK, new Metadata());
   }
 

@@ -8,8 +8,8 @@ import io.grpc.Status;
 /// Limits the bytes that a call may send before its hello is accepted. Frames may be large, and
 /// before the hello anybody could send them.
 final class HelloLimit extends ServerStreamTracer {
-  /// A hello has at most 299 bytes.
-  private static final int MAX_BYTES = 1 << 10;
+  /// A hello has at most 299 bytes. A request for a join lists all members.
+  private static final int MAX_BYTES = 8 << 10;
 
   private static final Context.Key<HelloLimit> KEY = Context.key("hello-limit");
 

@@ -84,11 +84,11 @@ final class GrpcTransportIT extends PeerTransportContract {
     try (var third = open(3, 42, anyPort())) {
       var page = new Roster.Page(42, "[{}]");
       third.roster(new Roster(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), page));
-      assertThat(GrpcMembers.ask(third.localAddress(), Duration.ofSeconds(60), null))
+      assertThat(GrpcMembers.ask(third.localAddress(), Duration.ofSeconds(60), null, "/members"))
           .isEqualTo(page);
     }
     var nobody = freeAddress();
-    assertThatThrownBy(() -> GrpcMembers.ask(nobody, Duration.ofSeconds(60), null))
+    assertThatThrownBy(() -> GrpcMembers.ask(nobody, Duration.ofSeconds(60), null, "/members"))
         .isInstanceOf(IOException.class);
   }
 

@@ -59,7 +59,7 @@ public final class ClusterCertificates {
     return directory.resolve(name).toString();
   }
 
-  List<String> serverFlags() {
+  public List<String> serverFlags() {
     var flags = new ArrayList<>(List.of("--client-cert-auth", "--peer-client-cert-auth"));
     for (var prefix : List.of("--", "--peer-")) {
       flags.add(prefix + "cert-file=" + file("server.pem"));

@@ -8,6 +8,7 @@ import ch.qos.logback.core.AppenderBase;
 import io.concordkv.cli.config.ServerSettings;
 import io.concordkv.cli.options.ServerOptions;
 import io.concordkv.cli.process.RunningServer;
+import io.concordkv.transport.peer.PeerTransport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -66,6 +67,13 @@ public final class InProcessServer implements StartedServer {
   @Override
   public String output() {
     return String.join("\n", lines);
+  }
+
+  /// Stops a member that the cluster has removed.
+  public void stopRemoved() {
+    server.close();
+    ends.removeIf(PeerTransport.Expulsion.REMOVED::equals);
+    stop();
   }
 
   @Override

@@ -1,0 +1,61 @@
+package io.concordkv.cli.members;
+
+import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.print.GoText;
+import io.concordkv.cli.print.ShownText;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.proto.etcdserverpb.Member;
+import io.concordkv.proto.v1.ShardState;
+import java.util.List;
+
+/// Checks whether each keyspace keeps its quorum without some members.
+public record StopCheck(ConcordClient client) {
+  private static final int MAX_NAMED = 10;
+
+  /// Fails unless that is certain.
+  ///
+  /// @param names the names or the ids of the members
+  public void require(List<String> names) {
+    var members = client.cluster().members(true).getMembersList();
+    var stopped = names.stream().map(name -> id(name.strip(), members)).toList();
+    var endangered =
+        client.placement().shards().stream()
+            .filter(shard -> !keepsQuorum(shard, stopped))
+            .map(ShardState::getKeyspace)
+            .distinct()
+            .toList();
+    var who = ShownText.of(String.join(", ", names));
+    if (!endangered.isEmpty()) {
+      throw new CommandFailure(
+          ExitCode.ERROR,
+          "without %s, these keyspaces may have no quorum: %s%s. Wait until their other replicas run and have caught up; `concord shard list` shows them"
+              .formatted(
+                  who,
+                  String.join(", ", endangered.subList(0, Math.min(MAX_NAMED, endangered.size()))),
+                  endangered.size() > MAX_NAMED ? " and more" : ""));
+    }
+  }
+
+  /// A shard without known voters may need any member. An older release reports none.
+  private static boolean keepsQuorum(ShardState shard, List<Long> stopped) {
+    var voters = shard.getVotersList();
+    long left = shard.getCurrentVotersList().stream().filter(id -> !stopped.contains(id)).count();
+    return !voters.isEmpty()
+        && (voters.stream().noneMatch(stopped::contains) || 2 * left > voters.size());
+  }
+
+  private static long id(String name, List<Member> members) {
+    var found =
+        members.stream()
+            .filter(each -> each.getName().equals(name) || GoText.hexId(each.getID()).equals(name))
+            .toList();
+    if (found.size() != 1) {
+      throw new CommandFailure(
+          ExitCode.BAD_ARGUMENTS,
+          "\"%s\" does not name one member; `concord member list` prints their names and ids"
+              .formatted(ShownText.of(name)));
+    }
+    return found.getFirst().getID();
+  }
+}

@@ -1,0 +1,96 @@
+package io.concordkv.node.join;
+
+import io.concordkv.base.ConcordException;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.api.Bootstrap;
+import io.concordkv.node.members.ClusterIds;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// A process without data, which waits for its admission or for a founding. Its owner sends
+/// [#request] to all [#targets] in rounds, until it has a [#bootstrap]. Not thread-safe.
+public final class EmptyMember {
+  private static final String NO_CLUSTER =
+      "no cluster answers at the URLs of --join. For a new cluster, run `concord cluster init` once."
+          + " If the members have lost their data, see docs/operate/recovery.md#lost-quorum";
+
+  private final JoinCandidate self;
+  private final List<String> clientUrls;
+  private List<String> leaderUrls = List.of();
+
+  /// The last reason from a member; empty: this process has met no cluster.
+  private String obstacle = "";
+
+  private @Nullable Bootstrap bootstrap;
+
+  public EmptyMember(JoinCandidate self, List<String> clientUrls) {
+    this.self = self;
+    this.clientUrls = clientUrls;
+  }
+
+  public JoinMessage request() {
+    return new JoinMessage.Admit(self);
+  }
+
+  /// The leader comes last, since it knows the reason for a delay.
+  public List<String> targets() {
+    return Stream.concat(
+            self.joinUrls().stream().filter(url -> !leaderUrls.contains(url)), leaderUrls.stream())
+        .toList();
+  }
+
+  /// Handles a response to [#request].
+  ///
+  /// @throws ConcordException if the cluster rejects this process
+  public void receive(JoinMessage response) {
+    if (bootstrap != null) {
+      return;
+    }
+    switch (response) {
+      case JoinMessage.Admitted(var cluster, var founder) when cluster.member() == self.id() ->
+          start(cluster, founder);
+      case JoinMessage.Pending(var reason, var urls) -> {
+        obstacle = reason;
+        leaderUrls = urls.isEmpty() ? leaderUrls : urls;
+      }
+      case JoinMessage.Rejected(var reason) ->
+          throw new ConcordException(ErrorCode.MEMBER_EXISTS, "cannot join: " + reason);
+      default -> {}
+    }
+  }
+
+  /// Answers a request of another process.
+  public JoinMessage answer(JoinMessage request) {
+    if (request instanceof JoinMessage.Found(var founders)
+        && bootstrap == null
+        && obstacle.isEmpty()
+        && founders.stream().anyMatch(each -> each.id() == self.id())) {
+      var ids = founders.stream().map(each -> Long.toHexString(each.id()) + ",").toList();
+      start(new Bootstrap.Existing(ClusterIds.member(ids, "join"), self.id(), founders), true);
+    }
+    // Candidates learn only from members, so two of them cannot keep each other waiting.
+    return request instanceof JoinMessage.Admit || (bootstrap == null && obstacle.isEmpty())
+        ? new JoinMessage.Empty(self)
+        : new JoinMessage.Pending(
+            self.name() + (bootstrap == null ? " waits for its cluster: " + obstacle : " starts"),
+            List.of());
+  }
+
+  private void start(Bootstrap.Existing cluster, boolean founder) {
+    var own = new TreeMap<String, List<String>>();
+    own.put(self.name(), self.peerUrls());
+    bootstrap = new Bootstrap(self.name(), "", own, clientUrls, founder, cluster);
+  }
+
+  /// The identity of the member; null while it has to wait.
+  public @Nullable Bootstrap bootstrap() {
+    return bootstrap;
+  }
+
+  /// The reason for the wait.
+  public String reason() {
+    return obstacle.isEmpty() ? NO_CLUSTER : obstacle;
+  }
+}

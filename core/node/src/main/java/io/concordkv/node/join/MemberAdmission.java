@@ -1,0 +1,135 @@
+package io.concordkv.node.join;
+
+import io.concordkv.base.ConcordException;
+import io.concordkv.node.Node;
+import io.concordkv.node.api.Answer;
+import io.concordkv.node.api.Bootstrap;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.command.Command;
+import io.concordkv.node.command.MemberType;
+import io.concordkv.node.members.MemberIdentity;
+import io.concordkv.node.shard.ShardStateMachine;
+import io.concordkv.node.table.Member;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Answers the [JoinMessage]s at a member. On the loop.
+///
+/// Only the leader changes the members, one at a time, with the usual checks of the quorum. Any
+/// member reports a committed admission.
+public final class MemberAdmission {
+  private final Node node;
+  private final ShardStateMachine state;
+  private final List<Member> founders;
+  private boolean changing;
+
+  /// The candidate of the last change, and the failure of that change; empty: none.
+  private long lastCandidate;
+
+  private String lastFailure = "";
+
+  public MemberAdmission(Node node) {
+    this.node = node;
+    state = node.defaultShard().stateMachine();
+    var identity = MemberIdentity.read(node.files());
+    founders = identity.founder() ? identity.first() : List.of();
+  }
+
+  public JoinMessage answer(JoinMessage request) {
+    if (request instanceof JoinMessage.Admit(var candidate)) {
+      return admit(candidate);
+    }
+    return pending("the cluster has " + state.members().size() + " members");
+  }
+
+  private JoinMessage admit(JoinCandidate candidate) {
+    long id = candidate.id();
+    if (state.wasRemoved(id)) {
+      return new JoinMessage.Rejected("the member was removed before it started. Start it again");
+    } else if (founders.stream().anyMatch(each -> each.id() == id)) {
+      return new JoinMessage.Admitted(new Bootstrap.Existing(node.cluster(), id, founders), true);
+    } else if (state.member(id) != null) {
+      var members = List.copyOf(state.members());
+      return new JoinMessage.Admitted(new Bootstrap.Existing(node.cluster(), id, members), false);
+    } else if (leader() != node.id()) {
+      return pending("the leader does not answer at its peer URL, or runs without --join");
+    }
+    var predecessor = predecessor(candidate);
+    if (predecessor != null
+        && (predecessor.id() == node.id() || node.isConnected(predecessor.id()))) {
+      var reason =
+          "the member %s runs at %s"
+              .formatted(predecessor.name(), String.join(",", predecessor.peerUrls()));
+      // The connection of a dead process can outlive it by some seconds.
+      return sharesAddress(predecessor, candidate)
+          ? pending(reason + ", which is the address of this process")
+          : new JoinMessage.Rejected(reason + ". Give each member its own --name");
+    }
+    // Such a member has no name yet, so it may be a namesake of the candidate.
+    var starting = state.members().stream().filter(each -> !each.started()).findFirst();
+    if (predecessor == null && starting.isPresent()) {
+      return pending(
+          "the member at %s has yet to start. If it never will, run `concord member remove %x`"
+              .formatted(String.join(",", starting.get().peerUrls()), starting.get().id()));
+    }
+    var failure = id == lastCandidate && !lastFailure.isEmpty() ? ": " + lastFailure : "";
+    change(candidate, predecessor);
+    return pending(
+        (predecessor == null ? "the cluster adds this member" : "the cluster replaces this member")
+            + failure);
+  }
+
+  /// The member with the name of the candidate, or else with its address.
+  private @Nullable Member predecessor(JoinCandidate candidate) {
+    var members = state.members();
+    return members.stream()
+        .filter(each -> each.name().equals(candidate.name()))
+        .findFirst()
+        .or(() -> members.stream().filter(each -> sharesAddress(each, candidate)).findFirst())
+        .orElse(null);
+  }
+
+  private static boolean sharesAddress(Member member, JoinCandidate candidate) {
+    return !Collections.disjoint(
+        ClusterFounding.places(member.peerUrls()), ClusterFounding.places(candidate.peerUrls()));
+  }
+
+  private void change(JoinCandidate candidate, @Nullable Member predecessor) {
+    if (changing) {
+      return;
+    }
+    changing = true;
+    long id = candidate.id();
+    var command =
+        predecessor == null
+            ? new Command.AddMember(id, candidate.peerUrls(), MemberType.LEARNER)
+            : new Command.ReplaceMembers(
+                List.of(new Command.Succession(predecessor.id(), id, candidate.peerUrls())));
+    node.defaultShard()
+        .membership()
+        .submit(
+            command,
+            Reply.<Answer<List<Member>>>ofCluster(
+                _ -> changed(id, null), failure -> changed(id, failure)));
+  }
+
+  private void changed(long candidate, @Nullable ConcordException failure) {
+    changing = false;
+    lastCandidate = candidate;
+    lastFailure = failure == null ? "" : String.valueOf(failure.getMessage());
+  }
+
+  private JoinMessage pending(String reason) {
+    var leader = state.member(leader());
+    return leader == null
+        ? new JoinMessage.Pending(
+            "the cluster has no leader. If a majority of its members has lost its data, see docs/operate/recovery.md#lost-quorum",
+            List.of())
+        : new JoinMessage.Pending(reason, leader.peerUrls());
+  }
+
+  private long leader() {
+    return node.defaultShard().replica().status().leader();
+  }
+}

@@ -1,0 +1,213 @@
+package io.concordkv.node.join;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.node.Node;
+import io.concordkv.node.TestNodes;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.join.ClusterFounding.Outcome;
+import io.concordkv.node.join.JoiningMachines.Machine;
+import io.concordkv.node.table.Member;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+final class JoinTest {
+  private static final Duration WHILE = Duration.ofSeconds(12);
+
+  private final JoiningMachines world = new JoiningMachines(1, 3);
+
+  private Machine at(int index) {
+    return world.all.get(index);
+  }
+
+  private Node node(int index) {
+    return requireNonNull(at(index).node);
+  }
+
+  private List<Member> members() {
+    return node(0).defaultShard().stateMachine().members();
+  }
+
+  private void found() {
+    world.all.forEach(Machine::start);
+    assertThat(world.init()).isInstanceOf(Outcome.Sent.class);
+    world.run(WHILE);
+  }
+
+  @Test
+  void silence_founds_no_cluster_and_neither_does_a_part_of_the_members() {
+    at(0).start();
+    at(1).start();
+    world.run(WHILE);
+    assertThat(requireNonNull(at(0).empty).reason()).contains("concord cluster init");
+    var outcome =
+        ClusterFounding.attempt(
+            List.of(at(0).url), 0, (url, request) -> world.call(null, url, request));
+    assertThat(outcome).isEqualTo(new Outcome.Incomplete("no answer from " + at(2).url));
+    world.run(WHILE);
+    assertThat(world.all).allMatch(each -> each.node == null);
+  }
+
+  @Test
+  void a_name_for_several_members_needs_their_number() {
+    var own = List.of("http://all:2380");
+    var empty =
+        IntStream.of(1, 2)
+            .mapToObj(i -> new JoinCandidate(i, "n" + i, List.of("http://n" + i + ":2380"), own))
+            .map(each -> new EmptyMember(each, List.of()))
+            .toList();
+    var outcomes = new ArrayList<Class<?>>();
+    for (int expected : new int[] {0, 3, 1, 2}) {
+      assertThat(empty).allMatch(each -> each.bootstrap() == null);
+      outcomes.add(
+          ClusterFounding.attempt(
+                  own,
+                  expected,
+                  (_, request) -> empty.stream().map(each -> each.answer(request)).toList())
+              .getClass());
+    }
+    assertThat(outcomes)
+        .containsExactly(
+            Outcome.Invalid.class,
+            Outcome.Incomplete.class,
+            Outcome.Incomplete.class,
+            Outcome.Sent.class);
+  }
+
+  @Test
+  void a_survey_that_spans_another_founding_founds_nothing() {
+    world.all.forEach(Machine::start);
+    var outcome =
+        ClusterFounding.attempt(
+            world.joinUrls,
+            0,
+            (url, request) -> {
+              if (url.equals(at(2).url) && at(0).member == 0) {
+                // The first two serve without n1, and one of them loses its disk.
+                var _ =
+                    ClusterFounding.attempt(
+                        world.joinUrls,
+                        0,
+                        (to, other) -> {
+                          at(1).cut = other instanceof JoinMessage.Found;
+                          return world.call(null, to, other);
+                        });
+                world.run(WHILE);
+                at(1).cut = false;
+                at(2).wipe();
+                at(2).start();
+              }
+              return world.call(null, url, request);
+            });
+    assertThat(outcome).isInstanceOf(Outcome.Incomplete.class);
+    assertThat(world.acknowledged).hasSize(1);
+  }
+
+  @Test
+  void two_lost_disks_beside_a_stopped_member_found_no_empty_cluster() {
+    found();
+    at(0).kill();
+    List.of(at(1), at(2))
+        .forEach(each -> {
+          each.wipe();
+          each.start();
+        });
+    assertThat(world.init()).isInstanceOf(Outcome.Incomplete.class);
+    at(0).start();
+    world.run(WHILE);
+    assertThat(world.init()).matches(it -> it instanceof Outcome.Exists(var serves, _) && !serves);
+    assertThat(requireNonNull(at(1).empty).reason()).contains("no leader", "#lost-quorum");
+
+    // The two have met the cluster, which may have further members.
+    at(0).wipe();
+    at(0).start();
+    assertThat(world.init()).isInstanceOf(Outcome.Exists.class);
+    assertThat(world.all).allMatch(each -> each.node == null);
+  }
+
+  @Test
+  void an_empty_member_replaces_itself_and_a_new_one_becomes_a_voter() {
+    found();
+    long lost = at(1).member;
+    at(1).wipe();
+    at(1).start();
+    world.add("n3").start();
+    world.add("n4").start();
+    world.run(WHILE.multipliedBy(3));
+    assertThat(members())
+        .noneMatch(each -> each.id() == lost || each.learner())
+        .extracting(Member::name)
+        .containsExactlyInAnyOrder("n0", "n1", "n2", "n3", "n4");
+  }
+
+  @Test
+  void a_second_machine_with_the_name_of_a_running_member_is_rejected() {
+    found();
+    var before = members();
+    for (int i = 0; i < 3; i++) {
+      var twin = world.add("n" + i);
+      twin.start();
+      world.run(Duration.ofSeconds(2));
+      assertThat(twin.rejection).contains(at(i).url, "--name");
+    }
+    assertThat(members()).isEqualTo(before);
+  }
+
+  @Test
+  void a_member_with_data_announces_its_new_address() {
+    found();
+    at(2).move();
+    at(2).start();
+    world.run(WHILE);
+    assertThat(members()).anyMatch(each -> each.peerUrls().equals(List.of(at(2).url)));
+  }
+
+  private String problem(ReplicaCatchUp catchUp) {
+    var answers = new ArrayList<String>();
+    catchUp.check(answers::add);
+    assertThat(world.simulation.runUntil(() -> !answers.isEmpty(), WHILE)).isTrue();
+    return answers.getFirst();
+  }
+
+  private void create(String name, int... on) {
+    var ids = IntStream.of(on).mapToObj(i -> at(i).member).sorted().toList();
+    TestNodes.create(node(0), name, ids, Reply.ofCluster(_ -> {}, _ -> {}));
+    world.run(Duration.ofSeconds(3));
+  }
+
+  @Test
+  void a_successor_is_ready_only_when_it_votes_in_all_its_keyspaces() {
+    found();
+    create("shop", 0, 1, 2);
+    at(2).wipe();
+    at(2).start();
+    while (at(2).node == null) {
+      world.round();
+    }
+    var catchUp = at(2).catchUp();
+    for (int i = 0; !problem(catchUp).isEmpty(); i++) {
+      assertThat(i).isLessThan(25);
+    }
+    assertThat(node(2).hosted())
+        .hasSize(2)
+        .allMatch(each -> each.replica().status().configuration().voters().contains(at(2).member));
+  }
+
+  @Test
+  void a_keyspace_without_a_quorum_delays_the_readiness_only_for_a_while() {
+    found();
+    create("pair", 0, 1);
+    at(1).kill();
+    at(0).kill();
+    at(0).start();
+    var catchUp = at(0).catchUp();
+    world.run(WHILE);
+    assertThat(problem(catchUp)).endsWith("catch up: pair");
+    world.run(WHILE.multipliedBy(2));
+    assertThat(problem(catchUp)).isEmpty();
+  }
+}

@@ -1,0 +1,266 @@
+package io.concordkv.node.join;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ConcordException;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.node.MemberDialer;
+import io.concordkv.node.Node;
+import io.concordkv.node.api.Bootstrap;
+import io.concordkv.node.api.NodeConfig;
+import io.concordkv.node.api.Reply;
+import io.concordkv.testkit.SimEnv;
+import io.concordkv.testkit.Simulation;
+import io.concordkv.transport.Frame;
+import io.concordkv.transport.Receiver;
+import io.concordkv.transport.Transport;
+import io.concordkv.transport.memory.MemoryNetwork;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// Simulated machines whose servers have the setting `join`, with real nodes.
+final class JoiningMachines {
+  static final Duration ROUND = Duration.ofMillis(300);
+
+  final Simulation simulation;
+  final SplittableRandom random;
+  final List<Machine> all = new ArrayList<>();
+  final List<String> joinUrls;
+
+  /// The acknowledged keys, by the id of their cluster.
+  final TreeMap<Long, List<String>> acknowledged = new TreeMap<>();
+
+  /// The share of join messages that are lost.
+  double loss;
+
+  private final MemoryNetwork network = new MemoryNetwork();
+  private final Map<Long, Machine> byMember = new TreeMap<>();
+  private int disks;
+  private int keys;
+
+  JoiningMachines(long seed, int size) {
+    simulation = new Simulation(seed).withoutFaultSites();
+    random = simulation.random("operator");
+    for (int i = 0; i < size; i++) {
+      add("n" + i);
+    }
+    joinUrls = all.stream().map(each -> each.url).toList();
+  }
+
+  Machine add(String name) {
+    all.add(new Machine(name));
+    return all.getLast();
+  }
+
+  /// Delivers a request through its encoding. The request or the response may be lost.
+  List<JoinMessage> call(@Nullable Machine from, String url, JoinMessage request) {
+    var to = all.stream().filter(each -> each.url.equals(url) && each.runs()).findAny();
+    if (to.isEmpty() || to.get().cut || (from != null && from.cut) || random.nextDouble() < loss) {
+      return List.of();
+    }
+    var response = to.get().answer(JoinMessage.decode(request.encode()));
+    return random.nextDouble() < loss ? List.of() : List.of(JoinMessage.decode(response.encode()));
+  }
+
+  ClusterFounding.Outcome init() {
+    return ClusterFounding.attempt(joinUrls, 0, (url, request) -> call(null, url, request));
+  }
+
+  /// Each process does a round of its work, and gets a write.
+  void round() {
+    List.copyOf(all).forEach(Machine::round);
+    simulation.runFor(ROUND);
+  }
+
+  void run(Duration time) {
+    for (long i = time.dividedBy(ROUND); i > 0; i--) {
+      round();
+    }
+  }
+
+  final class Machine implements MemberDialer {
+    final String name;
+    String url = "http://host" + disks++ + ":2380";
+    boolean cut;
+    String rejection = "";
+    @Nullable EmptyMember empty;
+    @Nullable Node node;
+
+    /// The ids on its disk; 0: the disk is empty.
+    long cluster;
+
+    long member;
+
+    private String disk = "disk" + disks++;
+    private @Nullable MemberAdmission admission;
+    private @Nullable Transport transport;
+    private @Nullable SimEnv env;
+
+    private Machine(String name) {
+      this.name = name;
+    }
+
+    boolean runs() {
+      return node != null || empty != null;
+    }
+
+    void start() {
+      if (runs()) {
+        return;
+      } else if (member == 0) {
+        var self = new JoinCandidate(random.nextLong() | 1, name, List.of(url), joinUrls);
+        empty = new EmptyMember(self, List.of());
+      } else {
+        var own = new TreeMap<>(Map.of(name, List.of(url)));
+        open(new Bootstrap(name, "", own, List.of(), false, null));
+      }
+    }
+
+    void kill() {
+      if (node != null) {
+        simulation.powerCut(disk);
+        Objects.requireNonNull(transport).close();
+      }
+      node = null;
+      empty = null;
+      admission = null;
+    }
+
+    void wipe() {
+      kill();
+      disk = "disk" + disks++;
+      cluster = 0;
+      member = 0;
+    }
+
+    void move() {
+      kill();
+      url = "http://host" + disks++ + ":2380";
+    }
+
+    ReplicaCatchUp catchUp() {
+      return ReplicaCatchUp.start(Objects.requireNonNull(node));
+    }
+
+    private void open(Bootstrap bootstrap) {
+      env = simulation.env(disk);
+      node = Node.open(env, NodeConfig.DEFAULT, bootstrap, this);
+      empty = null;
+      cluster = node.cluster();
+      member = node.id();
+      byMember.put(member, this);
+      admission = new MemberAdmission(node);
+      OwnMembership.complete(node, List.of(url), _ -> {});
+    }
+
+    private JoinMessage answer(JoinMessage request) {
+      return admission == null
+          ? Objects.requireNonNull(empty).answer(request)
+          : admission.answer(request);
+    }
+
+    private void round() {
+      if (empty != null) {
+        wait(empty);
+      } else if (node != null && isExpelled()) {
+        kill();
+      } else if (node != null) {
+        var key = "k" + keys++;
+        long at = cluster;
+        node.defaultShard()
+            .write(
+                new Operation.Put(Bytes.of(key), Bytes.EMPTY, 0, false, false, false),
+                Reply.from(
+                    _ -> acknowledged.computeIfAbsent(at, _ -> new ArrayList<>()).add(key),
+                    _ -> {}));
+      }
+    }
+
+    private void wait(EmptyMember waiting) {
+      try {
+        for (var target : waiting.targets()) {
+          call(this, target, waiting.request()).forEach(waiting::receive);
+        }
+      } catch (ConcordException rejected) {
+        rejection = String.valueOf(rejected.getMessage());
+        kill();
+        return;
+      }
+      var bootstrap = waiting.bootstrap();
+      if (bootstrap != null) {
+        open(bootstrap);
+      }
+    }
+
+    /// Whether a peer would refuse it as removed.
+    boolean isExpelled() {
+      return !cut
+          && all.stream()
+              .filter(each -> each.cluster == cluster && !each.cut)
+              .map(each -> each.node)
+              .filter(Objects::nonNull)
+              .map(each -> each.defaultShard().stateMachine())
+              .anyMatch(
+                  state -> state.wasRemoved(member) && !state.neededMembers().contains(member));
+    }
+
+    private boolean reaches(long id) {
+      var other = byMember.get(id);
+      return other != null && other.cluster == cluster && !cut && !other.cut;
+    }
+
+    @Override
+    public String toString() {
+      return "%n%s, %x of %x: %s"
+          .formatted(
+              name,
+              member,
+              cluster,
+              node != null
+                  ? node.defaultShard().replica().status()
+                      + " "
+                      + node.defaultShard().stateMachine().members()
+                  : empty != null ? empty.reason() : "down " + rejection);
+    }
+
+    @Override
+    public Transport dial(long self, long clusterId, long directoryId) {
+      var opened = network.open(self, Objects.requireNonNull(env).loop());
+      transport = opened;
+      return new Transport() {
+        @Override
+        public void send(long to, Frame frame) {
+          if (reaches(to)) {
+            opened.send(to, frame);
+          }
+        }
+
+        @Override
+        public void onFrame(Receiver receiver) {
+          opened.onFrame(receiver);
+        }
+
+        @Override
+        public void onDisconnect(LongConsumer listener) {
+          opened.onDisconnect(listener);
+        }
+
+        @Override
+        public boolean connected(long id) {
+          return reaches(id) && opened.connected(id);
+        }
+
+        @Override
+        public void close() {
+          opened.close();
+        }
+      };
+    }
+  }
+}

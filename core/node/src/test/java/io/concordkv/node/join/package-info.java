@@ -1,0 +1,4 @@
+@NullMarked
+package io.concordkv.node.join;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,204 @@
+package io.concordkv.cli.fault;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.cli.join.InitCommand;
+import io.concordkv.cli.programs.InProcessServer;
+import io.concordkv.cli.programs.Ran;
+import io.concordkv.transport.LoopbackPorts;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Members with `--join`, whose starts block until they have a cluster.
+final class JoinIT {
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final Map<Integer, CompletableFuture<InProcessServer>> servers = new TreeMap<>();
+  private final List<Integer> probePorts = LoopbackPorts.free(5);
+  private final List<String> common = new ArrayList<>();
+
+  @TempDir Path directory;
+
+  /// It only describes the addresses, and runs the commands.
+  private TestCluster cluster;
+
+  @BeforeEach
+  void describe() throws IOException {
+    cluster = TestCluster.in(directory, 5);
+    var secret = Files.writeString(directory.resolve("secret"), "0123456789abcdef\r\n");
+    common.add("--join-secret-file=" + secret);
+  }
+
+  @AfterEach
+  void stop() {
+    threads.shutdownNow();
+    threads.close();
+    servers.values().stream()
+        .filter(each -> !each.isCompletedExceptionally())
+        .forEach(each -> each.join().stop());
+    cluster.close();
+  }
+
+  private void joinFirst(int count) {
+    var urls = Stream.of(0, 1, 2).limit(count).map(cluster::peerUrl).toList();
+    common.add("--join=" + String.join(",", urls));
+  }
+
+  private List<String> flags(int index, String... more) {
+    var flags = new ArrayList<>(common);
+    flags.add("--name=" + TestCluster.name(index));
+    flags.add("--data-dir=" + cluster.dataDirectory(index));
+    flags.add("--listen-client-urls=" + cluster.url(index));
+    flags.add("--listen-peer-urls=" + cluster.peerUrl(index));
+    flags.add("--listen-metrics-urls=http://127.0.0.1:" + probePorts.get(index));
+    flags.add("--bcrypt-cost=4");
+    flags.addAll(List.of(more));
+    return flags;
+  }
+
+  private void start(int index, String... more) {
+    var flags = flags(index, more);
+    servers.put(index, CompletableFuture.supplyAsync(() -> new InProcessServer(flags), threads));
+  }
+
+  private Ran init(String... more) {
+    var out = new ByteArrayOutputStream();
+    var err = new ByteArrayOutputStream();
+    int exit =
+        InitCommand.run(
+            Stream.concat(common.stream(), Stream.of(more)).toList(),
+            Map.of(),
+            new PrintStream(out, true, StandardCharsets.UTF_8),
+            new PrintStream(err, true, StandardCharsets.UTF_8));
+    return new Ran(
+        exit, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+  }
+
+  private void awaitProbe(int index, String path, String text) {
+    var request = URI.create("http://127.0.0.1:" + probePorts.get(index) + path);
+    Eventually.until(
+        () -> {
+          try (var http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+            return http.sendAsync(
+                    HttpRequest.newBuilder(request).timeout(TestCluster.READY).build(),
+                    HttpResponse.BodyHandlers.ofString())
+                .handle((answer, failure) ->
+                    answer == null ? "" + failure : answer.statusCode() + " " + answer.body())
+                .join();
+          }
+        },
+        answer -> answer.contains(text));
+  }
+
+  private void awaitReady(int... indexes) {
+    for (int index : indexes) {
+      awaitProbe(index, "/readyz", "200 ok");
+      assertThat(servers.get(index)).succeedsWithin(TestCluster.READY);
+    }
+  }
+
+  @Test
+  void a_member_waits_for_its_founding_and_a_second_one_joins() throws IOException {
+    joinFirst(1);
+    start(0);
+    awaitProbe(0, "/livez", "200 ok");
+    awaitProbe(0, "/readyz", "503 [-]member failed: no cluster answers");
+    var wrong = Files.writeString(directory.resolve("wrong"), "fedcba9876543210");
+    assertThat(init("--join-secret-file=" + wrong, "--wait=0").err())
+        .contains("no cluster was founded", "another join secret");
+    assertThat(init().succeeded()).contains("Founded a cluster of n1");
+    awaitReady(0);
+    assertThat(init().succeeded()).contains("exists already");
+
+    start(1);
+    start(2, "--join-secret-file=" + wrong);
+    start(3, "--name=n1");
+    awaitReady(1);
+    awaitProbe(2, "/readyz", "another join secret");
+    assertThat(servers.get(3))
+        .failsWithin(TestCluster.READY)
+        .withThrowableThat()
+        .withMessageContaining("n1 runs at " + cluster.peerUrl(0));
+    assertThat(cluster.ok("member list").lines()).hasSize(2);
+    assertThat(cluster.refused("member can-stop n2")).contains("no quorum: default");
+  }
+
+  @Test
+  void settings_that_would_found_or_open_a_cluster_by_mistake_are_refused() {
+    assertThatThrownBy(() -> InProcessServer.options(flags(0)))
+        .hasMessageContaining("needs --join");
+    joinFirst(1);
+    cluster.withTls();
+    Map.of(
+            List.of("--join-secret-file="), "needs --join-secret-file",
+            List.of("--name="), "needs a --name",
+            List.of("--initial-cluster-state=existing"), "--join replaces",
+            List.of("--listen-peer-urls=http://0.0.0.0:1"), "--initial-advertise-peer-urls")
+        .forEach((more, error) -> {
+          var flags = flags(0, more.toArray(String[]::new));
+          flags.addAll(0, cluster.certificates().serverFlags());
+          assertThatThrownBy(() -> InProcessServer.options(flags)).hasMessageContaining(error);
+        });
+  }
+
+  @Test
+  @Tag("long")
+  void a_cluster_with_tls_and_users_heals_grows_and_shrinks() throws IOException {
+    cluster.withTls();
+    common.addAll(cluster.certificates().serverFlags());
+    common.add("--peer-transport=grpc");
+    joinFirst(3);
+    Stream.of(0, 1, 2).forEach(this::start);
+    assertThat(init().succeeded()).contains("n1, n2, n3");
+    awaitReady(0, 1, 2);
+    Stream.of(
+            "keyspace create shop",
+            "--keyspace=shop put k v",
+            "user add root:secret",
+            "auth enable")
+        .forEach(cluster::ok);
+    cluster.withUsers();
+
+    servers.remove(2).join().stop();
+    Eventually.until(
+        () -> cluster.run("member can-stop n2"), ran -> ran.err().contains("default, shop"));
+    TestCluster.delete(cluster.dataDirectory(2));
+    start(2);
+    awaitReady(2);
+    Eventually.until(() -> cluster.run("member can-stop n2"), ran -> ran.exit() == 0);
+    assertThat(cluster.runAt(2, "--keyspace=shop get k --consistency=s").succeeded()).contains("v");
+
+    start(3);
+    start(4);
+    awaitReady(3, 4);
+    assertThat(cluster.refused("member shrink 3")).contains("would remove n4, n5");
+    assertThat(cluster.ok("member shrink 3 --yes")).contains("Removed n5\nRemoved n4");
+    Stream.of(3, 4).forEach(index -> servers.remove(index).join().stopRemoved());
+    assertThat(cluster.ok("member shrink 3")).isEqualTo("No member is left over");
+    assertThat(cluster.ok("member list").lines()).hasSize(3);
+    assertThat(cluster.ok("--keyspace=shop get k")).endsWith("v");
+  }
+}
