@@ -157,6 +157,30 @@ final class JoinTest {
     assertThat(members()).isEqualTo(before);
   }
 
+  /// Asks all members, but never starts.
+  private List<JoinMessage> ask(JoinCandidate candidate) {
+    world.run(Duration.ofSeconds(7));
+    return world.joinUrls.stream()
+        .flatMap(url -> world.call(null, url, new JoinMessage.Admit(candidate)).stream())
+        .toList();
+  }
+
+  @Test
+  void a_successor_that_has_not_started_holds_its_name_until_it_is_replaced() {
+    found();
+    at(2).wipe();
+    var silent = new JoinCandidate(1, "n2", List.of(at(2).url), List.of());
+    var _ = ask(silent);
+    assertThat(ask(silent)).allMatch(JoinMessage.Admitted.class::isInstance);
+    var twin = new JoinCandidate(2, "n2", List.of("http://twin:2380"), List.of());
+    assertThat(ask(twin).toString()).contains("has yet to start");
+
+    at(2).start();
+    world.run(WHILE);
+    assertThat(members()).anyMatch(each -> each.id() == at(2).member).hasSize(3);
+    assertThat(ask(silent).toString()).contains("removed before it started");
+  }
+
   @Test
   void a_member_with_data_announces_its_new_address() {
     found();
