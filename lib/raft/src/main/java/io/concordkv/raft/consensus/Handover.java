@@ -131,7 +131,10 @@ final class Handover {
   }
 
   private boolean isFaster(Progress peer) {
-    return peer.active() && !peer.lost() && self.stalledTicks / FASTER >= peer.delay().ticks();
+    // One quick acknowledgement does not show that a slow disk has recovered.
+    int least = peer.delay().isSlow() ? self.config.electionTicks() : 0;
+    int delay = Math.max(least, peer.delay().ticks());
+    return peer.active() && !peer.lost() && self.stalledTicks / FASTER >= delay;
   }
 
   /// Tries the faster members in turn. Proposals pass for an election timeout between two attempts.
