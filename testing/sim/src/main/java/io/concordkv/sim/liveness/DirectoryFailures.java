@@ -9,6 +9,7 @@ import io.concordkv.testkit.Simulation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +41,14 @@ public final class DirectoryFailures {
         .world()
         .after(
             Duration.ofNanos(chance.nextLong(swarm.setup().chaos().toNanos() + 1)),
-            () -> copy = node.up() == null ? null : copyOf(node));
+            () -> copy = node.up() == null || votesAlone(node) ? null : copyOf(node));
+  }
+
+  /// Such a replica elects itself without a message, so no member can tell it that it is outdated.
+  private static boolean votesAlone(SimNode node) {
+    return Objects.requireNonNull(node.up()).hosted().stream()
+        .map(shard -> shard.replica().status().configuration())
+        .anyMatch(group -> group.voters().equals(Set.of(node.id())));
   }
 
   public List<PartialFailure> all() {
