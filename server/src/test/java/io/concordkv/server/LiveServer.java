@@ -7,6 +7,7 @@ import io.concordkv.node.api.Bootstrap;
 import io.concordkv.node.api.NodeConfig;
 import io.concordkv.node.auth.Principal;
 import io.concordkv.node.command.Command;
+import io.concordkv.node.protocol.ClusterFeature;
 import io.concordkv.server.audit.AuditLog;
 import io.concordkv.server.grpc.LeakedBuffers;
 import io.concordkv.server.local.LocalMethods;
@@ -21,6 +22,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -137,6 +139,22 @@ public final class LiveServer implements AutoCloseable {
     node.defaultShard().whenReady(ready::countDown);
     await(ready);
     return this;
+  }
+
+  /// Waits for the writes of a new cluster itself: its ids and its finalization.
+  public void awaitFounding() {
+    var founded = new CountDownLatch(1);
+    env.loop().post(() -> checkFounding(founded));
+    await(founded);
+  }
+
+  private void checkFounding(CountDownLatch founded) {
+    if (node.defaultShard().stateMachine().tables().histories().ids().isKnown()
+        && node.upgrade().isFinalized(ClusterFeature.NEWEST)) {
+      founded.countDown();
+    } else {
+      env.loop().after(Duration.ofMillis(10), () -> checkFounding(founded));
+    }
   }
 
   /// Starts both. The second member of the cluster never runs, so no write succeeds.

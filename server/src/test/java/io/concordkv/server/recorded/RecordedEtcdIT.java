@@ -111,6 +111,10 @@ final class RecordedEtcdIT {
   private Callable<Void> playing(Scenario scenario, Path home) {
     return () -> {
       try (var server = LiveServer.open(home, node(scenario), config -> edge(scenario, config))) {
+        if (scenario.name().contains("hash")) {
+          // `Hash` covers all rows, so two calls are equal only without writes between them.
+          server.awaitFounding();
+        }
         if (scenario.file().equals("gateway.jsonl")) {
           new HttpPlayer(server.port()).play(scenario);
         } else {
