@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Sends join requests to peer ports. Not thread-safe.
 final class JoinCalls {
+  private static final String DENIED = "it has another join secret";
   private static final int REPETITIONS = 5;
   private static final Duration REPETITION_PAUSE = Duration.ofMillis(20);
 
@@ -73,8 +74,7 @@ final class JoinCalls {
     var text = PeerPages.read(options.wire(), address, tls(url), path).json();
     var response = seal.response(path, text);
     if (response == null) {
-      throw new IOException(
-          text.equals(JoinSeal.DENIED) ? "it has another join secret" : "it runs without --join");
+      throw new IOException(text.equals(JoinSeal.DENIED) ? DENIED : "it runs without --join");
     }
     return response;
   }
@@ -91,6 +91,11 @@ final class JoinCalls {
       return "cannot connect";
     }
     return failure.getMessage() == null ? failure.toString() : TlsFailure.reason(failure);
+  }
+
+  /// Whether a process has rejected the secret.
+  boolean isDenied() {
+    return failures.containsValue(DENIED);
   }
 
   /// A suffix for a message, with the URLs that do not answer; empty: all do.

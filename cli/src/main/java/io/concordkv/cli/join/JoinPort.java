@@ -115,7 +115,10 @@ public final class JoinPort {
         }
       }
       synchronized (this) {
-        reasons.accept(member.reason() + calls.failures());
+        reasons.accept(
+            calls.isDenied()
+                ? "the join secrets differ" + calls.failures()
+                : member.reason() + calls.failures());
       }
       JoinCalls.pause(POLL);
     }

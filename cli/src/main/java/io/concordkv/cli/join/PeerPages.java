@@ -53,7 +53,11 @@ public final class PeerPages {
     try (var http = builder.build()) {
       var request = HttpRequest.newBuilder(URI.create(url + path)).timeout(PATIENCE).build();
       var answer = http.send(request, HttpResponse.BodyHandlers.ofString());
-      var cluster = answer.headers().firstValue("X-Etcd-Cluster-Id").orElse("");
+      var cluster =
+          answer
+              .headers()
+              .firstValue("X-Etcd-Cluster-Id")
+              .orElseThrow(() -> new IOException("it is not a peer port"));
       return new Roster.Page(Long.parseUnsignedLong(cluster, 16), answer.body());
     }
   }

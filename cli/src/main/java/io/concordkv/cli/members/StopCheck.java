@@ -29,7 +29,7 @@ public record StopCheck(ConcordClient client) {
     if (!endangered.isEmpty()) {
       throw new CommandFailure(
           ExitCode.ERROR,
-          "without %s, these keyspaces may have no quorum: %s%s. Wait until their other replicas run and have caught up; `concord shard list` shows them"
+          "without %s, these keyspaces may have no quorum: %s%s. Wait until their other replicas run, reach each other and have caught up; `concord doctor` shows problems"
               .formatted(
                   who,
                   String.join(", ", endangered.subList(0, Math.min(MAX_NAMED, endangered.size()))),

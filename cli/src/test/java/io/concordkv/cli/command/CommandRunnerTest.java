@@ -52,10 +52,11 @@ final class CommandRunnerTest {
   }
 
   /// The commands of a cluster, without those for files, and without those that take any words:
-  /// `lock` and the queries.
+  /// `lock`, `member can-stop` and the queries.
   static Stream<List<String>> clusterCommands() {
     return commands()
-        .filter(words -> !String.join(" ", words).matches("index (search|aggregate)"))
+        .filter(
+            words -> !String.join(" ", words).matches("index (search|aggregate)|member can-stop"))
         .filter(words ->
             words.isEmpty() || !List.of("engine", "dump", "lock").contains(words.getFirst()));
   }

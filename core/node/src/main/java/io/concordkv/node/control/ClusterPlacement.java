@@ -107,7 +107,7 @@ public final class ClusterPlacement {
 
   /// The voters of a shard, including witnesses.
   ///
-  /// @param current those that are connected and have caught up
+  /// @param current those that are connected to each other, and have caught up
   public record Voters(List<Long> all, List<Long> current) {}
 
   ClusterPlacement(

@@ -113,9 +113,10 @@ final class LoadSurvey {
     applied.forEach((shard, byNode) -> {
       long least = Math.max(1, Collections.max(byNode.values()) - MAX_LAG_ENTRIES);
       var all = reports.voters(shard);
+      var alive = all.stream().filter(this::isAlive).toList();
       var current =
-          all.stream()
-              .filter(this::isAlive)
+          alive.stream()
+              .filter(node -> Collections.disjoint(reports.unreached(node), alive))
               .filter(node -> reports.isWitness(node) || byNode.getOrDefault(node, 0L) >= least)
               .toList();
       found.put(shard, new ClusterPlacement.Voters(all, current));
@@ -141,7 +142,8 @@ final class LoadSurvey {
   }
 
   private LoadReport report() {
-    return shards.report().withPriority(priority);
+    var unreached = members().stream().map(Member::id).filter(id -> !isAlive(id)).toList();
+    return shards.report().withPriority(priority).withUnreached(unreached);
   }
 
   /// Asks the leader of a shard to let another node lead. A lost request is no harm.

@@ -83,7 +83,7 @@ public final class ClusterFounding {
     if (!members.isEmpty()) {
       var best =
           members.stream()
-              .max(Comparator.comparing(each -> each.leaderUrls().size()))
+              .max(Comparator.comparingInt(each -> each.leaderUrls().size()))
               .orElseThrow();
       return new Outcome.Exists(!best.leaderUrls().isEmpty(), best.reason());
     } else if (!silent.isEmpty()) {

@@ -14,7 +14,8 @@ import java.util.stream.IntStream;
 ///
 /// @param version the version of the shard map that the node follows
 /// @param priority the priority of the node in elections
-public record LoadReport(long version, List<Replica> replicas, int priority) {
+/// @param unreached the members to which it has no connection; an older release names none
+public record LoadReport(long version, List<Replica> replicas, int priority, List<Long> unreached) {
 
   /// A replica on the node that reports.
   ///
@@ -55,6 +56,11 @@ public record LoadReport(long version, List<Replica> replicas, int priority) {
 
   public LoadReport {
     replicas = List.copyOf(replicas);
+    unreached = List.copyOf(unreached);
+  }
+
+  public LoadReport(long version, List<Replica> replicas, int priority) {
+    this(version, replicas, priority, List.of());
   }
 
   public LoadReport(long version, List<Replica> replicas) {
@@ -62,7 +68,11 @@ public record LoadReport(long version, List<Replica> replicas, int priority) {
   }
 
   public LoadReport withPriority(int priority) {
-    return new LoadReport(version, replicas, priority);
+    return new LoadReport(version, replicas, priority, unreached);
+  }
+
+  public LoadReport withUnreached(List<Long> members) {
+    return new LoadReport(version, replicas, priority, members);
   }
 
   public static Frame question() {
@@ -88,6 +98,9 @@ public record LoadReport(long version, List<Replica> replicas, int priority) {
                 replicas,
                 (out, each) ->
                     out.varint(each.quota.bytes()).list(each.quota.alarms(), ByteWriter::u32));
+    if (!unreached.isEmpty()) {
+      payload.list(unreached, ByteWriter::u64);
+    }
     return FrameKind.LOAD.frame(1, payload.finish());
   }
 
@@ -116,6 +129,7 @@ public record LoadReport(long version, List<Replica> replicas, int priority) {
             .mapToObj(
                 i -> replicas.get(i).with(i < quotas.size() ? quotas.get(i) : ShardQuota.NONE))
             .toList(),
-        priority);
+        priority,
+        in.remaining() == 0 ? List.of() : in.list(ByteReader::u64));
   }
 }

@@ -101,6 +101,12 @@ public final class LoadReports {
     return known == null ? 0 : known.report.version();
   }
 
+  /// The members to which a node has no connection, as far as it has reported.
+  public List<Long> unreached(long node) {
+    var known = byNode.get(node);
+    return known == null ? List.of() : known.report.unreached();
+  }
+
   /// The replicas on a node; empty if it has not reported.
   public List<Replica> replicas(long node) {
     var known = byNode.get(node);

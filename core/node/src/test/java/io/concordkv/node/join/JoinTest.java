@@ -190,6 +190,29 @@ final class JoinTest {
     assertThat(members()).anyMatch(each -> each.peerUrls().equals(List.of(at(2).url)));
   }
 
+  private List<Long> currentVoters() {
+    world.run(Duration.ofSeconds(3));
+    var found = new ArrayList<List<Long>>();
+    var placement = node(0).placement();
+    placement.shards(
+        Reply.ofCluster(
+            _ -> found.add(requireNonNull(placement.voters().get(Node.GROUP)).current()), _ -> {}));
+    assertThat(world.simulation.runUntil(() -> !found.isEmpty(), WHILE)).isTrue();
+    return found.getFirst();
+  }
+
+  @Test
+  void voters_that_cannot_reach_each_other_do_not_permit_a_stop() {
+    found();
+    assertThat(currentVoters()).hasSize(3);
+    at(1).apart = at(2);
+    world.run(WHILE);
+    assertThat(currentVoters()).containsExactly(at(0).member);
+    at(2).kill();
+    world.run(WHILE);
+    assertThat(currentVoters()).containsExactlyInAnyOrder(at(0).member, at(1).member);
+  }
+
   private String problem(ReplicaCatchUp catchUp) {
     var answers = new ArrayList<String>();
     catchUp.check(answers::add);

@@ -88,6 +88,10 @@ final class JoiningMachines {
     final String name;
     String url = "http://host" + disks++ + ":2380";
     boolean cut;
+
+    /// The one machine that it cannot reach.
+    @Nullable Machine apart;
+
     String rejection = "";
     @Nullable EmptyMember empty;
     @Nullable Node node;
@@ -212,7 +216,12 @@ final class JoiningMachines {
 
     private boolean reaches(long id) {
       var other = byMember.get(id);
-      return other != null && other.cluster == cluster && !cut && !other.cut;
+      return other != null
+          && other.cluster == cluster
+          && !cut
+          && !other.cut
+          && !other.equals(apart)
+          && !equals(other.apart);
     }
 
     @Override
