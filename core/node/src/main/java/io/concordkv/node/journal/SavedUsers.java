@@ -13,6 +13,7 @@ import io.concordkv.node.command.Command;
 import io.concordkv.node.command.EnvelopeCodec;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -118,7 +119,7 @@ public final class SavedUsers {
     roles.remove(user);
   }
 
-  private TreeSet<String> rolesOf(String user) {
+  private Set<String> rolesOf(String user) {
     return roles.computeIfAbsent(user, _ -> new TreeSet<>());
   }
 

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Concurrent foundings and joins, with kills, wiped disks, partitions and duplicate names. At most
 /// one cluster acknowledges writes. After the faults it has all of them, and all its members.
 final class JoinProperty {
-  private JoiningMachines world;
+  private JoiningMachines world = new JoiningMachines(0, 0);
   private boolean mayWipe;
 
   static LongStream seeds() {
@@ -159,7 +160,7 @@ final class JoinProperty {
                     && members.stream().map(Member::name).sorted().toList().equals(names));
   }
 
-  private HashSet<String> keys(Machine machine) {
+  private Set<String> keys(Machine machine) {
     var found = new ArrayList<HashSet<String>>();
     Objects.requireNonNull(machine.node)
         .defaultShard()
