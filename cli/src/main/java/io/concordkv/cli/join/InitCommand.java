@@ -1,5 +1,7 @@
 package io.concordkv.cli.join;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.concordkv.base.ConcordException;
 import io.concordkv.cli.config.CommandWords;
 import io.concordkv.cli.config.ConfigException;
@@ -47,8 +49,8 @@ public final class InitCommand {
         throw new ConfigException("cluster init takes only flags; --help lists them");
       }
       var flags = new TreeMap<>(words.flags());
-      int members = number("members", flags.remove("members") instanceof String n ? n : "0");
-      int seconds = number("wait", flags.remove("wait") instanceof String n ? n : "60");
+      int members = number("members", requireNonNullElse(flags.remove("members"), "0"));
+      int seconds = number("wait", requireNonNullElse(flags.remove("wait"), "60"));
       var settings =
           ServerSettings.of(
               new CommandWords(List.of(), flags).flagWords(),

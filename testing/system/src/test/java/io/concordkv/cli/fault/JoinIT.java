@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -82,6 +83,11 @@ final class JoinIT {
   private void start(int index, String... more) {
     var flags = flags(index, more);
     servers.put(index, CompletableFuture.supplyAsync(() -> new InProcessServer(flags), threads));
+  }
+
+  /// The caller stops the server.
+  private InProcessServer take(int index) {
+    return Objects.requireNonNull(servers.remove(index)).join();
   }
 
   private Ran init(String... more) {
@@ -182,7 +188,7 @@ final class JoinIT {
         .forEach(cluster::ok);
     cluster.withUsers();
 
-    servers.remove(2).join().stop();
+    take(2).stop();
     Eventually.until(
         () -> cluster.run("member can-stop n2"), ran -> ran.err().contains("default, shop"));
     TestCluster.delete(cluster.dataDirectory(2));
@@ -196,7 +202,7 @@ final class JoinIT {
     awaitReady(3, 4);
     assertThat(cluster.refused("member shrink 3")).contains("would remove n4, n5");
     assertThat(cluster.ok("member shrink 3 --yes")).contains("Removed n5\nRemoved n4");
-    Stream.of(3, 4).forEach(index -> servers.remove(index).join().stopRemoved());
+    Stream.of(3, 4).forEach(index -> take(index).stopRemoved());
     assertThat(cluster.ok("member shrink 3")).isEqualTo("No member is left over");
     assertThat(cluster.ok("member list").lines()).hasSize(3);
     assertThat(cluster.ok("--keyspace=shop get k")).endsWith("v");
