@@ -143,9 +143,13 @@ def _run(*command: object) -> None:
 
 
 def free_addresses(count: int) -> list[str]:
-    with ExitStack() as stack:
-        sockets = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(count)]
-        return [f"127.0.0.1:{each.getsockname()[1]}" for each in sockets]
+    """Leaves each port in TIME_WAIT. A server can bind it, but the kernel gives it to no other socket."""
+    addresses = []
+    for _ in range(count):
+        with socket.create_server(("127.0.0.1", 0)) as server, socket.create_connection(server.getsockname()):
+            server.accept()[0].close()
+            addresses.append(f"127.0.0.1:{server.getsockname()[1]}")
+    return addresses
 
 
 @contextmanager

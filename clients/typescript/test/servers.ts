@@ -27,9 +27,12 @@ async function listen(server: Server): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
+/** Leaves each port in TIME_WAIT. A server can bind it, but the kernel gives it to no other socket. */
 export async function freeAddresses(count: number): Promise<string[]> {
-  const servers = Array.from({ length: count }, () => createServer());
+  const servers = Array.from({ length: count }, () => createServer((socket) => socket.end().resume()));
   const addresses = await Promise.all(servers.map(listen));
+  const ports = servers.map((server) => (server.address() as AddressInfo).port);
+  await Promise.all(ports.map((port) => once(connect(port, "127.0.0.1").resume(), "close")));
   await Promise.all(servers.map((server) => once(server.close(), "close")));
   return addresses;
 }
