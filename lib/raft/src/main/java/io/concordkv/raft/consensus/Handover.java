@@ -131,17 +131,17 @@ final class Handover {
   }
 
   private boolean isFaster(Progress peer) {
-    // One quick acknowledgement does not show that a slow disk has recovered.
-    int least = peer.delay().isSlow() ? self.config.electionTicks() : 0;
-    int delay = Math.max(least, peer.delay().ticks());
-    return peer.active() && !peer.lost() && self.stalledTicks / FASTER >= delay;
+    return peer.active() && !peer.lost() && self.stalledTicks / FASTER >= peer.delay().ticks();
   }
 
   /// Tries the faster members in turn. Proposals pass for an election timeout between two attempts.
   private void leaveStalled() {
     var heirs = new TreeSet<Long>();
     for (var peer : followers.all()) {
-      if (isFaster(peer) && mayTakeOver(peer)) {
+      // One quick acknowledgement does not show that a slow disk has recovered.
+      boolean doubted =
+          peer.delay().isSlow() && self.stalledTicks / FASTER < self.config.electionTicks();
+      if (isFaster(peer) && !doubted && mayTakeOver(peer)) {
         heirs.add(peer.member());
       }
     }
