@@ -55,13 +55,17 @@ public enum ClusterFeature {
 
   /// The finalization of upgrades. It stores the newest level of its release, which is this one or
   /// a later one.
-  FINALIZATION(15, 8);
+  FINALIZATION(15, 8),
+  /// Keyspaces that follow an etcd. An older release would accept writes of clients there.
+  SHADOWS(16, 9),
+  /// Certificates that are bound to a keyspace. An older release would let them into `default`.
+  TENANT_CERTIFICATES(17, 9);
 
   /// The newest feature that this release knows.
   public static final ClusterFeature NEWEST = values()[values().length - 1];
 
   /// The newest version in docs/formats/versions.md. It tells apart builds with the same name.
-  public static final int FORMAT_VERSION = 8;
+  public static final int FORMAT_VERSION = 9;
 
   private final int level;
   private final int format;
