@@ -15,6 +15,7 @@ import io.concordkv.server.plugin.KnownValidators;
 import io.concordkv.server.plugin.ValidatorNotices;
 import io.concordkv.server.plugin.ValidatorService;
 import io.concordkv.server.series.SeriesService;
+import io.concordkv.server.shadow.ShadowService;
 import io.concordkv.server.site.LocalSite;
 import io.concordkv.server.site.PrimaryGate;
 import io.concordkv.server.site.StandbyService;
@@ -57,6 +58,7 @@ record FeatureAssembly(
             InspectionAssembly.of(server, config, others, load, hotspots),
             new BackupService(node),
             new JournalService(node),
+            new ShadowService(server),
             new StandbyService(node.standby(), new ProtectedTenants(node)::admit),
             site,
             new PrimaryGate(node, server.clients().connections())),

@@ -82,6 +82,13 @@ public final class CommandExamples {
       concord import saved.jsonl  # stores the pairs of concord export
       concord export shop/ > saved.jsonl
       concord export shop/ --fields=name,place.lat > shops.csv
+      concord shadow start --etcd=http://etcd1:2379,http://etcd2:2379,http://etcd3:2379
+      concord shadow status
+      concord shadow switch --yes --max-pause=10s
+      concord shadow abort
+      concord shadow reload
+      concord shadow reverse --etcd=http://spare1:2379 --yes
+      concord shadow stop
       concord migrate from-etcd --endpoints=etcd1:2379 --to=n1:2379 --dry-run
       concord make-mirror 10.0.1.1:2379 --prefix=config/
       concord user add alice

@@ -14,6 +14,7 @@ import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.StatusResponse;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -118,13 +119,18 @@ public final class EndpointCommand {
       }
     }
 
+    private static final Set<String> SHADOW_ERRORS =
+        Set.of("KEYSPACE_IS_SHADOW", "SHADOW_LOADING", "RETURNED_TO_ETCD");
+
     /// Returns the problem of a member, or an empty text.
     private String check(ConcordClient client, Endpoint endpoint) {
       try {
         client.kv().range(ANY_KEY);
       } catch (ClientException.Rejected e) {
-        // The member read the permissions at the latest revision, so it can serve.
-        if (!permissionDenied(e)) {
+        // The member read the permissions or the shadow at the latest revision, so it can serve.
+        if (SHADOW_ERRORS.contains(e.errorName())) {
+          warn(endpoint + ": " + e.getMessage());
+        } else if (!permissionDenied(e)) {
           throw e;
         }
       }

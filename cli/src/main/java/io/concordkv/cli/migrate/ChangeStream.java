@@ -3,10 +3,9 @@ package io.concordkv.cli.migrate;
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.source.EventStream;
+import io.concordkv.cli.source.KeySpan;
 import io.concordkv.client.ClientException;
-import io.concordkv.client.Watcher;
-import io.concordkv.proto.etcdserverpb.WatchCreateRequest;
-import io.concordkv.proto.etcdserverpb.WatchResponse;
 import io.concordkv.proto.mvccpb.Event;
 import io.concordkv.proto.mvccpb.KeyValue;
 import java.time.Duration;
@@ -28,28 +27,17 @@ final class ChangeStream implements AutoCloseable {
   /// @param next first revision that is not complete with this batch
   record Batch(List<KeyValue> changes, long next) {}
 
-  private final Watcher watcher;
+  private final EventStream stream;
   private final Map<ByteString, KeyValue> pending = new LinkedHashMap<>();
   private long pendingBytes;
   private long next;
 
   /// @param revision first revision to deliver; 0: the next change
   ChangeStream(PatientClient source, KeySpan span, long revision) {
-    this.watcher =
-        source
-            .client()
-            .watch()
-            .open(
-                WatchCreateRequest.newBuilder()
-                    .setKey(span.start())
-                    .setRangeEnd(span.end())
-                    .setStartRevision(revision)
-                    .setProgressNotify(true)
-                    .setFragment(true)
-                    .build());
-    this.next = watcher.revision();
+    stream = new EventStream(source.client(), span, revision, true, true);
+    next = stream.next();
     if (next == 0) {
-      watcher.close();
+      stream.close();
       throw new CommandFailure(
           ExitCode.BAD_CONNECTION, "etcd does not start a watch: repeat this command later");
     }
@@ -62,32 +50,29 @@ final class ChangeStream implements AutoCloseable {
 
   /// Asks the source to confirm that no changes are missing. The answer is a batch.
   void requestProgress() {
-    watcher.requestProgress();
+    stream.requestProgress();
   }
 
   /// Returns the batches of the next message, or an empty list after `timeout`.
   ///
   /// @throws ClientException.Compacted if the source no longer has the next changes
   List<Batch> poll(Duration timeout) throws InterruptedException {
-    var message = watcher.poll(timeout);
+    var message = stream.poll(timeout);
     if (message == null) {
       return List.of();
     }
     var batches = new ArrayList<Batch>();
-    var events = message.getEventsList();
-    for (int from = 0, to; from < events.size(); from = to) {
-      to = endOfRevision(events, from);
-      var revision = events.subList(from, to);
+    for (var part : message.parts()) {
+      var revision = part.events();
       long bytes = revision.stream().mapToLong(event -> event.getKv().getSerializedSize()).sum();
-      long start = revision.getFirst().getKv().getModRevision();
       if (!pending.isEmpty()
           && (pending.size() + revision.size() > MAX_KEYS || pendingBytes + bytes > MAX_BYTES)) {
-        batches.add(batch(start));
+        batches.add(batch(part.revision()));
       }
       revision.forEach(event -> pending.put(event.getKv().getKey(), changed(event)));
       pendingBytes += bytes;
     }
-    batches.add(batch(after(message)));
+    batches.add(batch(message.next()));
     return batches;
   }
 
@@ -99,15 +84,6 @@ final class ChangeStream implements AutoCloseable {
     return batch;
   }
 
-  private static int endOfRevision(List<Event> events, int from) {
-    long revision = events.get(from).getKv().getModRevision();
-    int to = from;
-    while (to < events.size() && events.get(to).getKv().getModRevision() == revision) {
-      to++;
-    }
-    return to;
-  }
-
   /// Returns a deletion as a pair with version 0.
   private static KeyValue changed(Event event) {
     return event.getType() == Event.EventType.DELETE
@@ -115,17 +91,8 @@ final class ChangeStream implements AutoCloseable {
         : event.getKv();
   }
 
-  /// Returns the first revision that is not complete after `message`.
-  private static long after(WatchResponse message) {
-    if (message.getEventsCount() == 0) {
-      return message.getHeader().getRevision() + 1;
-    }
-    long last = message.getEvents(message.getEventsCount() - 1).getKv().getModRevision();
-    return message.getFragment() ? last : last + 1;
-  }
-
   @Override
   public void close() {
-    watcher.close();
+    stream.close();
   }
 }

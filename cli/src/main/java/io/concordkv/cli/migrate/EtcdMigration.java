@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import io.concordkv.cli.migrate.MigrationState.Phase;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.source.KeySpan;
+import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.cli.text.ByteText;
 import io.concordkv.client.ClientException;
 import io.concordkv.proto.etcdserverpb.RangeRequest;
@@ -30,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 ///    client has written for a [QuietPeriod].
 final class EtcdMigration implements AutoCloseable {
   private static final Duration TICK = Duration.ofSeconds(1);
+  private static final Duration LAST_CHECK = Duration.ofMinutes(2);
   private static final Duration QUICK = Duration.ofMillis(100);
 
   /// Interval of writes that only store the position.
@@ -336,8 +339,14 @@ final class EtcdMigration implements AutoCloseable {
   /// Whether a client has written to the source since [#finish]. It copies nothing.
   boolean hasLateWrite(QuietPeriod period) throws InterruptedException {
     long revision = header().getRevision();
+    long startNanos = System.nanoTime();
     try {
       while (changes.next() <= revision) {
+        if (System.nanoTime() - startNanos > LAST_CHECK.toNanos()) {
+          throw new CommandFailure(
+              ExitCode.BAD_CONNECTION,
+              "do not switch: etcd does not tell whether it has got a write after the last copy. Migrate into an empty target");
+        }
         changes.requestProgress();
         for (var batch : changes.poll(QUICK)) {
           if (period.observe(batch.changes())) {

@@ -6,6 +6,8 @@ import io.concordkv.cli.command.RootCommand;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ShownText;
+import io.concordkv.cli.source.KeySpan;
+import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.cli.text.ByteText;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;

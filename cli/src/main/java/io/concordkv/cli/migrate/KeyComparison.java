@@ -1,6 +1,7 @@
 package io.concordkv.cli.migrate;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.source.KeySpan;
 import io.concordkv.proto.etcdserverpb.RangeResponse;
 import io.concordkv.proto.mvccpb.KeyValue;
 import java.util.ArrayList;

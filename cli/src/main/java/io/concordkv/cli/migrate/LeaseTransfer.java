@@ -2,6 +2,7 @@ package io.concordkv.cli.migrate;
 
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.source.ConcurrentCalls;
 import io.concordkv.client.ClientException;
 import io.concordkv.proto.etcdserverpb.LeaseStatus;
 import io.concordkv.proto.etcdserverpb.LeaseTimeToLiveResponse;

@@ -5,9 +5,13 @@ import io.concordkv.cli.migrate.MigrationReport.Obstacle;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
 import io.concordkv.cli.print.ShownText;
+import io.concordkv.cli.source.KeySpan;
+import io.concordkv.cli.source.MigrationLog;
+import io.concordkv.cli.source.UserListing;
 import io.concordkv.cli.text.ByteText;
 import io.concordkv.client.ClientException;
 import io.concordkv.proto.etcdserverpb.CompactionRequest;
+import org.jspecify.annotations.Nullable;
 
 /// The steps of `--finish`. The last one looks at the source, so the verdict covers each write that
 /// was acknowledged before it.
@@ -33,6 +37,7 @@ record MigrationEnd(
     boolean secured = target.hasAuthentication();
     boolean wanted = source.requiresLogin();
     boolean closed = !secured && target.requiresLogin();
+    var users = users();
     boolean lacksUsers =
         span.prefix().isEmpty() && !copyUsers(report, secured) && (secured || wanted);
     // The first raise may take long. The second one covers the leases that have expired meanwhile.
@@ -49,6 +54,13 @@ record MigrationEnd(
           "do not switch: etcd has got a write after the last copy, to the key %s. Stop all its clients, and migrate into an empty target"
               .formatted(ShownText.of(ByteText.decode(quiet.lastKey().toByteArray()))));
     }
+    var latest = users();
+    if (users != null && latest != null && !users.equals(latest)) {
+      throw new CommandFailure(
+          ExitCode.NOT_READY,
+          "the keys are copied, but etcd has changed %s after their copy. Repeat that in the target, but do not repeat this command"
+              .formatted(ShownText.of(String.join(", ", users.differences(latest)))));
+    }
     var obstacle = lacksUsers ? Obstacle.LACKS_USERS : Obstacle.NONE;
     if (closed || (wanted && !secured)) {
       obstacle = closed ? Obstacle.CLOSED : Obstacle.EXPOSED;
@@ -64,6 +76,15 @@ record MigrationEnd(
       throw new CommandFailure(
           ExitCode.NOT_READY,
           "the keys are copied, but the target needs authentication. Do not repeat this command");
+    }
+  }
+
+  /// Null: they are not copied, or this user may not read them.
+  private @Nullable UserListing users() throws InterruptedException {
+    try {
+      return span.prefix().isEmpty() ? source.call(UserListing::of) : null;
+    } catch (ClientException.Rejected denied) {
+      return null;
     }
   }
 

@@ -2,6 +2,7 @@ package io.concordkv.cli.migrate;
 
 import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.print.ShownText;
+import io.concordkv.cli.source.KeySpan;
 import io.concordkv.client.ClientException;
 import io.concordkv.proto.etcdserverpb.StatusResponse;
 import java.util.List;

@@ -2,6 +2,7 @@ package io.concordkv.cli.migrate;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.print.JsonText;
+import io.concordkv.cli.source.KeySpan;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import java.util.Base64;
 import java.util.Locale;

@@ -1,5 +1,6 @@
 package io.concordkv.cli.migrate;
 
+import io.concordkv.cli.source.MigrationLog;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 

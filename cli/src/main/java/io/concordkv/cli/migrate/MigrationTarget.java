@@ -3,6 +3,8 @@ package io.concordkv.cli.migrate;
 import com.google.protobuf.ByteString;
 import io.concordkv.cli.outcome.CommandFailure;
 import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.source.ConcurrentCalls;
+import io.concordkv.cli.source.KeySpan;
 import io.concordkv.cli.text.ByteText;
 import io.concordkv.client.ClientException;
 import io.concordkv.proto.etcdserverpb.Compare;

@@ -1,6 +1,8 @@
 package io.concordkv.cli.migrate;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.source.MigrationLog;
+import io.concordkv.cli.source.UserListing;
 import io.concordkv.client.ClientException;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
@@ -10,7 +12,6 @@ import io.concordkv.proto.etcdserverpb.RangeRequest;
 import io.concordkv.proto.etcdserverpb.ResponseHeader;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -68,19 +69,8 @@ final class PatientClient implements AutoCloseable {
     return call(client -> client.kv().range(request)).getHeader();
   }
 
-  /// Whether authentication is enabled. `AuthStatus` needs the role root, and etcd 3.4 lacks it.
-  /// But every release refuses the login of an unknown user exactly if authentication is enabled.
   boolean requiresLogin() {
-    var nobody = options.withUser("concord-migrate-" + UUID.randomUUID(), "none");
-    try (var stranger = ConcordClient.open(nobody)) {
-      var _ = stranger.lease().timeToLive(1, false);
-      return false;
-    } catch (ClientException.Rejected e) {
-      if (e.isTemporary()) {
-        throw e;
-      }
-      return true;
-    }
+    return UserListing.requiresLogin(options);
   }
 
   /// Whether this keyspace has authentication of its own. A closed one without it requires the

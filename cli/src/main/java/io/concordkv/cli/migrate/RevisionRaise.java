@@ -1,6 +1,7 @@
 package io.concordkv.cli.migrate;
 
 import com.google.protobuf.ByteString;
+import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.client.ClientException;
 import io.concordkv.proto.etcdserverpb.DeleteRangeRequest;
 import io.concordkv.proto.etcdserverpb.PutRequest;

@@ -32,6 +32,7 @@ import io.concordkv.cli.plugin.PluginCommand;
 import io.concordkv.cli.plugin.ValidatorCommand;
 import io.concordkv.cli.series.SeriesCommand;
 import io.concordkv.cli.setup.SetupCommand;
+import io.concordkv.cli.shadow.ShadowCommands;
 import io.concordkv.cli.sink.SinkCommand;
 import io.concordkv.cli.standby.StandbyCommand;
 import io.concordkv.cli.tool.CompletionCommand;
@@ -75,6 +76,7 @@ public final class SharedCommands {
             new NodeCommand(),
             new DatacenterCommand(),
             new StandbyCommand(),
+            new ShadowCommands(),
             new ShardCommand(),
             new TransactionCommand(),
             new WatchersCommand(),

@@ -4,6 +4,7 @@ import io.concordkv.client.index.IndexClient;
 import io.concordkv.client.inspection.BackupClient;
 import io.concordkv.client.inspection.InspectionClient;
 import io.concordkv.client.inspection.JournalClient;
+import io.concordkv.client.inspection.ShadowClient;
 import io.concordkv.client.kv.IsolationLevel;
 import io.concordkv.client.kv.OptimisticTransaction;
 import io.concordkv.client.kv.TransactionLoop;
@@ -168,6 +169,11 @@ public final class ConcordClient implements AutoCloseable {
   /// Shows the state of the running cluster, also without a quorum.
   public InspectionClient inspection() {
     return inspection;
+  }
+
+  /// The state of this client's keyspace as the shadow of an etcd.
+  public ShadowClient shadow() {
+    return new ShadowClient(calls::blocking);
   }
 
   /// The schedules of backups.

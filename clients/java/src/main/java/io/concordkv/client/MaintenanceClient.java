@@ -74,11 +74,20 @@ public final class MaintenanceClient {
     return CallRouter.await(calls.read(MaintenanceGrpc.getAlarmMethod(), request));
   }
 
+  /// Raises an alarm. `CORRUPT` makes the whole cluster refuse all changes of keys and leases.
+  public AlarmResponse raise(AlarmMember alarm) {
+    return change(AlarmRequest.AlarmAction.ACTIVATE, alarm);
+  }
+
   /// Removes one alarm. The answer has it only if it was active.
   public AlarmResponse disarm(AlarmMember alarm) {
+    return change(AlarmRequest.AlarmAction.DEACTIVATE, alarm);
+  }
+
+  private AlarmResponse change(AlarmRequest.AlarmAction action, AlarmMember alarm) {
     var request =
         AlarmRequest.newBuilder()
-            .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
+            .setAction(action)
             .setMemberID(alarm.getMemberID())
             .setAlarm(alarm.getAlarm())
             .build();

@@ -37,6 +37,7 @@ import io.concordkv.node.requests.KeyspaceRequests;
 import io.concordkv.node.requests.RequestGuard;
 import io.concordkv.node.requests.ShardContext;
 import io.concordkv.node.requests.TransactionSteps;
+import io.concordkv.node.shadow.ShadowRequests;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.sharded.LocalReplica;
 import io.concordkv.node.sharded.ShardedLeases;
@@ -71,6 +72,7 @@ public final class HostedShard implements EtcdStore {
   private final KeyspaceRequests keyspace;
   private final LeaseRequests leases;
   private final ShardedLeases shardedLeases;
+  private final ShadowRequests shadow;
 
   /// As [ShardAssembly#ShardAssembly].
   HostedShard(
@@ -86,6 +88,7 @@ public final class HostedShard implements EtcdStore {
     keyspace = parts.keyspace;
     leases = parts.leases.requests();
     shardedLeases = node.leases();
+    shadow = new ShadowRequests(context, parts.maintenance.quota(), levels, parts.sharded);
   }
 
   LocalReplica local() {
@@ -161,6 +164,10 @@ public final class HostedShard implements EtcdStore {
     return parts.maintenance.alarms();
   }
 
+  public ShadowRequests shadow() {
+    return shadow;
+  }
+
   /// Snapshots of the local state, in directories.
   public NodeSnapshots snapshots() {
     return parts.maintenance.snapshots();
@@ -175,7 +182,10 @@ public final class HostedShard implements EtcdStore {
   public WatchHandle watch(WatchSink sink, Caller caller) {
     return parts.watchStreams.open(
         sink,
-        span -> parts.guard.watchRefusal(span, caller),
+        span -> {
+          var partial = stateMachine().readRefusal();
+          return partial == null ? parts.guard.watchRefusal(span, caller) : partial.message();
+        },
         handle -> parts.guard.follow(handle, sink, caller));
   }
 

@@ -324,6 +324,29 @@ public enum ErrorCode {
   STANDBY_REFUSED(Kind.FAILED_PRECONDITION, "concordkv: the standby command is refused"),
   COPY_OUTDATED(Kind.ABORTED, "concordkv: the copy was ended, or another job continues it"),
   BAD_JOURNAL_CALL(Kind.INVALID_ARGUMENT, "concordkv: the data of the copy is invalid"),
+  /// A shadow serves only serializable reads and watches, which lag behind etcd.
+  KEYSPACE_IS_SHADOW(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: the keyspace is a shadow of etcd: use etcd until `concord shadow switch`, or read"
+          + " with --consistency=s"),
+  SHADOW_LOADING(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: the keyspace loads a snapshot of etcd: `concord shadow status` shows the"
+          + " progress"),
+  RETURNED_TO_ETCD(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: the keyspace is closed for the return to etcd: `concord shadow status` shows"
+          + " its address"),
+  SHADOW_NEEDS_EMPTY(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: a shadow needs a keyspace without keys and leases: create one with `concord"
+          + " keyspace create NAME`"),
+  /// The reason may follow the text.
+  SHADOW_REFUSED(Kind.FAILED_PRECONDITION, "concordkv: the shadow command is refused"),
+  /// The command had no effect. Read the state of the shadow again.
+  SHADOW_CHANGED(
+      Kind.FAILED_PRECONDITION,
+      "concordkv: another follower or an operator has changed the shadow"),
   SHARD_MAP_CHANGED(
       Kind.UNAVAILABLE, "concordkv: the keyspaces changed in the meantime: try again"),
   BAD_SHARD_MAP(Kind.INVALID_ARGUMENT, "concordkv: the change of the shard map is impossible"),

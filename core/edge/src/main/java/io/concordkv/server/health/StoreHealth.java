@@ -13,11 +13,20 @@ import io.concordkv.node.command.Alarm;
 import io.concordkv.node.command.MemberType;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /// The health of a replica on this member.
 public final class StoreHealth implements KeyspaceHealth {
   private static final int MAX_PARTS = 64;
+
+  /// The errors of a healthy member whose clients belong to another store at present.
+  private static final Set<String> SERVED_ELSEWHERE =
+      Set.of(
+          ErrorCode.NOT_PRIMARY.message(),
+          ErrorCode.KEYSPACE_IS_SHADOW.message(),
+          ErrorCode.SHADOW_LOADING.message(),
+          ErrorCode.RETURNED_TO_ETCD.message());
 
   private final EtcdStore store;
 
@@ -101,7 +110,7 @@ public final class StoreHealth implements KeyspaceHealth {
         serializable,
         error ->
             then.accept(
-                error.equals(ErrorCode.NOT_PRIMARY.message()) && status.leader() != 0
+                SERVED_ELSEWHERE.contains(error) && (serializable || status.leader() != 0)
                     ? ""
                     : error));
   }

@@ -52,6 +52,12 @@ public record AuthCopy(
     }
   }
 
+  /// These users at another revision, from before which no proof of an identity is valid.
+  public AuthCopy at(long next) {
+    var renewed = users.stream().map(user -> user.with(user.password(), next)).toList();
+    return new AuthCopy(enabled, next, renewed, roles, deleted);
+  }
+
   /// These users without their permissions in sharded keyspaces, which only `default` has.
   public AuthCopy withoutSharded() {
     return new AuthCopy(

@@ -59,7 +59,8 @@ public enum CommandKind {
 
   /// As [#DECLARING_SHARD_MAP], for time series in partitions.
   SERIES_SHARD_MAP(70, ClusterFeature.SERIES_PARTITIONS),
-  FINALIZE_UPGRADE(71, ClusterFeature.FINALIZATION);
+  FINALIZE_UPGRADE(71, ClusterFeature.FINALIZATION),
+  SHADOW(72, ClusterFeature.SHADOWS);
 
   private static final @Nullable CommandKind[] BY_NUMBER = new CommandKind[256];
 
@@ -134,6 +135,7 @@ public enum CommandKind {
       case BACKUP_SCHEDULE, EXTENDED_SCHEDULE -> ScheduleChange.read(in);
       case HISTORY -> HistoryChange.read(in);
       case FINALIZE_UPGRADE -> FinalizeUpgrade.read(in);
+      case SHADOW -> ShadowCommand.read(in);
       case NOTICE -> notice(in);
       case UPDATE_SHARD_MAP,
           SITE_SHARD_MAP,

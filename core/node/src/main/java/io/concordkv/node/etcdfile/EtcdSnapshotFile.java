@@ -37,7 +37,11 @@ public final class EtcdSnapshotFile implements AutoCloseable {
 
   /// Fails with a [CorruptionError] if the file is no database of etcd.
   public static EtcdSnapshotFile open(FileSystem files, String path) {
-    var file = files.open(path, FileSystem.Mode.READ);
+    return of(files.open(path, FileSystem.Mode.READ));
+  }
+
+  /// As [#open], for an open file. The result closes it, and so does a failure.
+  public static EtcdSnapshotFile of(StoredFile file) {
     boolean opened = false;
     try {
       var snapshot = new EtcdSnapshotFile(file);

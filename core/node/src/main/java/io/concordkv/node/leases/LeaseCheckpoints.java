@@ -145,7 +145,7 @@ final class LeaseCheckpoints {
   }
 
   void sweep() {
-    if (shard.roleRefusal() != null || !tracks()) {
+    if (shard.clientRefusal() != null || !tracks()) {
       return;
     }
     if (!enabled) {

@@ -71,7 +71,7 @@ public final class LeaseExpiry implements ShardComponent {
   @Override
   public void sweep() {
     long now = env.clock().nanos();
-    boolean refuses = shard.roleRefusal() != null;
+    boolean refuses = shard.clientRefusal() != null;
     if (refused && !refuses) {
       shard.restartLeases();
     }

@@ -166,7 +166,7 @@ public final class LeaseQueries implements ShardComponent {
 
   private void attempt(Asked question) {
     long now = clock.nanos();
-    var refusal = shard.roleRefusal();
+    var refusal = shard.clientRefusal();
     if (question.reply.cancelled()) {
       cancel(question);
     } else if (!shard.tables().split().serves()) {
@@ -216,7 +216,7 @@ public final class LeaseQueries implements ShardComponent {
   }
 
   private @Nullable LeaseState state(Question question, long lease) {
-    if (!checkpoints.tracks() || !shard.tables().split().serves() || shard.roleRefusal() != null) {
+    if (!checkpoints.tracks() || !shard.tables().split().serves() || shard.clientRefusal() != null) {
       return null;
     }
     if (question == Question.KEEP_ALIVE) {

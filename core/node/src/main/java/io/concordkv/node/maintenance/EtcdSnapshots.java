@@ -139,7 +139,7 @@ public final class EtcdSnapshots implements ShardComponent {
   public void open(Reply<Stream> reply) {
     env.loop()
         .post(() -> {
-          var refusal = refusal();
+          var refusal = shard.readRefusal() == null ? refusal() : shard.readRefusal();
           if (refusal != null) {
             reply.failed(new ConcordException(refusal));
             return;

@@ -179,10 +179,12 @@ public final class MemberComparison implements ShardComponent {
       long revision = question.getValue();
       if (revision <= shard.store().revision()) {
         asked.remove(member);
+        // Each base of a shadow has other data at the same revisions, so its hashes count apart.
+        long base = shard.tables().shadow().epoch() << Integer.SIZE;
         hash(
             revision,
             found -> {
-              var hash = new Hash(revision, found.hash(), found.compactRevision());
+              var hash = new Hash(revision, found.hash(), found.compactRevision() + base);
               if (member == self) {
                 received(self, hash);
               } else {

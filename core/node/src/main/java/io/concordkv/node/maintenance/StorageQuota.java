@@ -13,6 +13,7 @@ import io.concordkv.node.requests.PendingWrites;
 import io.concordkv.node.requests.ShardComponent;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.node.table.SpaceCost;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Decides which changes this member accepts: those that the active alarms allow and that fit into
@@ -60,6 +61,18 @@ public final class StorageQuota implements ChangeGuard, ShardComponent {
             ? null
             : limits.refusal(cost, () -> shard.store().residentGrowth(change));
     return admits(cost, shard.notices().refusal(change), beyondLimit, reply);
+  }
+
+  /// As [#admits(Mutation, Reply)], for the changes in one command of a shadow.
+  public boolean admitsAll(List<Mutation> changes, Reply<?> reply) {
+    long cost = changes.stream().mapToLong(SpaceCost::of).sum();
+    var beyondLimit =
+        cost == 0 || limits == null
+            ? null
+            : limits.refusal(
+                cost, () -> changes.stream().mapToLong(shard.store()::residentGrowth).sum());
+    var alarmed = cost > 0 && shard.notices().isFull() ? ErrorCode.NO_SPACE : null;
+    return admits(cost, alarmed, beyondLimit, reply);
   }
 
   @Override

@@ -98,7 +98,7 @@ public final class KeyspaceReads implements ShardComponent {
 
   /// @param serializable whether the read may miss the pending writes of committed transactions
   public void range(RangeQuery wanted, boolean serializable, Reply<Result.Ranged> reply) {
-    if (needsPrimary(serializable, reply) && refuses(reply)) {
+    if (refuses(serializable, reply)) {
       return;
     }
     var query =
@@ -125,9 +125,12 @@ public final class KeyspaceReads implements ShardComponent {
             && !reply.caller().equals(Caller.CLUSTER));
   }
 
-  /// Fails a linearizable read if another cluster or keyspace may have newer data.
-  private boolean refuses(Reply<?> reply) {
-    var refusal = shard.roleRefusal();
+  /// Fails a linearizable read if another store may have newer data, and each read of partial data.
+  private boolean refuses(boolean serializable, Reply<?> reply) {
+    var refusal =
+        needsPrimary(serializable, reply) || shard.readRefusal() != null
+            ? shard.clientRefusal()
+            : null;
     if (refusal != null) {
       reply.failed(refusal);
     }
@@ -191,7 +194,7 @@ public final class KeyspaceReads implements ShardComponent {
   ///
   /// @param serializable as for [#range]
   public void browse(BrowseQuery query, boolean serializable, Reply<BrowsePage> reply) {
-    if (needsPrimary(serializable, reply) && refuses(reply)) {
+    if (refuses(serializable, reply)) {
       return;
     }
     reserve(
@@ -229,7 +232,7 @@ public final class KeyspaceReads implements ShardComponent {
   ///
   /// @param serializable as for [#range]
   public void commit(Operation.GuardedCommit commit, boolean serializable, Reply<Result> reply) {
-    if (needsPrimary(serializable, reply) && refuses(reply)) {
+    if (refuses(serializable, reply)) {
       return;
     }
     reserve(

@@ -15,9 +15,9 @@ import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.command.RequestId;
+import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.node.command.UpdateCopies;
 import io.concordkv.node.intent.StoredTransactions;
-import io.concordkv.node.journal.JournalRecords;
 import io.concordkv.node.protocol.FrameKind;
 import io.concordkv.node.shard.ShardStateMachine;
 import io.concordkv.transport.Frame;
@@ -147,7 +147,7 @@ public final class PendingWrites implements ShardComponent {
   public void follow(ShardStateMachine shard) {
     appliedTerm = () -> shard.applied().last().term();
     serving = shard.tables().split()::serves;
-    roleRefusal = command -> JournalRecords.changesData(command) ? shard.roleRefusal() : null;
+    roleRefusal = shard::clientRefusal;
     steps.follow(shard);
     transactions = shard.transactions();
     transactions.observeReleases(this::retryLocked);
@@ -237,7 +237,7 @@ public final class PendingWrites implements ShardComponent {
         EnvelopeCodec.encode(
             CommandEnvelope.of(
                 group, id, reply.caller().principal(), clock.wall().toEpochMilli(), command));
-    boolean copies = command instanceof JournalCommand || command instanceof UpdateCopies;
+    boolean copies = command instanceof JournalCommand || command instanceof UpdateCopies || command instanceof ShadowCommand;
     if (encoded.length() > (copies ? NodeConfig.MAX_ENTRY_BYTES : config.maxEntryBytes())) {
       reply.failed(new ConcordException(ErrorCode.REQUEST_TOO_LARGE));
       return;

@@ -14,6 +14,7 @@ import io.concordkv.node.command.CommandEnvelope;
 import io.concordkv.node.command.EnvelopeCodec;
 import io.concordkv.node.command.JournalCommand;
 import io.concordkv.node.command.RequestId;
+import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.node.command.SplitCommand;
 import io.concordkv.node.intent.StepPlan;
 import io.concordkv.node.table.MembershipEntry;
@@ -171,6 +172,7 @@ final class ApplyBatch {
     return step != null
         || (tableCommand != null && tableCommand.command() instanceof SplitCommand.Fill)
         || (tableCommand != null && tableCommand.command() instanceof JournalCommand.Stage)
+        || (tableCommand != null && tableCommand.command() instanceof ShadowCommand.Load)
         || (tableCommand != null
             && tableCommand.command() instanceof Command.Auth(var change)
             && AuthSizes.cost(change) > 0);

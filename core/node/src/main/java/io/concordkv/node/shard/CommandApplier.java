@@ -16,6 +16,7 @@ import io.concordkv.mvcc.store.PurgeRows;
 import io.concordkv.node.auth.OperationRules;
 import io.concordkv.node.command.Command;
 import io.concordkv.node.command.CommandEnvelope;
+import io.concordkv.node.command.ShadowCommand;
 import io.concordkv.node.intent.StoredTransactions;
 import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.protocol.ClusterFeature;
@@ -73,6 +74,9 @@ final class CommandApplier {
     /// The shard has got the role of a primary, or its revision has jumped.
     void opened();
 
+    /// The store has further revisions, which were not published.
+    void versionsLoaded();
+
     /// The engine has other users.
     void usersReplaced();
   }
@@ -88,6 +92,7 @@ final class CommandApplier {
   private final Lessor lessor;
   private final ShardJournal journal;
   private final JournalApplier journaling;
+  private final ShadowApplier shadowing;
   private final CopyEvents copies;
   private final List<ApplyObserver> observers;
   private final FlushSchedule flushSchedule;
@@ -132,6 +137,7 @@ final class CommandApplier {
     journal = target.journal;
     copies = target.copies;
     journaling = new JournalApplier(target);
+    shadowing = new ShadowApplier(target, journaling);
     pace = new ApplyPace(env.loop(), engine, flushSchedule, this::proceed);
     measures = new ApplyMeasures(env);
     var files = new LsmFootprint(engine);
@@ -213,6 +219,7 @@ final class CommandApplier {
   private void start(ApplyBatch run) {
     measures.begin();
     journaling.refuse(run);
+    shadowing.refuse(run);
     var purge = run.purge;
     if (purge != null
         && purges.find(purge, rows -> finish(run, LoadedValues.NOTHING, rows), this::interrupt)) {
@@ -228,6 +235,7 @@ final class CommandApplier {
     leaveOutAnswers(run);
     run.plan = run.step == null ? null : transactions.plan(run.step);
     journaling.unpack(run);
+    shadowing.unpack(run);
     var piece = journaling.readPiece(run, engine);
     if (piece != null) {
       loadPiece(run, piece);
@@ -337,7 +345,12 @@ final class CommandApplier {
     run.membershipEntries.forEach(
         entry -> refusals.add(Optional.ofNullable(entry.apply(tables, batch))));
     var command = run.tableCommand;
-    var refusal = command == null ? null : journaling.apply(run, command, index, batch);
+    ErrorCode refusal;
+    if (command != null && command.command() instanceof ShadowCommand) {
+      refusal = shadowing.apply(run, command, result, index, batch);
+    } else {
+      refusal = command == null ? null : journaling.apply(run, command, index, batch);
+    }
     journal.save(batch);
     batch.put(ShardKeys.APPLIED, ShardKeys.encode(run.after, feature())).mark(index);
     boolean rotates = run.heavy ? flushSchedule.add(batch.bytes()) : run.rotates;
@@ -354,6 +367,8 @@ final class CommandApplier {
       copies.opened();
     } else if (run.sequel == JournalApplier.Sequel.USERS) {
       copies.usersReplaced();
+    } else if (run.sequel == JournalApplier.Sequel.VERSIONS) {
+      copies.versionsLoaded();
     }
     tell(run, result.outcomes(), refusals);
     if (run.refusedStep != null) {

@@ -3,6 +3,7 @@ package io.concordkv.node.shard;
 import io.concordkv.backup.journal.JournalItem;
 import io.concordkv.backup.journal.ShardPositions;
 import io.concordkv.base.ErrorCode;
+import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.Operation;
 import io.concordkv.mvcc.Outcome;
 import io.concordkv.mvcc.store.ChangeOnly;
@@ -44,6 +45,8 @@ final class JournalApplier {
     NONE,
     /// A base is complete, and the memory must be read from it.
     RELOAD,
+    /// A shadow has loaded versions of a base.
+    VERSIONS,
     /// The users were replaced, and must be read.
     USERS,
     /// The shard serves clients again, or its revision has jumped.
@@ -203,20 +206,7 @@ final class JournalApplier {
       return;
     }
     for (int i = 0; i < run.requests.size(); i++) {
-      var change = run.changes.get(i);
-      long revision = revisions.get(i + 1);
-      boolean effective =
-          change instanceof Operation
-              ? revision > revisions.get(i)
-              : !(outcomes.get(i) instanceof Outcome.Rejected);
-      if (effective) {
-        append(
-            run.envelopes.get(i),
-            revision,
-            new Command.Change(ChangeOnly.of(change)),
-            ShardPositions.NONE,
-            batch);
-      }
+      record(run.envelopes.get(i), i, run.changes.get(i), outcomes.get(i), batch);
     }
     var envelope = run.step;
     if (envelope != null && step != null && !batch.isEmpty()) {
@@ -231,6 +221,28 @@ final class JournalApplier {
             free ? ShardPositions.NONE : envelope.needs(),
             batch);
       }
+    }
+  }
+
+  /// Records the changes that the command of `envelope` has repeated in a shadow.
+  void recordReplay(
+      CommandEnvelope envelope, List<Mutation> changes, List<Outcome> outcomes, WriteBatch batch) {
+    for (int i = 0; i < changes.size() && journal.position() > 0; i++) {
+      record(envelope, i, changes.get(i), outcomes.get(i), batch);
+    }
+  }
+
+  /// @param place that of `change` in its batch
+  private void record(
+      CommandEnvelope envelope, int place, Mutation change, Outcome outcome, WriteBatch batch) {
+    long revision = revisions.get(place + 1);
+    boolean effective =
+        change instanceof Operation
+            ? revision > revisions.get(place)
+            : !(outcome instanceof Outcome.Rejected);
+    if (effective) {
+      var command = new Command.Change(ChangeOnly.of(change));
+      append(envelope, revision, command, ShardPositions.NONE, batch);
     }
   }
 
@@ -322,6 +334,8 @@ final class JournalApplier {
     if ((before == ShardRole.STANDBY) != (set.role() == ShardRole.STANDBY)) {
       // They name the shards of the other cluster, and no intent needs them any more.
       transactions.removeRecords(batch);
+      // A restore or another cluster replaces the keys that followed etcd.
+      tables.shadow().reset(batch);
     }
     if (set.role() != ShardRole.PRIMARY) {
       return;

@@ -17,10 +17,13 @@ import io.concordkv.node.auth.AuthCopy;
 import io.concordkv.node.auth.AuthStore;
 import io.concordkv.node.auth.OperationRules;
 import io.concordkv.node.cluster.ShardMap;
+import io.concordkv.node.command.Command;
+import io.concordkv.node.command.ShadowMode;
 import io.concordkv.node.command.ShardRole;
 import io.concordkv.node.intent.StoredTransactions;
 import io.concordkv.node.journal.ClusterCopies;
 import io.concordkv.node.journal.CopyErrors;
+import io.concordkv.node.journal.JournalRecords;
 import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.table.ApplyObserver;
 import io.concordkv.node.table.ClusterNotices;
@@ -100,7 +103,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     loadJournal();
     rules = new OperationRules(tables.auth(), store::leaseKeys);
     transactions =
-        new StoredTransactions(store, tables.notices()::refusal, rules, () -> applied().last());
+        new StoredTransactions(store, tables::refusal, rules, () -> applied().last());
     transactions.load(engine.view()).get().run();
     watches = new WatchHub(store, env, watch, listener::damaged);
     lessor = new Lessor(env.clock());
@@ -135,7 +138,8 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
         long revision = store.revision();
         swaps.forEach(Runnable::run);
         auth().load(engine);
-        endOutdatedAccess(users, revision);
+        // The next base of a shadow may have other changes at the same revisions.
+        endOutdatedAccess(users, readRefusal() == null ? revision : Long.MAX_VALUE);
         watches.restored();
         done.run();
       }
@@ -144,6 +148,12 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     @Override
     public void opened() {
       resume();
+    }
+
+    @Override
+    public void versionsLoaded() {
+      watches.endAll();
+      watches.restored();
     }
 
     @Override
@@ -203,6 +213,27 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
   }
 
   /// The error for writes, linearizable reads and renewals of leases; null: the shard serves them.
+  public @Nullable ConcordException clientRefusal() {
+    return orRoleRefusal(tables.shadow().refusal());
+  }
+
+  /// As [#clientRefusal()], for one command.
+  public @Nullable ConcordException clientRefusal(Command command) {
+    return JournalRecords.changesData(command)
+        ? orRoleRefusal(tables.shadow().refusal(command))
+        : null;
+  }
+
+  private @Nullable ConcordException orRoleRefusal(@Nullable ErrorCode code) {
+    return code == null ? roleRefusal() : new ConcordException(code);
+  }
+
+  /// The error for all reads and watches while a shadow has a part of its data; else null.
+  public @Nullable ErrorCode readRefusal() {
+    return tables.shadow().mode() == ShadowMode.LOADING ? ErrorCode.SHADOW_LOADING : null;
+  }
+
+  /// As [#clientRefusal()], if the reason is the role of the shard or of the cluster.
   public @Nullable ConcordException roleRefusal() {
     var refusal = clusterRefusal.get();
     return refusal != null || journal.role() == ShardRole.PRIMARY
@@ -402,6 +433,7 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     var users = auth().copy();
     long revision = store.revision();
     long stamp = journal.stamp();
+    long epoch = tables.shadow().epoch();
     swaps.forEach(Runnable::run);
     tables.load(engine);
     if (!mark.equals(ShardKeys.applied(engine))) {
@@ -413,6 +445,8 @@ public final class ShardStateMachine implements StateMachine, StateSource.Shard 
     if (journal.stamp() != stamp || journal.role() == ShardRole.STANDBY) {
       // The snapshot may contain a base.
       endOutdatedAccess(users, journal.stamp() == stamp ? 0 : revision);
+    } else if (tables.shadow().epoch() != epoch) {
+      endOutdatedAccess(users, Long.MAX_VALUE);
     }
     listener.restored();
     listener.membersChanged();

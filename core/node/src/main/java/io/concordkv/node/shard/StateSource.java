@@ -3,6 +3,7 @@ package io.concordkv.node.shard;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.env.Env;
 import io.concordkv.node.auth.StoredAuth;
+import io.concordkv.node.table.ShadowTable;
 import io.concordkv.node.table.ShardKeys;
 import io.concordkv.node.table.SplitTable;
 import io.concordkv.raft.SnapshotMark;
@@ -137,7 +138,7 @@ final class StateSource implements SnapshotSource {
               : PairStream.next(
                   cursor,
                   partBytes,
-                  key -> bare && (StoredAuth.isUserOrRole(key) || key.equals(SplitTable.KEY)));
+                  key -> bare && (StoredAuth.isUserOrRole(key) || key.equals(SplitTable.KEY) || key.equals(ShadowTable.REPORT)));
       case Files(var files) -> {
         if (first) {
           description = files.description();

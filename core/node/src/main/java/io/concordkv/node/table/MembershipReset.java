@@ -3,6 +3,7 @@ package io.concordkv.node.table;
 import io.concordkv.base.ConcordException;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.env.Clock;
+import io.concordkv.node.command.ShadowMode;
 import io.concordkv.node.intent.TransactionKeys;
 import io.concordkv.node.journal.ShardJournal;
 import io.concordkv.node.protocol.ClusterFeature;
@@ -44,13 +45,13 @@ public final class MembershipReset {
     }
     var journal = new ShardJournal();
     journal.load(engine);
-    if (journal.isLoading()) {
+    var tables = new ShardTables(clock, _ -> true);
+    tables.load(engine);
+    if (journal.isLoading() || tables.shadow().mode() == ShadowMode.LOADING) {
       throw new ConcordException(
           ErrorCode.SNAPSHOT_BASE,
           "the snapshot was taken amid a restore or a new copy: use another one");
     }
-    var tables = new ShardTables(clock, _ -> true);
-    tables.load(engine);
     var old = tables.members();
     var batch = new WriteBatch();
     for (var founder : founders) {

@@ -4,6 +4,7 @@ import io.concordkv.backup.journal.SourceIdentity;
 import io.concordkv.base.ErrorCode;
 import io.concordkv.base.InvariantError;
 import io.concordkv.base.env.Clock;
+import io.concordkv.mvcc.Mutation;
 import io.concordkv.node.auth.AuthChange;
 import io.concordkv.node.auth.AuthStore;
 import io.concordkv.node.auth.UserSessions;
@@ -36,6 +37,7 @@ public final class ShardTables {
   private final ScheduleTable schedules = add(new ScheduleTable());
   private final HistoryTable histories = add(new HistoryTable(copies.copies()));
   private final UpgradeTable upgrade = add(new UpgradeTable());
+  private final ShadowTable shadow = add(new ShadowTable());
   private final LeaseTimes leaseTimes;
   private final AuthTable auth;
   private final ArrayDeque<Long> mapChangeMillis = new ArrayDeque<>(0);
@@ -90,6 +92,16 @@ public final class ShardTables {
         histories.ids(),
         List.of(histories.origin(), schedules.state("").current()),
         created - shardMap().keyspaces().size());
+  }
+
+  public ShadowTable shadow() {
+    return shadow;
+  }
+
+  /// The error for a change of a client because of a shadow or an alarm; null: it is allowed.
+  public @Nullable ErrorCode refusal(Mutation change) {
+    var refusal = shadow.refusal();
+    return refusal == null ? notices.refusal(change) : refusal;
   }
 
   public LeaseTimes leaseTimes() {
@@ -158,13 +170,13 @@ public final class ShardTables {
     return contentFeature().max(histories.feature()).max(upgrade.feature());
   }
 
-  /// As [#feature], without the ids and the finalization. Each cluster has its own, and no copy
-  /// takes them over.
+  /// As [#feature], without the ids, the finalization and a shadow. Each cluster has its own, and
+  /// no copy takes them over.
   public ClusterFeature contentFeature() {
     var newest = ClusterFeature.BASE;
     for (var table : all) {
       newest =
-          table instanceof HistoryTable || table instanceof UpgradeTable
+          table instanceof HistoryTable || table instanceof UpgradeTable || table instanceof ShadowTable
               ? newest
               : newest.max(table.feature());
     }

@@ -120,6 +120,11 @@ public final class LeaseTable {
     return granted == null ? List.of() : List.copyOf(granted.keys);
   }
 
+  public boolean hasKeys(long id) {
+    var granted = leases.get(id);
+    return granted != null && !granted.keys.isEmpty();
+  }
+
   /// Detaches all keys in `span`.
   public void detachAll(Span span) {
     if (attached == 0) {

@@ -3,11 +3,14 @@ package io.concordkv.mvcc.store;
 import io.concordkv.base.Bytes;
 import io.concordkv.base.Check;
 import io.concordkv.base.CorruptionError;
+import io.concordkv.mvcc.ImportedVersion;
 import io.concordkv.mvcc.KeyValue;
 import io.concordkv.mvcc.Mutation;
 import io.concordkv.mvcc.MvccOptions;
+import io.concordkv.mvcc.index.LiveEntry;
 import io.concordkv.mvcc.index.LiveIndex;
 import io.concordkv.mvcc.lease.LeaseTable;
+import io.concordkv.mvcc.lease.StoredLease;
 import io.concordkv.mvcc.store.KeyspaceFormat.Meta;
 import io.concordkv.mvcc.store.KeyspaceFormat.Version;
 import io.concordkv.storage.engine.Order;
@@ -38,6 +41,92 @@ public final class KeyspaceImport {
   public static void bump(MvccStore store, long revision, WriteBatch batch) {
     store.keyspace.revisions.skipTo(revision);
     var _ = store.apply(List.of(new Mutation.Compact(revision)), LoadedValues.NOTHING, batch);
+  }
+
+  /// Deletes all keys, their history and all leases. The caller reloads `store` after the write.
+  public static void clear(MvccStore store, WriteBatch batch) {
+    store.suspend();
+    batch.deleteRange(store.format.dataRange());
+    batch.deleteRange(store.format.historyFrom(0));
+    batch.deleteRange(store.format.leaseRange());
+    batch.delete(store.format.metaKey());
+  }
+
+  /// Adds versions to a running store that was never compacted. They are in the order of their
+  /// changes, and after all that the store has. They cause no events.
+  ///
+  /// An old version may name a lease that has ended. That lease exists here only while it has keys.
+  ///
+  /// @param endedTtl the time to live that marks such a lease, in seconds
+  public static void append(
+      MvccStore store, List<ImportedVersion> versions, long endedTtl, WriteBatch batch) {
+    var keyspace = store.keyspace;
+    var format = store.format;
+    for (var each : versions) {
+      var pair = each.pair();
+      var key = pair.key().detached();
+      long main = pair.modRevision();
+      long lease = each.tombstone() ? 0 : pair.lease();
+      keyspace.revisions.skipTo(main);
+      if (lease != 0 && keyspace.leases.get(lease) == null) {
+        keyspace.leases.grant(new StoredLease(lease, endedTtl));
+        batch.put(format.leaseKey(lease), format.lease(endedTtl));
+      }
+      var before = keyspace.live.find(key);
+      long oldLease = before == null ? 0 : before.lease();
+      keyspace.leases.move(key, oldLease, lease);
+      var left = keyspace.leases.get(oldLease);
+      if (left != null && left.ttlSeconds() == endedTtl && !keyspace.leases.hasKeys(oldLease)) {
+        keyspace.leases.revoke(oldLease);
+        batch.delete(format.leaseKey(oldLease));
+      }
+      if (before != null) {
+        keyspace.supersede(before, main, each.tombstone());
+      }
+      var version = Version.TOMBSTONE;
+      if (!each.tombstone()) {
+        long created = pair.createRevision();
+        int valueBytes = pair.value().length();
+        version = new Version(false, created, pair.version(), lease, pair.value());
+        keyspace.live.put(
+            new LiveEntry(key, created, main, each.sub(), pair.version(), lease, valueBytes));
+      } else if (before != null) {
+        keyspace.live.remove(key);
+      }
+      batch.put(format.dataKey(key, main, each.sub()), format.version(version));
+      batch.put(format.historyKey(main, each.sub()), key);
+    }
+    batch.put(format.metaKey(), format.meta(keyspace.meta()));
+  }
+
+  /// Ends the calls of [#append]. The newest changes of the source may be compacted.
+  ///
+  /// @param compactRevision at most `revision`; 0: never compacted
+  public static void end(MvccStore store, long revision, long compactRevision, WriteBatch batch) {
+    store.keyspace.revisions.skipTo(Math.max(revision, store.revision()));
+    if (compactRevision > 0) {
+      var compaction = List.<Mutation>of(new Mutation.Compact(compactRevision));
+      var _ = store.apply(compaction, LoadedValues.NOTHING, batch);
+    }
+    batch.put(store.format.metaKey(), store.format.meta(store.keyspace.meta()));
+  }
+
+  public static boolean hasKeys(MvccStore store, long lease) {
+    return store.keyspace.leases.hasKeys(lease);
+  }
+
+  /// Gives existing leases the times in `wanted`. Returns whether one had another time.
+  public static boolean retime(MvccStore store, List<StoredLease> wanted, WriteBatch batch) {
+    boolean changed = false;
+    for (var lease : wanted) {
+      var known = store.lease(lease.id());
+      if (known != null && !known.equals(lease)) {
+        store.keyspace.leases.redefine(lease);
+        batch.put(store.format.leaseKey(lease.id()), store.format.lease(lease.ttlSeconds()));
+        changed = true;
+      }
+    }
+    return changed;
   }
 
   public void lease(long id, long ttlSeconds, WriteBatch batch) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterCertificates {
   private final Path directory;
 
-  ClusterCertificates(Path directory) {
+  public ClusterCertificates(Path directory) {
     this.directory = directory;
     issueAll("authority");
   }

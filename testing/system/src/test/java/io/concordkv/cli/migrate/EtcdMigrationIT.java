@@ -9,6 +9,8 @@ import io.concordkv.cli.cluster.TestCluster;
 import io.concordkv.cli.command.CommandSession;
 import io.concordkv.cli.print.ResultOutput;
 import io.concordkv.cli.programs.ServerUnderTest;
+import io.concordkv.cli.source.KeySpan;
+import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.client.ConcordClient;
 import io.concordkv.proto.authpb.Permission;

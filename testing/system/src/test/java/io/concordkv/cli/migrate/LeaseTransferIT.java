@@ -2,6 +2,7 @@ package io.concordkv.cli.migrate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.concordkv.cli.source.MigrationLog;
 import io.concordkv.client.ClientOptions;
 import io.concordkv.proto.etcdserverpb.LeaseGrantRequest;
 import io.concordkv.proto.etcdserverpb.LeaseGrantResponse;

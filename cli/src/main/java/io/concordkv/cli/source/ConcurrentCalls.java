@@ -1,4 +1,4 @@
-package io.concordkv.cli.migrate;
+package io.concordkv.cli.source;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -8,20 +8,20 @@ import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 
 /// Executes independent calls at the same time, at most [#LIMIT] at once.
-final class ConcurrentCalls {
+public final class ConcurrentCalls {
   private static final int LIMIT = 16;
 
   private ConcurrentCalls() {}
 
   /// A call for one item.
-  interface Call<T> {
+  public interface Call<T> {
     void on(T item) throws InterruptedException;
   }
 
   /// Returns when all calls have ended.
   ///
   /// @throws RuntimeException the failure of the first failed call in the order of `items`
-  static <T> void forEach(List<T> items, Call<T> call) throws InterruptedException {
+  public static <T> void forEach(List<T> items, Call<T> call) throws InterruptedException {
     if (items.size() == 1) {
       call.on(items.getFirst());
       return;

@@ -1,4 +1,4 @@
-package io.concordkv.cli.migrate;
+package io.concordkv.cli.source;
 
 import java.io.PrintStream;
 import java.time.LocalTime;
@@ -7,17 +7,17 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
 /// Prints one line per event, with the time of day.
-final class MigrationLog {
+public final class MigrationLog {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT);
 
   private final PrintStream err;
 
-  MigrationLog(PrintStream err) {
+  public MigrationLog(PrintStream err) {
     this.err = err;
   }
 
-  void line(String text) {
+  public void line(String text) {
     err.println(TIME.format(LocalTime.now(ZoneId.systemDefault())) + " " + text);
   }
 }

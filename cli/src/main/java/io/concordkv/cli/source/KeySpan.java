@@ -1,4 +1,4 @@
-package io.concordkv.cli.migrate;
+package io.concordkv.cli.source;
 
 import com.google.protobuf.ByteString;
 import io.concordkv.client.kv.PrefixRange;
@@ -8,20 +8,20 @@ import io.concordkv.client.kv.PrefixRange;
 /// @param prefix empty: all keys
 /// @param start first key
 /// @param end exclusive end; one zero byte: no end
-record KeySpan(ByteString prefix, ByteString start, ByteString end) {
-  static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+public record KeySpan(ByteString prefix, ByteString start, ByteString end) {
+  public static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
-  static KeySpan of(ByteString prefix) {
+  public static KeySpan of(ByteString prefix) {
     var range = PrefixRange.of(prefix);
     return new KeySpan(prefix, range.key(), range.end());
   }
 
   /// Returns the smallest key after `key`.
-  static ByteString after(ByteString key) {
+  public static ByteString after(ByteString key) {
     return key.concat(ZERO);
   }
 
-  boolean contains(ByteString key) {
+  public boolean contains(ByteString key) {
     return key.startsWith(prefix);
   }
 }

@@ -1,0 +1,82 @@
+package io.concordkv.cli.shadow;
+
+import io.concordkv.cli.command.ClientCommand;
+import io.concordkv.cli.lock.SignalledEnd;
+import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.print.ShownText;
+import io.concordkv.cli.source.MigrationLog;
+import io.concordkv.client.ClientException;
+import io.concordkv.proto.etcdserverpb.ResponseHeader;
+import io.concordkv.proto.v1.ShadowReport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.concurrent.CancellationException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+
+/// The commands that run a [ShadowFollower] until its shadow ends, or until a signal.
+abstract class FollowerCommand extends ClientCommand {
+  @Mixin private final EtcdOptions etcdOptions = new EtcdOptions();
+
+  /// Checks both stores, and begins the shadow unless it exists. Returns its report.
+  abstract ShadowReport begin(EtcdCluster etcd, ShadowKeyspace keyspace, MigrationLog log)
+      throws InterruptedException, IOException;
+
+  Path workDirectory() {
+    return Path.of(System.getProperty("java.io.tmpdir"));
+  }
+
+  @Override
+  public void run() throws IOException {
+    var log = new MigrationLog(session().err());
+    try (var end = SignalledEnd.begin();
+        var etcd = new EtcdCluster(etcdOptions.client(session()));
+        var keyspace = new ShadowKeyspace(options().client(session()))) {
+      end.exitWith(ExitCode.INTERRUPTED.number());
+      var begun = begin(etcd, keyspace, log);
+      end.exitWith(ExitCode.OK.number());
+      new ShadowFollower(etcd, keyspace, workDirectory(), log).run(begun);
+    } catch (ShadowObstacle obstacle) {
+      throw refusal("%s", obstacle.getMessage());
+    } catch (InterruptedException | CancellationException signal) {
+      log.line("the follower has stopped. The same command continues the shadow");
+    }
+  }
+
+  /// Fails unless the endpoints that answer are those of one cluster. Returns its header.
+  static ResponseHeader identify(EtcdCluster etcd) throws InterruptedException {
+    ResponseHeader header;
+    try {
+      header = etcd.header();
+      var _ = etcd.client().auth().users();
+    } catch (ClientException.Rejected rejected) {
+      throw refusal(
+          ShadowKeyspace.isAboutLogin(rejected)
+              ? "etcd rejects the login (%s): give --etcd-user=root:PASSWORD"
+              : "the store at --etcd cannot be read: %s",
+          rejected.getMessage());
+    }
+    for (var status : etcd.statuses().values()) {
+      if (status.getHeader().getClusterId() != header.getClusterId()) {
+        throw refusal("--etcd has members of several clusters: give those of one");
+      }
+    }
+    return header;
+  }
+
+  /// The report of a new shadow.
+  static ShadowReport.Builder newReport(EtcdCluster etcd, long cluster) {
+    return ShadowReport.newBuilder()
+        .setId(new SecureRandom().nextInt(1, Integer.MAX_VALUE))
+        .setStartedMillis(System.currentTimeMillis())
+        .setEtcdCluster(cluster)
+        .addAllEtcdEndpoints(etcd.endpoints());
+  }
+
+  @SuppressWarnings("AnnotateFormatMethod")
+  static CommandFailure refusal(String format, @Nullable Object... arguments) {
+    return new CommandFailure(ExitCode.ERROR, ShownText.of(format.formatted(arguments)));
+  }
+}

@@ -1,0 +1,244 @@
+package io.concordkv.cli.shadow;
+
+import io.concordkv.cli.print.GoText;
+import io.concordkv.client.ClientException;
+import io.concordkv.mvcc.Mutation;
+import io.concordkv.node.command.ShadowCommand;
+import io.concordkv.node.command.ShadowMode;
+import io.concordkv.node.shadow.ShadowInput;
+import io.concordkv.proto.v1.ShadowReport.Phase;
+import io.concordkv.proto.v1.ShadowStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/// Lets the keyspace follow etcd: a base from a snapshot, then one revision for each of etcd's.
+///
+/// The keyspace computes revisions and versions by itself, and stops if its events are not those of
+/// etcd. It accepts a batch only at the revision for which it was made, so a retry is safe.
+final class FromEtcd implements ShadowDirection {
+  private static final int BATCH_BYTES = 512 << 10;
+  private static final Duration POLL = Duration.ofMillis(200);
+
+  /// The watch moves to another member if it has no events for this time, although etcd has more.
+  /// The time doubles, since a member needs a while to find old events.
+  private static final Duration FIRST_PATIENCE = Duration.ofSeconds(2);
+
+  private static final Duration MAX_PATIENCE = Duration.ofMinutes(2);
+
+  private final ShadowParts parts;
+  private final FollowerTerm term;
+  private final CopyProgress progress;
+  private final UserCopy users;
+  private final LeaseCopy leases;
+  private volatile long etcdCompactRevision;
+  private Duration patience = FIRST_PATIENCE;
+
+  /// Only after a message that was too large, until the copy has caught up. The time that etcd
+  /// needs for a fragment grows with the square of its events: a minute for 100,000 deletions.
+  private boolean fragments;
+
+  FromEtcd(ShadowParts parts) {
+    this.parts = parts;
+    term = parts.term();
+    progress = parts.progress();
+    users = new UserCopy(parts);
+    leases = new LeaseCopy(parts);
+  }
+
+  @Override
+  public void copy() throws InterruptedException {
+    if (term.phase() == Phase.LOADING) {
+      progress.reach(0);
+      etcdCompactRevision = 0;
+      new BaseLoader(parts, users).load();
+    }
+    long owner = term.owner();
+    var status = parts.keyspace().status();
+    if (!status.getMode().equals(ShadowMode.FOLLOWING.name())) {
+      return;
+    }
+    progress.reach(status.getRevision());
+    var _ = sourceRevision();
+    if (status.getDiffersAt() != 0) {
+      noteStop(status);
+    } else if (follows()) {
+      try (var member = parts.etcd().clientForEvents();
+          var queue = new RevisionQueue(member, status.getRevision() + 1, fragments)) {
+        follow(owner, queue, status);
+      } catch (ClientException.Compacted missed) {
+        reload("etcd no longer has the revision " + (progress.position() + 1));
+      } catch (ClientException.Rejected rejected) {
+        if (fragments || !String.valueOf(rejected.getMessage()).contains("exceeds maximum size")) {
+          throw rejected;
+        }
+        fragments = true;
+      }
+    }
+  }
+
+  private boolean follows() {
+    return term.phase() != Phase.LOADING && term.phase() != Phase.SWITCHED;
+  }
+
+  private void follow(long owner, RevisionQueue queue, ShadowStatus start)
+      throws InterruptedException {
+    var status = start;
+    long activeNanos = System.nanoTime();
+    RevisionQueue.Change next = null;
+    while (follows() && status.getDiffersAt() == 0) {
+      next = next == null ? queue.poll(POLL) : next;
+      var batch = new ArrayList<RevisionQueue.Change>();
+      long bytes = 0;
+      while (next != null && (batch.isEmpty() || bytes + next.bytes() <= BATCH_BYTES)) {
+        long expected = status.getRevision() + batch.size() + 1;
+        if (next.revision() != expected) {
+          reload("etcd has sent the revision %d in place of %d".formatted(next.revision(), expected));
+          return;
+        }
+        batch.add(next);
+        bytes += next.bytes();
+        next = queue.poll(Duration.ZERO);
+      }
+      status = replay(owner, status, batch, bytes);
+      term.problem(FollowerJobs.COPY, "");
+      if (fragments && batch.isEmpty() && progress.source() <= status.getRevision()) {
+        fragments = false;
+        return;
+      } else if (!batch.isEmpty() || progress.source() <= status.getRevision()) {
+        activeNanos = System.nanoTime();
+        patience = FIRST_PATIENCE;
+      } else if (System.nanoTime() - activeNanos > patience.toNanos()) {
+        patience = Collections.min(List.of(patience.multipliedBy(2), MAX_PATIENCE));
+        return;
+      }
+    }
+  }
+
+  /// Returns the state after `batch`, and after a compaction that is due.
+  private ShadowStatus replay(
+      long owner, ShadowStatus status, List<RevisionQueue.Change> batch, long bytes)
+      throws InterruptedException {
+    var changes = leases.grants(batch);
+    for (var change : batch) {
+      changes.add(
+          bytes > BATCH_BYTES
+              ? RevisionWrites.compact(change, parts.keyspace(), ShadowInput.MAX_LARGE_CHANGES)
+              : RevisionWrites.plain(change));
+    }
+    long compaction = etcdCompactRevision;
+    if (compaction > status.getCompactRevision() && compaction <= status.getRevision()) {
+      changes.add(new Mutation.Compact(compaction));
+    } else if (batch.isEmpty()) {
+      return status;
+    }
+    var digests = batch.stream().map(RevisionWrites::digest).toList();
+    var after =
+        parts.keyspace().apply(new ShadowCommand.Replay(owner, status.getRevision(), changes, digests));
+    if (after.getDiffersAt() == 0) {
+      // The response may already have later revisions, if another follower has taken over.
+      long revision = status.getRevision() + batch.size();
+      term.edit(report -> report.setCheckedRevisions(report.getCheckedRevisions() + batch.size()));
+      progress.reach(revision);
+      return after.toBuilder().setRevision(revision).build();
+    }
+    for (var change : batch) {
+      if (change.revision() == after.getDiffersAt()) {
+        noteStop(after, change);
+      }
+    }
+    return after;
+  }
+
+  private void noteStop(ShadowStatus status, RevisionQueue.Change change) {
+    term.difference(
+        "revision %d has other results than in etcd, where it changes %d keys, first %s"
+            .formatted(
+                status.getDiffersAt(),
+                change.events().size(),
+                GoText.quoted(change.events().getFirst().getKv().getKey())));
+  }
+
+  /// An earlier follower may have ended before it could report the difference.
+  private void noteStop(ShadowStatus status) {
+    if (term.figures().getOpenDifferences() == 0) {
+      term.difference("revision %d has other results than in etcd".formatted(status.getDiffersAt()));
+    }
+    throw new ShadowObstacle("it has stopped at a difference: run `concord shadow reload`");
+  }
+
+  /// Ends a switch, too. Its fence is lifted by its own thread, or by [#align].
+  private void reload(String reason) throws InterruptedException {
+    var begun = new AtomicBoolean();
+    var _ =
+        term.update(edit -> {
+          begun.set(edit.mode == ShadowMode.FOLLOWING && edit.phase() != Phase.STOPPING);
+          if (edit.phase() == Phase.COMPARING || edit.phase() == Phase.FENCING) {
+            edit.report.setAbortReason(reason);
+          }
+          edit.mode = ShadowMode.LOADING;
+          edit.report.setPhase(Phase.LOADING);
+          return begun.get();
+        });
+    if (begun.get()) {
+      term.event(reason + ": loading a new snapshot");
+    }
+  }
+
+  @Override
+  public long sourceRevision() throws InterruptedException {
+    long position = progress.position();
+    long cluster = term.figures().getEtcdCluster();
+    long startNanos = System.nanoTime();
+    var header = parts.etcd().header();
+    progress.observe(header.getRevision(), startNanos);
+    term.edit(report -> report.setEtcdRevision(header.getRevision()));
+    if (position != 0 && header.getClusterId() != cluster) {
+      reload("etcd has the new cluster id " + GoText.hexId(header.getClusterId()));
+    } else if (header.getRevision() < position) {
+      reload("etcd went back from revision %d to %d".formatted(position, header.getRevision()));
+    }
+    return header.getRevision();
+  }
+
+  @Override
+  public void tick() throws InterruptedException {
+    var _ = sourceRevision();
+  }
+
+  @Override
+  public void align(Care care) throws InterruptedException {
+    if (care == Care.USUAL) {
+      liftFences(parts);
+    }
+    if (progress.position() == 0 || (care == Care.USUAL && term.phase() != Phase.FOLLOWING)) {
+      return;
+    }
+    long owner = term.owner();
+    leases.align(care);
+    if (care != Care.FINAL) {
+      long found = parts.etcd().compactRevision(term.known().getCompactRevision());
+      etcdCompactRevision = owner == term.owner() ? found : 0;
+    }
+    users.align(care);
+  }
+
+  /// Lifts the fences of aborted switches. The call that raises one may arrive after the abort.
+  static void liftFences(ShadowParts parts) throws InterruptedException {
+    var report = parts.term().known().getReport();
+    if (report.getAttempt() == 0) {
+      return;
+    }
+    // A later switch has another alarm, so the list must be older than the phase.
+    var fences = EtcdFence.active(parts.etcd(), report.getId());
+    if (!fences.isEmpty()) {
+      var phase = parts.term().report().getReport().getPhase();
+      if (phase != Phase.FENCING && phase != Phase.SWITCHED) {
+        fences.forEach(EtcdFence::lift);
+        parts.term().event("lifted the fence of etcd");
+      }
+    }
+  }
+}

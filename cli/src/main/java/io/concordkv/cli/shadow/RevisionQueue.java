@@ -1,0 +1,94 @@
+package io.concordkv.cli.shadow;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.cli.source.EventStream;
+import io.concordkv.cli.source.KeySpan;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.proto.mvccpb.Event;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// The whole revisions of a store from one on. A thread reads ahead, so that the next batch
+/// collects while the previous one is written.
+final class RevisionQueue implements AutoCloseable {
+  /// Limit of the revisions that wait. A larger revision waits alone.
+  private static final int MAX_QUEUED_BYTES = 16 << 20;
+
+  private static final int EVENT_BYTES = 32;
+
+  /// @param bytes about the size of its keys and values
+  record Change(long revision, List<Event> events, long bytes) {}
+
+  private final BlockingQueue<Change> queue = new LinkedBlockingQueue<>();
+  private final Semaphore room = new Semaphore(MAX_QUEUED_BYTES);
+  private final Thread reader;
+  private volatile @Nullable RuntimeException failure;
+
+  /// @param fragments as in [EventStream]
+  RevisionQueue(ConcordClient store, long first, boolean fragments) {
+    reader = Thread.ofVirtual().start(() -> read(store, first, fragments));
+  }
+
+  private void read(ConcordClient store, long first, boolean fragments) {
+    try (var stream = new EventStream(store, KeySpan.of(ByteString.EMPTY), first, false, fragments)) {
+      var open = new ArrayList<Event>();
+      while (true) {
+        var message = stream.poll(Duration.ofMinutes(1));
+        for (var part : message == null ? List.<EventStream.Part>of() : message.parts()) {
+          // A fragment may end exactly with its revision.
+          if (!open.isEmpty() && open.getFirst().getKv().getModRevision() != part.revision()) {
+            add(open);
+          }
+          open.addAll(part.events());
+          if (part.complete()) {
+            add(open);
+          }
+        }
+      }
+    } catch (RuntimeException ended) {
+      failure = ended;
+    } catch (InterruptedException closed) {
+      // The queue is no longer read.
+    }
+  }
+
+  private void add(List<Event> events) throws InterruptedException {
+    long bytes = 0;
+    for (var event : events) {
+      bytes += EVENT_BYTES + event.getKv().getKey().size() + event.getKv().getValue().size();
+    }
+    var change = new Change(events.getFirst().getKv().getModRevision(), List.copyOf(events), bytes);
+    events.clear();
+    room.acquire(permits(change));
+    queue.add(change);
+  }
+
+  private static int permits(Change change) {
+    return (int) Math.min(change.bytes, MAX_QUEUED_BYTES);
+  }
+
+  /// Returns the next revision, or null after `timeout`.
+  ///
+  /// @throws ClientException.Compacted if the store no longer has it
+  @Nullable Change poll(Duration timeout) throws InterruptedException {
+    var ended = failure;
+    var change = queue.poll(ended == null ? timeout.toNanos() : 0, TimeUnit.NANOSECONDS);
+    if (change != null) {
+      room.release(permits(change));
+    } else if (ended != null) {
+      throw ended;
+    }
+    return change;
+  }
+
+  @Override
+  public void close() {
+    reader.interrupt();
+  }
+}

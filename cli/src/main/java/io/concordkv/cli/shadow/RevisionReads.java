@@ -1,0 +1,45 @@
+package io.concordkv.cli.shadow;
+
+import io.concordkv.cli.source.KeySpan;
+import io.concordkv.client.ClientException;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.etcdserverpb.RangeResponse;
+import java.time.Duration;
+import java.util.function.Function;
+
+/// Reads at a fixed revision, which a shadow serves, too.
+final class RevisionReads {
+  /// A key that is cheap to read, for calls that only need the header or the error.
+  static final RangeRequest PROBE =
+      RangeRequest.newBuilder().setKey(KeySpan.ZERO).setCountOnly(true).build();
+
+  private static final int MAX_ATTEMPTS = 500;
+  private static final Duration PAUSE = Duration.ofMillis(10);
+
+  private RevisionReads() {}
+
+  /// Reads from the called member's own data. It waits up to 5 s for a member that lags.
+  ///
+  /// @throws ClientException.Compacted if the revision is compacted
+  static RangeResponse read(
+      Function<RangeRequest, RangeResponse> store, RangeRequest.Builder request, long revision)
+      throws InterruptedException {
+    var fixed = request.setSerializable(true).setRevision(revision).build();
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return store.apply(fixed);
+      } catch (ClientException.Rejected rejected) {
+        if (attempt == MAX_ATTEMPTS
+            || !String.valueOf(rejected.getMessage()).contains("future revision")) {
+          throw rejected;
+        }
+        Thread.sleep(PAUSE);
+      }
+    }
+  }
+
+  /// A request for the number of all keys.
+  static RangeRequest.Builder countOfAll() {
+    return PROBE.toBuilder().setRangeEnd(KeySpan.ZERO);
+  }
+}

@@ -1,0 +1,216 @@
+package io.concordkv.cli.shadow;
+
+import io.concordkv.cli.command.ClientCommand;
+import io.concordkv.cli.outcome.CommandFailure;
+import io.concordkv.cli.outcome.ExitCode;
+import io.concordkv.cli.print.OutputFormat;
+import io.concordkv.cli.print.ShownText;
+import io.concordkv.client.ClientException;
+import io.concordkv.node.command.ShadowCommand;
+import io.concordkv.node.command.ShadowMode;
+import io.concordkv.proto.v1.ShadowReport;
+import io.concordkv.proto.v1.ShadowReport.Phase;
+import io.concordkv.proto.v1.ShadowStatus;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/// Runs a keyspace beside a live etcd, switches the clients to it, and keeps a way back.
+@Command(
+    name = "shadow",
+    description = "Follow a running etcd with equal revisions, switch to the copy, and go back",
+    footer = {"", "--endpoints, --keyspace and --user always mean ConcordKV."},
+    subcommands = {
+      StartShadowCommand.class,
+      ShadowCommands.Show.class,
+      SwitchShadowCommand.class,
+      ShadowCommands.Abort.class,
+      ShadowCommands.Reload.class,
+      ReverseShadowCommand.class,
+      ShadowCommands.Stop.class
+    })
+public final class ShadowCommands {
+  /// After this time without a report, no follower runs: a spare would have taken over.
+  static final long SILENT_MILLIS = 15_000;
+
+  /// A command for a keyspace that has a shadow.
+  abstract static class OfShadow extends ClientCommand {
+    private static final Duration POLL = Duration.ofMillis(50);
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    abstract void run(ShadowKeyspace keyspace, ShadowStatus status)
+        throws IOException, InterruptedException;
+
+    @Override
+    public void run() throws IOException, InterruptedException {
+      refuse(OutputFormat.FIELDS);
+      try (var keyspace = new ShadowKeyspace(options().client(session()))) {
+        var status = keyspace.status();
+        if (status.getVersion() == 0) {
+          throw new CommandFailure(
+              ExitCode.ERROR,
+              "the keyspace has no shadow. Select one with --keyspace, or run `concord shadow start`");
+        }
+        run(keyspace, status);
+      }
+    }
+
+    void say(String line) {
+      out().line(ShownText.of(line));
+      out().flush();
+    }
+
+    /// The state after a short pause. It outlasts an election.
+    static ShadowStatus next(ShadowKeyspace keyspace) throws InterruptedException {
+      long endNanos = System.nanoTime() + PATIENCE.toNanos();
+      while (true) {
+        Thread.sleep(POLL);
+        try {
+          return keyspace.status();
+        } catch (ClientException failure) {
+          if (endNanos - System.nanoTime() < 0) {
+            throw failure;
+          }
+        }
+      }
+    }
+
+    /// Waits until the follower has lifted the fence of an aborted switch.
+    static void requireLifted(ShadowKeyspace keyspace, ShadowStatus first)
+        throws InterruptedException {
+      long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(SILENT_MILLIS);
+      for (var status = first;
+          status.getReport().getPhase() == Phase.ABORTING;
+          status = next(keyspace)) {
+        if (endNanos - System.nanoTime() < 0) {
+          throw notReady("the switch is aborted, but " + stillFenced(status.getReport()));
+        }
+      }
+    }
+
+    static String stillFenced(ShadowReport report) {
+      return "etcd may still be fenced: no follower has lifted the fence. Run `etcdctl alarm disarm` at "
+          + String.join(",", report.getEtcdEndpointsList());
+    }
+
+    static CommandFailure notReady(String text) {
+      return new CommandFailure(ExitCode.NOT_READY, ShownText.of(text));
+    }
+
+    static CommandFailure refusal(String text) {
+      return new CommandFailure(ExitCode.ERROR, "nothing was changed: " + text);
+    }
+  }
+
+  abstract static class Confirmed extends OfShadow {
+    @Option(names = "--yes", description = "do not ask")
+    private boolean yes;
+
+    void confirm(String effect) throws IOException {
+      if (!yes) {
+        requireConsent(effect);
+      }
+    }
+  }
+
+  @Command(name = "status", description = "Print the report; exit with 1 if there is a problem")
+  static final class Show extends OfShadow {
+    @Override
+    void run(ShadowKeyspace keyspace, ShadowStatus status) {
+      new ShadowPrinter(out(), format()).print(status);
+      out().flush();
+      if (!status.getProblem().isEmpty()) {
+        throw new CommandFailure(ExitCode.ERROR, "the shadow has a problem");
+      }
+    }
+  }
+
+  @Command(name = "abort", description = "End an unfinished switch, and lift its fence")
+  static final class Abort extends OfShadow {
+    @Override
+    void run(ShadowKeyspace keyspace, ShadowStatus first) throws InterruptedException {
+      var status =
+          keyspace.update(edit ->
+              ShadowFollower.isSwitching(edit.phase())
+                  && ShadowSwitch.abort(edit, "an operator has aborted it"));
+      var report = status.getReport();
+      if (report.getPhase() == Phase.SWITCHED) {
+        throw refusal(
+            "the switch is complete, and clients may have written since."
+                + (report.getReversed() ? "" : " `concord shadow reverse` is the way back"));
+      }
+      requireLifted(keyspace, status);
+      say("No switch is in progress. The clients stay with " + (report.getReversed() ? "the keyspace." : "etcd."));
+    }
+  }
+
+  @Command(name = "reload", description = "Load a new snapshot of etcd, as after a difference")
+  static final class Reload extends OfShadow {
+    @Override
+    void run(ShadowKeyspace keyspace, ShadowStatus first) {
+      var _ =
+          keyspace.update(edit -> {
+            if (edit.report.getReversed() || edit.before.getVersion() == 0) {
+              throw refusal("the keyspace does not follow an etcd");
+            } else if (edit.phase() != Phase.FOLLOWING && edit.phase() != Phase.LOADING) {
+              throw refusal("the shadow is " + ShadowPrinter.phase(edit.before.getReport()));
+            }
+            edit.mode = ShadowMode.LOADING;
+            edit.report.setPhase(Phase.LOADING);
+            return true;
+          });
+      say("The follower loads a new snapshot. `concord shadow status` shows the progress.");
+    }
+  }
+
+  @Command(
+      name = "stop",
+      description = "End the shadow. If the clients use etcd, the keyspace is emptied")
+  static final class Stop extends Confirmed {
+    @Override
+    void run(ShadowKeyspace keyspace, ShadowStatus first) throws IOException {
+      var report = first.getReport();
+      boolean discards = !first.getMode().equals(ShadowMode.OPEN.name());
+      requireIdle(report.getPhase());
+      confirm(
+          discards
+              ? "This deletes all %d keys of the keyspace. etcd is not changed.".formatted(first.getKeys())
+              : "This ends the report and the way back. The keyspace and etcd are not changed.");
+      long owner = FollowerTerm.newOwner();
+      var _ =
+          keyspace.update(edit -> {
+            requireIdle(edit.phase());
+            // The consent was for the store that the clients used then.
+            if ((edit.mode == ShadowMode.OPEN) == discards) {
+              throw refusal("the shadow has changed meanwhile");
+            }
+            edit.ends = !discards;
+            edit.mode = discards ? ShadowMode.LOADING : ShadowMode.OPEN;
+            edit.owner = owner;
+            edit.report.setPhase(Phase.STOPPING);
+            return true;
+          });
+      if (discards) {
+        var _ = keyspace.apply(new ShadowCommand.Clear(owner));
+        var _ =
+            keyspace.update(edit -> {
+              edit.ends = true;
+              edit.mode = ShadowMode.OPEN;
+              return edit.owner == owner;
+            });
+      }
+      say("The shadow has ended." + (discards ? " The keyspace has no keys; its users stay." : ""));
+      if (report.getPhase() == Phase.ABORTING) {
+        throw notReady(stillFenced(report));
+      }
+    }
+
+    private static void requireIdle(Phase phase) {
+      if (ShadowFollower.isSwitching(phase)) {
+        throw refusal("a switch is in progress. `concord shadow abort` ends it");
+      }
+    }
+  }
+}

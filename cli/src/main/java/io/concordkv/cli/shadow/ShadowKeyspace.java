@@ -1,0 +1,176 @@
+package io.concordkv.cli.shadow;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.client.ClientException;
+import io.concordkv.client.ClientOptions;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.client.Credentials;
+import io.concordkv.node.command.ShadowCommand;
+import io.concordkv.node.command.ShadowMode;
+import io.concordkv.proto.etcdserverpb.RangeRequest;
+import io.concordkv.proto.etcdserverpb.RangeResponse;
+import io.concordkv.proto.v1.ShadowLeasesRequest;
+import io.concordkv.proto.v1.ShadowLeasesResponse;
+import io.concordkv.proto.v1.ShadowReport;
+import io.concordkv.proto.v1.ShadowReport.Phase;
+import io.concordkv.proto.v1.ShadowStatus;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/// The keyspace of a shadow, as a client sees it. Any thread may call it.
+///
+/// The copy of etcd's users changes the login that the keyspace needs. So it tries the next of its
+/// logins when one is rejected.
+final class ShadowKeyspace implements AutoCloseable {
+  private static final Set<String> LOGIN_ERRORS =
+      Set.of(
+          "PERMISSION_DENIED",
+          "LOGIN_FAILED",
+          "USER_EMPTY",
+          "INVALID_AUTH_TOKEN",
+          "AUTH_REVISION_OLD");
+
+  private final ClientOptions options;
+  private final List<ConcordClient> clients = new CopyOnWriteArrayList<>();
+  private volatile int current;
+
+  /// The next state of the shadow. It begins as a copy of the present one.
+  static final class Edit {
+    final ShadowStatus before;
+    final ShadowReport.Builder report;
+    ShadowMode mode;
+    boolean copiesUsers;
+    long owner;
+    long ifRevision;
+
+    /// Whether the keyspace has no shadow afterwards.
+    boolean ends;
+
+    Edit(ShadowStatus before) {
+      this.before = before;
+      report = before.getReport().toBuilder();
+      mode = ShadowMode.valueOf(before.getMode());
+      copiesUsers = before.getCopiesUsers();
+      owner = before.getOwner();
+    }
+
+    Phase phase() {
+      return report.getPhase();
+    }
+  }
+
+  ShadowKeyspace(ClientOptions options) {
+    this.options = options;
+    clients.add(ConcordClient.open(options));
+  }
+
+  ClientOptions options() {
+    return options;
+  }
+
+  /// Adds a login for the time when the keyspace rejects the given one.
+  void alsoAs(Credentials credentials) {
+    clients.add(ConcordClient.open(options.withCredentials(credentials)));
+  }
+
+  <T> T call(Function<ConcordClient, T> call) {
+    int first = current;
+    try {
+      return call.apply(clients.get(first));
+    } catch (ClientException.Rejected rejected) {
+      if (clients.size() == 1 || !isAboutLogin(rejected)) {
+        throw rejected;
+      }
+      int other = (first + 1) % clients.size();
+      var result = call.apply(clients.get(other));
+      current = other;
+      return result;
+    }
+  }
+
+  static boolean isAboutLogin(ClientException.Rejected rejected) {
+    return LOGIN_ERRORS.contains(rejected.errorName());
+  }
+
+  ShadowStatus status() {
+    return call(client -> client.shadow().status());
+  }
+
+  ShadowStatus apply(ShadowCommand command) {
+    var out = new ByteWriter();
+    command.write(out);
+    var encoded = ByteString.copyFrom(out.finish().toByteBuffer());
+    return call(client -> client.shadow().apply(encoded));
+  }
+
+  /// Lets `change` edit the latest state, and stores the result. It runs again after a conflict.
+  ///
+  /// @param change returns false to store nothing
+  /// @return the state afterwards
+  ShadowStatus update(Predicate<Edit> change) {
+    while (true) {
+      var edit = new Edit(status());
+      if (!change.test(edit)) {
+        return edit.before;
+      }
+      var report = edit.ends ? Bytes.EMPTY : Bytes.wrap(edit.report.build().toByteArray());
+      long version = edit.before.getVersion();
+      try {
+        return apply(
+            new ShadowCommand.Update(
+                edit.owner, version, edit.ifRevision, edit.mode, edit.copiesUsers, 0, report));
+      } catch (ClientException.Rejected rejected) {
+        if (!is(rejected, ErrorCode.SHADOW_CHANGED) || status().getVersion() == version) {
+          throw rejected;
+        }
+      }
+    }
+  }
+
+  static boolean is(ClientException.Rejected rejected, ErrorCode code) {
+    return String.valueOf(rejected.getMessage()).startsWith(code.message());
+  }
+
+  /// The granted times of all leases in seconds, by id.
+  Map<Long, Long> leases() {
+    var all = new HashMap<Long, Long>();
+    long from = 0;
+    do {
+      var page = leases(from, 0);
+      for (int i = 0; i < page.getIdsCount(); i++) {
+        all.put(page.getIds(i), page.getTtlSeconds(i));
+      }
+      from = page.getNextId();
+    } while (from != 0);
+    return all;
+  }
+
+  /// The granted time of a lease in seconds; 0: it does not exist.
+  long leaseTtl(long id) {
+    var page = leases(id, 1);
+    return page.getIdsCount() == 1 && page.getIds(0) == id ? page.getTtlSeconds(0) : 0;
+  }
+
+  private ShadowLeasesResponse leases(long fromId, int limit) {
+    var request = ShadowLeasesRequest.newBuilder().setFromId(fromId).setLimit(limit).build();
+    return call(client -> client.shadow().leases(request));
+  }
+
+  /// As [RevisionReads#read].
+  RangeResponse read(RangeRequest.Builder request, long revision) throws InterruptedException {
+    return RevisionReads.read(each -> call(client -> client.kv().range(each)), request, revision);
+  }
+
+  @Override
+  public void close() {
+    clients.forEach(ConcordClient::close);
+  }
+}

@@ -1,0 +1,13 @@
+package io.concordkv.cli.shadow;
+
+import java.nio.file.Path;
+
+/// The parts that all jobs of one term of a follower share.
+///
+/// @param workDirectory the place for a snapshot of etcd
+record ShadowParts(
+    EtcdCluster etcd,
+    ShadowKeyspace keyspace,
+    FollowerTerm term,
+    CopyProgress progress,
+    Path workDirectory) {}

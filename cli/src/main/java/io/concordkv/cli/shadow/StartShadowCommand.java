@@ -1,0 +1,111 @@
+package io.concordkv.cli.shadow;
+
+import io.concordkv.base.ErrorCode;
+import io.concordkv.cli.source.MigrationLog;
+import io.concordkv.cli.source.UserListing;
+import io.concordkv.client.Credentials;
+import io.concordkv.node.command.ShadowMode;
+import io.concordkv.proto.v1.ShadowReport;
+import io.concordkv.proto.v1.ShadowReport.Phase;
+import io.concordkv.proto.v1.ShadowStatus;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "start",
+    description = {
+      "Make the selected, empty keyspace follow a running etcd, with equal revisions",
+      "It only reads etcd, and runs until you stop it. Run it twice to survive the loss of a machine."
+    })
+final class StartShadowCommand extends FollowerCommand {
+  @Option(
+      names = "--users",
+      paramLabel = "etcd|keyspace",
+      description = "whose users the keyspace has; needed if it has users already (default: etcd)")
+  private String users = "";
+
+  @Option(
+      names = "--work-dir",
+      paramLabel = "directory",
+      description = "holds a snapshot of etcd while it is loaded (default: that for temporary files)")
+  private @Nullable Path workDirectory;
+
+  @Override
+  Path workDirectory() {
+    return workDirectory == null ? super.workDirectory() : workDirectory;
+  }
+
+  @Override
+  ShadowReport begin(EtcdCluster etcd, ShadowKeyspace keyspace, MigrationLog log)
+      throws InterruptedException {
+    if (!List.of("", "etcd", "keyspace").contains(users)) {
+      throw badArguments("--users is etcd or keyspace");
+    } else if (!Files.isDirectory(workDirectory()) || !Files.isWritable(workDirectory())) {
+      throw badArguments("--work-dir must be a writable directory: " + workDirectory());
+    }
+    if (etcd.options().credentials() instanceof Credentials.Password login
+        && !users.equals("keyspace")) {
+      keyspace.alsoAs(login);
+    }
+    var status = keyspace.status();
+    if (status.getVersion() == 0) {
+      long cluster = identify(etcd).getClusterId();
+      boolean copiesUsers = copiesUsers(status, etcd, keyspace);
+      status =
+          keyspace.update(edit -> {
+            edit.mode = ShadowMode.LOADING;
+            edit.copiesUsers = copiesUsers;
+            edit.report.mergeFrom(newReport(etcd, cluster).build());
+            return edit.before.getVersion() == 0;
+          });
+      log.line("the keyspace is a shadow of etcd. `concord shadow status` prints its report");
+    }
+    requireSame(status, etcd);
+    return status.getReport();
+  }
+
+  private boolean copiesUsers(ShadowStatus status, EtcdCluster etcd, ShadowKeyspace keyspace) {
+    if (status.getKeys() > 0) {
+      throw refusal("%s", ErrorCode.SHADOW_NEEDS_EMPTY.message());
+    } else if (users.equals("keyspace")) {
+      return false;
+    } else if (status.getHasUsers() && users.isEmpty()) {
+      throw refusal(
+          "the keyspace has users or roles. --users=keyspace keeps them, and --users=etcd replaces them by those of etcd");
+    }
+    boolean login = UserListing.requiresLogin(etcd.options());
+    var tls = keyspace.options().tls();
+    if (status.getAuthEnabled() && !login) {
+      throw refusal("etcd requires no login, so its users would open the keyspace: give --users=keyspace");
+    } else if (login
+        && etcd.options().credentials() instanceof Credentials.None
+        && (tls == null || tls.certFile().isEmpty())) {
+      throw refusal(
+          "with the users of etcd, the keyspace would lock this command out. Give --etcd-user=root:PASSWORD, or --cert with a certificate of root");
+    }
+    return true;
+  }
+
+  /// A running etcd is not needed: the follower may start before it.
+  private void requireSame(ShadowStatus status, EtcdCluster etcd) throws InterruptedException {
+    var report = status.getReport();
+    var known = String.join(",", report.getEtcdEndpointsList());
+    if (report.getReversed()) {
+      throw refusal("the etcd at %s is a copy of this keyspace: see `concord shadow status`", known);
+    } else if (report.getPhase() == Phase.STOPPING) {
+      throw refusal("`concord shadow stop` has not ended: repeat it first");
+    } else if (!users.isEmpty() && users.equals("etcd") != status.getCopiesUsers()) {
+      throw refusal("the shadow was started with another --users: `concord shadow stop` ends it");
+    } else if (!Set.copyOf(etcd.endpoints()).equals(Set.copyOf(report.getEtcdEndpointsList()))
+        && identify(etcd).getClusterId() != report.getEtcdCluster()) {
+      throw refusal(
+          "the keyspace is a shadow of another etcd, at %s. Choose another keyspace, or run `concord shadow stop`",
+          known);
+    }
+  }
+}

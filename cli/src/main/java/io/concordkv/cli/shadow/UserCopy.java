@@ -1,0 +1,141 @@
+package io.concordkv.cli.shadow;
+
+import io.concordkv.base.CorruptionError;
+import io.concordkv.cli.source.UserListing;
+import io.concordkv.client.ClientException;
+import io.concordkv.node.auth.AuthCopy;
+import io.concordkv.node.auth.AuthUser;
+import io.concordkv.node.command.ShadowCommand;
+import io.concordkv.proto.v1.ShadowStatus;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+
+/// Keeps the users of a shadow equal to those of etcd. They have no events, and only a snapshot has
+/// their passwords.
+///
+/// etcd 3.5 and later count the changes of users. etcd 3.4 shows only names and permissions, so a
+/// new password needs a snapshot to be found: one each hour, and one under the fence.
+final class UserCopy {
+  private static final String LISTED = "listed ";
+  private static final Duration LISTING_PERIOD = Duration.ofMinutes(1);
+  private static final Duration SNAPSHOT_PERIOD = Duration.ofHours(1);
+
+  private final ShadowParts parts;
+  private final FollowerTerm term;
+  private final ReentrantLock aligning = new ReentrantLock();
+  private volatile @Nullable AuthCopy stored;
+  private volatile long listedNanos = System.nanoTime() - LISTING_PERIOD.toNanos();
+  private volatile long snapshotNanos = System.nanoTime();
+
+  /// The users of etcd at one time.
+  ///
+  /// @param text equal texts mean equal users
+  /// @param hidesPasswords whether a password may have changed nevertheless
+  record Stamp(String text, boolean requiresLogin, boolean hidesPasswords) {}
+
+  UserCopy(ShadowParts parts) {
+    this.parts = parts;
+    term = parts.term();
+  }
+
+  Stamp stamp() {
+    var etcd = parts.etcd();
+    try {
+      var status = etcd.client().auth().status();
+      return new Stamp(
+          status.getAuthRevision() + " " + status.getEnabled(), status.getEnabled(), false);
+    } catch (ClientException.Rejected rejected) {
+      if (!rejected.isUnsupported()) {
+        throw rejected;
+      }
+      var listing = UserListing.of(etcd.client());
+      boolean hasUsers = !listing.users().isEmpty();
+      boolean login = hasUsers && UserListing.requiresLogin(etcd.options());
+      var hash = UUID.nameUUIDFromBytes(listing.toString().getBytes(StandardCharsets.UTF_8));
+      listedNanos = System.nanoTime();
+      return new Stamp(LISTED + hash + " " + login, login, hasUsers);
+    }
+  }
+
+  void align(ShadowDirection.Care care) throws InterruptedException {
+    aligning.lockInterruptibly();
+    try {
+      boolean usual = care == ShadowDirection.Care.USUAL;
+      if (usual
+          && term.figures().getEtcdUsers().startsWith(LISTED)
+          && !hasPassed(listedNanos, LISTING_PERIOD)) {
+        return;
+      }
+      long owner = term.owner();
+      var stamp = stamp();
+      boolean blind =
+          stamp.hidesPasswords
+              && (care == ShadowDirection.Care.FINAL || hasPassed(snapshotNanos, SNAPSHOT_PERIOD));
+      if (!term.known().getCopiesUsers()) {
+        note(stamp, 0);
+      } else if (blind || !isStored(stamp)) {
+        try (var snapshot = EtcdSnapshot.download(parts, (_, _) -> {})) {
+          store(owner, snapshot.auth(), stamp);
+        }
+      }
+      if (care == ShadowDirection.Care.FINAL && !stamp().equals(stamp)) {
+        throw new ShadowObstacle("somebody changes the users of etcd");
+      }
+    } catch (CorruptionError damaged) {
+      throw new ShadowObstacle("the snapshot of etcd is damaged: " + damaged.getMessage());
+    } finally {
+      aligning.unlock();
+    }
+  }
+
+  private static boolean hasPassed(long nanos, Duration period) {
+    return System.nanoTime() - nanos >= period.toNanos();
+  }
+
+  private boolean isStored(Stamp stamp) {
+    var report = term.figures();
+    return stamp.text.equals(report.getEtcdUsers())
+        && parts.keyspace().status().getAuthRevision() == report.getCopiedAuthRevision();
+  }
+
+  /// Gives the keyspace `users`, unless it keeps its own.
+  ///
+  /// @param stamp from before the snapshot that has `users`
+  void store(long owner, AuthCopy users, Stamp stamp) {
+    snapshotNanos = System.nanoTime();
+    var status = parts.keyspace().status();
+    boolean unchanged =
+        users.equals(stored) && status.getAuthRevision() == term.figures().getCopiedAuthRevision();
+    boolean none = users.users().isEmpty() && users.roles().isEmpty() && !status.getHasUsers();
+    if (status.getCopiesUsers() && !unchanged && !none) {
+      status = parts.keyspace().apply(new ShadowCommand.SetUsers(owner, protecting(users, status)));
+      term.event(
+          "copied %d users and %d roles".formatted(users.users().size(), users.roles().size()));
+    }
+    stored = users;
+    note(stamp, status.getAuthRevision());
+  }
+
+  /// A shadow never turns authentication off: in `default`, that would open the whole cluster.
+  private static AuthCopy protecting(AuthCopy users, ShadowStatus status) {
+    if (users.enabled() || !status.getAuthEnabled()) {
+      return users;
+    } else if (users.users().stream()
+        .noneMatch(user -> user.name().equals(AuthUser.ROOT) && user.isRoot())) {
+      throw new ShadowObstacle(
+          "etcd has no user root, and the keyspace requires a login: run `concord auth disable`");
+    }
+    return new AuthCopy(true, users.revision(), users.users(), users.roles());
+  }
+
+  private void note(Stamp stamp, long authRevision) {
+    term.edit(report ->
+        report
+            .setEtcdUsers(stamp.text)
+            .setEtcdRequiresLogin(stamp.requiresLogin)
+            .setCopiedAuthRevision(authRevision));
+  }
+}

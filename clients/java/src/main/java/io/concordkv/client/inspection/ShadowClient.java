@@ -1,0 +1,35 @@
+package io.concordkv.client.inspection;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.proto.v1.ApplyShadowRequest;
+import io.concordkv.proto.v1.ShadowLeasesRequest;
+import io.concordkv.proto.v1.ShadowLeasesResponse;
+import io.concordkv.proto.v1.ShadowStatus;
+import io.concordkv.proto.v1.ShadowStatusRequest;
+import io.concordkv.proto.v1.ShadowsGrpc;
+
+/// The shadow of a keyspace that follows an etcd. All calls need the root of that keyspace.
+public final class ShadowClient {
+  private final BackupClient.Calls calls;
+
+  public ShadowClient(BackupClient.Calls calls) {
+    this.calls = calls;
+  }
+
+  /// The latest state and report. Its version is 0 if the keyspace has no shadow.
+  public ShadowStatus status() {
+    return calls.call(
+        ShadowsGrpc.getStatusMethod(), ShadowStatusRequest.getDefaultInstance(), true);
+  }
+
+  /// A page of the leases, for the follower.
+  public ShadowLeasesResponse leases(ShadowLeasesRequest request) {
+    return calls.call(ShadowsGrpc.getListLeasesMethod(), request, true);
+  }
+
+  /// Executes a command of the follower, and returns the state after it.
+  public ShadowStatus apply(ByteString command) {
+    var request = ApplyShadowRequest.newBuilder().setCommand(command).build();
+    return calls.call(ShadowsGrpc.getApplyMethod(), request, false);
+  }
+}

@@ -1,0 +1,208 @@
+package io.concordkv.node.table;
+
+import io.concordkv.base.ByteReader;
+import io.concordkv.base.ByteWriter;
+import io.concordkv.base.Bytes;
+import io.concordkv.base.ErrorCode;
+import io.concordkv.node.auth.AuthChange;
+import io.concordkv.node.auth.Principal;
+import io.concordkv.node.command.Command;
+import io.concordkv.node.command.ShadowCommand;
+import io.concordkv.node.command.ShadowMode;
+import io.concordkv.node.command.StoredNames;
+import io.concordkv.node.protocol.ClusterFeature;
+import io.concordkv.storage.engine.Engine;
+import io.concordkv.storage.engine.WriteBatch;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// The state of a keyspace that follows an etcd, or whose clients have come from one. No copy of
+/// the cluster gets it.
+public final class ShadowTable implements ReplicatedTable<ShadowCommand> {
+  /// The row of the report. It can name keys of clients, so witnesses do not get it.
+  public static final Bytes REPORT = ShardKeys.named("shadow/report").finish();
+
+  private static final Bytes STATE = ShardKeys.named("shadow/state").finish();
+  private static final int NO_BASE = -1;
+
+  private ShadowMode mode = ShadowMode.OPEN;
+  private boolean copiesUsers;
+  private long owner;
+  private long version;
+  private long updatedMillis;
+  private long epoch;
+  private int nextSub = NO_BASE;
+  private long differsAt;
+  private Bytes report = Bytes.EMPTY;
+
+  ShadowTable() {}
+
+  public ShadowMode mode() {
+    return mode;
+  }
+
+  /// Whether the users are those of etcd, while the keyspace follows it.
+  public boolean copiesUsers() {
+    return copiesUsers;
+  }
+
+  public long owner() {
+    return owner;
+  }
+
+  /// The log index of the last update; 0: there is no shadow.
+  public long version() {
+    return version;
+  }
+
+  public long updatedMillis() {
+    return updatedMillis;
+  }
+
+  /// The log index at which keys or users were last replaced, without events.
+  public long epoch() {
+    return epoch;
+  }
+
+  /// Whether a base has begun and not ended.
+  public boolean loadsBase() {
+    return nextSub != NO_BASE;
+  }
+
+  /// While a base is loaded: the least number of a further change in the current revision.
+  public int nextSub() {
+    return nextSub;
+  }
+
+  /// The first revision whose events differ from those in etcd; 0: none.
+  public long differsAt() {
+    return differsAt;
+  }
+
+  public Bytes report() {
+    return report;
+  }
+
+  /// The error for writes, linearizable reads and renewals of leases; null: they are served.
+  public @Nullable ErrorCode refusal() {
+    return switch (mode) {
+      case OPEN -> null;
+      case LOADING -> ErrorCode.SHADOW_LOADING;
+      case FOLLOWING -> ErrorCode.KEYSPACE_IS_SHADOW;
+      case CLOSED -> ErrorCode.RETURNED_TO_ETCD;
+    };
+  }
+
+  /// The error for a command of a client; null: the shadow allows it. Root can still turn
+  /// authentication off, which the follower never does, and the cluster's root can reset it.
+  public @Nullable ErrorCode refusal(Command command) {
+    boolean refused =
+        command instanceof Command.Change
+            || (copiesUsers
+                && command instanceof Command.Auth(var change)
+                && !(change instanceof AuthChange.Login)
+                && !(change instanceof AuthChange.Disable)
+                && !(change instanceof AuthChange.ResetRoot));
+    return refused ? refusal() : null;
+  }
+
+  @Override
+  public Class<ShadowCommand> commands() {
+    return ShadowCommand.class;
+  }
+
+  @Override
+  public void load(Engine engine) {
+    forget();
+    var row = engine.get(STATE);
+    if (row != null) {
+      var in = new ByteReader(row);
+      mode = StoredNames.read(ShadowMode.values(), in);
+      copiesUsers = in.flag();
+      owner = in.u64();
+      version = in.varint();
+      updatedMillis = in.varint();
+      epoch = in.varint();
+      nextSub = in.u32();
+      differsAt = in.varint();
+      report = Objects.requireNonNullElse(engine.get(REPORT), Bytes.EMPTY).detached();
+    }
+  }
+
+  /// Notes a command that the shard has accepted. The caller changes keys, leases and users.
+  @Override
+  public @Nullable ErrorCode apply(
+      ShadowCommand command, Principal by, long index, WriteBatch batch) {
+    switch (command) {
+      case ShadowCommand.Update update when update.report().isEmpty() -> {
+        reset(batch);
+        return null;
+      }
+      case ShadowCommand.Update update -> {
+        mode = update.mode();
+        copiesUsers = update.copiesUsers();
+        owner = update.owner();
+        version = index;
+        updatedMillis = update.millis();
+        report = update.report().detached();
+        batch.put(REPORT, report);
+      }
+      case ShadowCommand.Clear _ -> {
+        epoch = index;
+        nextSub = 0;
+        differsAt = 0;
+      }
+      case ShadowCommand.Load load -> {
+        epoch = index;
+        if (load.endRevision() != 0) {
+          nextSub = NO_BASE;
+        } else if (!load.versions().isEmpty()) {
+          nextSub = load.versions().getLast().sub() + 1;
+        }
+      }
+      case ShadowCommand.SetUsers _ -> epoch = index;
+      case ShadowCommand.Replay _, ShadowCommand.SetLeases _ -> {
+        return null;
+      }
+    }
+    save(batch);
+    return null;
+  }
+
+  /// Stops the replay until the next base.
+  public void differ(long revision, WriteBatch batch) {
+    differsAt = revision;
+    save(batch);
+  }
+
+  private void save(WriteBatch batch) {
+    var out = new ByteWriter().text(mode.name()).flag(copiesUsers).u64(owner).varint(version);
+    out.varint(updatedMillis).varint(epoch).u32(nextSub).varint(differsAt);
+    batch.put(STATE, out.finish());
+  }
+
+  @Override
+  public ClusterFeature feature() {
+    return version == 0 ? ClusterFeature.BASE : ClusterFeature.SHADOWS;
+  }
+
+  @Override
+  public void reset(WriteBatch batch) {
+    if (version != 0) {
+      batch.delete(STATE).delete(REPORT);
+    }
+    forget();
+  }
+
+  private void forget() {
+    mode = ShadowMode.OPEN;
+    copiesUsers = false;
+    owner = 0;
+    version = 0;
+    updatedMillis = 0;
+    epoch = 0;
+    nextSub = NO_BASE;
+    differsAt = 0;
+    report = Bytes.EMPTY;
+  }
+}

@@ -1,0 +1,113 @@
+package io.concordkv.server.shadow;
+
+import static io.concordkv.server.auth.CallPermission.LATEST_ROOT;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.mvcc.lease.LeasePage;
+import io.concordkv.node.Node;
+import io.concordkv.node.api.Reply;
+import io.concordkv.node.command.MemberType;
+import io.concordkv.node.shadow.ShadowInput;
+import io.concordkv.node.shadow.ShadowState;
+import io.concordkv.proto.v1.ApplyShadowRequest;
+import io.concordkv.proto.v1.ShadowLeasesRequest;
+import io.concordkv.proto.v1.ShadowLeasesResponse;
+import io.concordkv.proto.v1.ShadowStatus;
+import io.concordkv.proto.v1.ShadowStatusRequest;
+import io.concordkv.proto.v1.ShadowsGrpc;
+import io.concordkv.server.feature.ServerContext;
+import io.concordkv.server.feature.ServerFeature;
+import io.concordkv.server.feature.ServiceScope;
+import io.concordkv.server.keyspace.HostedKeyspaces;
+import io.concordkv.server.keyspace.KeyspaceSelector;
+import io.concordkv.server.metrics.MetricSamples;
+import io.concordkv.server.spec.MethodScope;
+import io.concordkv.server.spec.MethodSpec;
+import io.grpc.ServerServiceDefinition;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/// Serves `concordkv.v1.Shadows` in each keyspace without shards.
+public final class ShadowService implements ServerFeature {
+  private static final MethodSpec<ShadowStatusRequest, ShadowStatus> STATUS =
+      MethodSpec.reads(ShadowsGrpc.getStatusMethod(), LATEST_ROOT).in(MethodScope.USERS);
+  private static final MethodSpec<ShadowLeasesRequest, ShadowLeasesResponse> LIST_LEASES =
+      MethodSpec.reads(ShadowsGrpc.getListLeasesMethod(), LATEST_ROOT).in(MethodScope.USERS).at();
+  private static final MethodSpec<ApplyShadowRequest, ShadowStatus> APPLY =
+      MethodSpec.writes(ShadowsGrpc.getApplyMethod(), LATEST_ROOT).in(MethodScope.USERS).at();
+
+  private final Node node;
+  private final HostedKeyspaces keyspaces;
+  private volatile Map<String, ShadowStatus> sampled = Map.of();
+
+  public ShadowService(ServerContext server) {
+    node = server.node();
+    keyspaces = server.keyspaces();
+  }
+
+  @Override
+  public List<ServerServiceDefinition> services(ServiceScope scope) {
+    var shard = scope.replica();
+    if (shard == null) {
+      return List.of();
+    }
+    var shadow = shard.shadow();
+    Function<ShadowState, ShadowStatus> status = state -> status(scope.name(), state);
+    return List.of(
+        scope
+            .service(ShadowsGrpc.SERVICE_NAME)
+            .unary(STATUS, (_, call) -> shadow.status(call.reply(status)))
+            .unary(
+                LIST_LEASES,
+                (request, call) ->
+                    shadow.leases(
+                        request.getFromId(),
+                        request.getLimit() > 0 ? request.getLimit() : Integer.MAX_VALUE,
+                        call.reply(ShadowService::leases)))
+            .unary(
+                APPLY,
+                (request, call) ->
+                    shadow.apply(
+                        ShadowInput.decode(Bytes.wrap(request.getCommand().toByteArray())),
+                        call.reply(status)))
+            .build());
+  }
+
+  private ShadowStatus status(String name, ShadowState state) {
+    var keyspace = keyspaces.map().keyspace(name);
+    return ShadowMessages.status(state, keyspace != null && keyspace.settings().closed());
+  }
+
+  private static ShadowLeasesResponse leases(LeasePage page) {
+    var response = ShadowLeasesResponse.newBuilder().setNextId(page.nextId());
+    page.rows()
+        .forEach(row -> response.addIds(row.lease().id()).addTtlSeconds(row.lease().ttlSeconds()));
+    return response.build();
+  }
+
+  @Override
+  public void tick() {
+    node.inspect(this::sample, Reply.from(all -> sampled = all, _ -> {}));
+  }
+
+  private Map<String, ShadowStatus> sample() {
+    var all = new HashMap<String, ShadowStatus>();
+    for (var hosted : node.hosted()) {
+      if (hosted.stateMachine().tables().shadow().version() == 0
+          || hosted.memberType() != MemberType.VOTER) {
+        continue;
+      }
+      var shard = keyspaces.map().shard(hosted.id());
+      var name = shard == null ? KeyspaceSelector.DEFAULT : keyspaces.name(shard.keyspace());
+      all.put(name, status(name, hosted.shadow().current()));
+    }
+    return all;
+  }
+
+  @Override
+  public void collect(MetricSamples out) {
+    sampled.forEach((keyspace, status) -> ShadowMessages.collect(keyspace, status, out));
+  }
+}

@@ -1,0 +1,260 @@
+package io.concordkv.cli.shadow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.concordkv.cli.cluster.ClusterCertificates;
+import io.concordkv.cli.cluster.Eventually;
+import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.client.ClientException;
+import io.concordkv.client.ClientOptions;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.client.Endpoint;
+import io.concordkv.proto.authpb.Permission;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/// A shadow of real etcd clusters. The property `etcd.programs` lists the releases.
+@Tag("protocol")
+@ParameterizedClass
+@MethodSource("io.concordkv.cli.shadow.EtcdProcesses#programs")
+final class EtcdShadowIT {
+  private final String program;
+  private final ArrayDeque<AutoCloseable> opened = new ArrayDeque<>();
+
+  EtcdShadowIT(String program) {
+    this.program = program;
+  }
+
+  private <T extends AutoCloseable> T open(T resource) {
+    opened.push(resource);
+    return resource;
+  }
+
+  @AfterEach
+  void stop() throws Exception {
+    while (!opened.isEmpty()) {
+      opened.pop().close();
+    }
+  }
+
+  private ConcordClient client(ClientOptions options) {
+    var client = open(ConcordClient.open(options));
+    awaitLeader(client);
+    return client;
+  }
+
+  private static void awaitLeader(ConcordClient client) {
+    Eventually.holds(
+        "the store serves",
+        TestCluster.READY,
+        () -> {
+          try {
+            return Stores.revision(client) > 0;
+          } catch (ClientException starting) {
+            return false;
+          }
+        });
+  }
+
+  private RunningCommand follower(TestCluster target, EtcdProcesses etcd, String options) {
+    return open(new RunningCommand(target, "shadow start --etcd=" + etcd.endpoints() + " " + options));
+  }
+
+  @Test
+  void clients_move_to_the_keyspace_and_back_with_equal_revisions() throws Exception {
+    var etcd = open(new EtcdProcesses(program, 3)).start();
+    var target = open(TestCluster.inProcess("etcd-shadow", 3));
+    var from = client(etcd.options());
+    var into = target.client(TestCluster.READY);
+    long ended = from.lease().grant(600).getID();
+    long lease = from.lease().grant(900).getID();
+    Stores.fill(from, "k", 1000, number -> number % 10 == 0 ? lease : 0);
+    long compacted = Stores.put(from, "k1", ended);
+    var _ = from.lease().revoke(ended);
+    Stores.compact(from, compacted);
+    var writer = open(new BusyWriter(from, "w"));
+    var first = follower(target, etcd, "").says("loaded a snapshot");
+    var spare = follower(target, etcd, "").says("waiting as a spare");
+    Stores.awaitEqual(from, into);
+    assertThat(Stores.all(into, compacted)).isEqualTo(Stores.all(from, compacted));
+
+    for (int member = 0; member < 3; member++) {
+      etcd.kill(member);
+      target.member(member).stop();
+      writer.proceeds();
+      etcd.start(member);
+      target.restart(member);
+      Stores.awaitEqual(client(etcd.options().withEndpoints(List.of(Endpoint.parse(etcd.url(member))))), into);
+    }
+    first.close();
+    spare.says("this follower is active");
+    writer.proceeds();
+    long revision = Stores.revision(from);
+    Stores.awaitEqual(from, into);
+    assertThat(Stores.events(into, compacted + 1, revision))
+        .isEqualTo(Stores.events(from, compacted + 1, revision));
+    Stores.compact(from, revision);
+    var _ = Stores.awaitShadow(into, now -> now.getCompactRevision() == revision);
+
+    assertThat(target.refused("shadow switch --yes --max-pause=1ms")).contains("--max-pause");
+    writer.proceeds();
+    long unused = from.lease().grant(700).getID();
+    var switching = open(new RunningCommand(target, "shadow switch --yes")).says("The keyspace is open");
+    writer.isCompleteIn(into);
+    assertThat(Stores.leases(into)).isEqualTo(Map.of(lease, 900L, unused, 700L));
+    assertThat(into.shadow().status().getReport().getBases()).isEqualTo(1);
+    etcd.killAll();
+    switching.endsWith(0, "The switch is complete");
+    spare.endsWith(0, "no longer answers");
+
+    returnTo(target, open(new BusyWriter(into, "x")), lease);
+  }
+
+  private void returnTo(TestCluster target, BusyWriter writer, long lease) throws Exception {
+    var into = target.client(TestCluster.READY);
+    var back = open(new EtcdProcesses(program, 1));
+    var snapshot = target.dataDirectory(0).resolveSibling("way-back.db");
+    assertThat(target.run("snapshot save", snapshot).exit()).isZero();
+    long saved = Stores.revision(into);
+    back.restore(snapshot);
+    var reverse = open(new RunningCommand(target, "shadow reverse --yes --etcd=" + back.endpoints()));
+    reverse.says("waiting for etcd");
+    var again = client(back.start().options());
+    reverse.says("etcd follows the keyspace");
+    long brief = into.lease().grant(600).getID();
+    Stores.fill(into, "many", 600, number -> number % 2 * brief);
+    var _ = into.lease().revoke(brief);
+    var _ = into.kv().deletePrefix("many");
+    var _ = Stores.put(into, "kept", into.lease().open(Duration.ofSeconds(5)).id());
+    writer.proceeds();
+    var leases = Stores.leases(into);
+
+    assertThat(target.ok("shadow switch --yes")).contains("etcd has all data");
+
+    reverse.endsWith(0, "returned to etcd");
+    long last = into.shadow().status().getRevision();
+    writer.isCompleteIn(again);
+    assertThat(Stores.all(again, last)).isEqualTo(Stores.all(into, last));
+    assertThat(Stores.events(again, saved + 1, last)).isEqualTo(Stores.events(into, saved + 1, last));
+    assertThat(again.lease().timeToLive(lease, false).getGrantedTTL()).isEqualTo(leases.get(lease));
+    assertThat(target.refused("put a 1")).contains("closed for the return to etcd");
+  }
+
+  @Test
+  void large_revisions_and_values_arrive_and_a_missed_compaction_loads_a_new_snapshot() {
+    var etcd = open(new EtcdProcesses(program, 1, "--unsafe-no-fsync")).start();
+    var target = open(TestCluster.inProcess("etcd-shadow", 1));
+    var from = client(etcd.options());
+    var into = target.client(TestCluster.READY);
+    long lease = from.lease().grant(600).getID();
+    var _ = from.kv().put(ByteString.copyFromUtf8("large"), ByteString.copyFrom(new byte[1_572_000]));
+    var follower = follower(target, etcd, "").says("loaded a snapshot");
+    var _ = from.kv().put(ByteString.copyFromUtf8("larger"), ByteString.copyFrom(new byte[1_572_700]));
+    Stores.fill(from, "a key with a lease, or without one ", 30_000, number -> number % 2 * lease);
+    Stores.fill(from, "range/", 100_000, _ -> 0);
+    var _ = from.lease().revoke(lease);
+    var _ = from.kv().deletePrefix("range/");
+    Stores.awaitEqual(from, into);
+    assertThat(into.shadow().status().getReport().getBases()).isEqualTo(1);
+
+    follower.close();
+    var value = ByteString.copyFrom(new byte[1_500_000]);
+    for (int i = 0; i < 100; i++) {
+      var _ = from.kv().put(ByteString.copyFromUtf8("larger"), value);
+    }
+    try (var _ = follower(target, etcd, "")) {
+      Stores.awaitEqual(from, into);
+      assertThat(into.shadow().status().getReport().getBases()).isEqualTo(1);
+    }
+    var _ = Stores.put(from, "missed", 0);
+    Stores.compact(from, Stores.put(from, "missed", 0));
+    follower(target, etcd, "").says("etcd no longer has the revision");
+    Stores.awaitEqual(from, into);
+  }
+
+  @Test
+  void users_and_passwords_follow_over_tls() {
+    var target = open(TestCluster.inProcess("etcd-shadow", 1, "--bcrypt-cost=4"));
+    var certificates = new ClusterCertificates(target.dataDirectory(0).getParent());
+    var flags = certificates.serverFlags().stream().filter(flag -> !flag.startsWith("--peer"));
+    var etcd = open(new EtcdProcesses(program, 1, flags.toArray(String[]::new))).start();
+    var secure = etcd.options().withTls(certificates.clientSettings());
+    var auth = client(secure).auth();
+    var _ = auth.addUser("root", "first");
+    var _ = auth.addRole("root");
+    var _ = auth.grantRole("root", "root");
+    var _ = auth.addUser("ann", "old");
+    var _ = auth.addRole("reader");
+    var _ = auth.grantPermission("reader", Permission.newBuilder().setKey(ByteString.copyFromUtf8("a")).build());
+    var _ = auth.grantRole("ann", "reader");
+    var _ = auth.enable();
+    var from = client(secure.withUser("root", "first"));
+    var _ = from.kv().put("a", "1");
+    var tls = String.join(" ", certificates.clientFlags()).replace("--", "--etcd-");
+    follower(target, etcd, tls + " --etcd-user=root:first").says("loaded a snapshot");
+    var into = target.client(target.options(0).withUser("root", "first"));
+    Stores.awaitEqual(from, into);
+    assertThat(target.refused("get a --consistency=s")).contains("user name is empty");
+    assertThat(target.refused("user add eve:x --user=root:first")).contains("shadow of etcd");
+
+    var _ = from.auth().changePassword("ann", "new");
+    var switched = target.run("shadow switch --yes --wait=0s --user=root:first");
+
+    assertThat(switched.out()).as(switched.err()).contains("The keyspace is open");
+    assertThat(target.ok("get a --user=ann:new")).contains("1");
+    assertThat(target.refused("get a --user=ann:old")).contains("authentication failed");
+    assertThat(target.refused("put a 2 --user=ann:new")).contains("permission denied");
+  }
+
+  @Test
+  void a_damaged_value_in_etcd_is_reported() throws IOException {
+    var etcd = open(new EtcdProcesses(program, 1)).start();
+    var target = open(TestCluster.inProcess("etcd-shadow", 1));
+    var from = client(etcd.options());
+    var _ = from.kv().put("key", "the right value");
+    var follower = follower(target, etcd, "");
+    Stores.awaitEqual(from, target.client(TestCluster.READY));
+
+    etcd.killAll();
+    var file = Files.readString(etcd.database(0), StandardCharsets.ISO_8859_1);
+    Files.writeString(etcd.database(0), file.replace("the right", "the wrong"), StandardCharsets.ISO_8859_1);
+    etcd.start();
+
+    follower.says("the key \"key\" has another value");
+  }
+
+  @Test
+  void the_way_back_refuses_another_etcd_and_stops_at_a_write_of_its_own() {
+    var etcd = open(new EtcdProcesses(program, 1)).start();
+    var other = open(new EtcdProcesses(program, 1)).start();
+    var target = open(TestCluster.inProcess("etcd-shadow", 1));
+    var into = target.client(TestCluster.READY);
+    Stores.fill(into, "k", 300, _ -> 0);
+    var _ = client(other.options()).kv().put("theirs", "1");
+    assertThat(target.refused("shadow reverse --yes --etcd=" + other.endpoints()))
+        .contains("no copy of the keyspace");
+    assertThat(Stores.revision(client(other.options()))).isEqualTo(2);
+
+    var reverse = open(new RunningCommand(target, "shadow reverse --yes --etcd=" + etcd.endpoints()));
+    var back = client(etcd.options());
+    Eventually.holds("etcd follows", TestCluster.READY, () -> Stores.revision(back) == 4);
+    var _ = back.kv().put("theirs", "1");
+    var _ = into.kv().put("ours", "1");
+
+    reverse.says("etcd has a change of its own");
+    var _ = Stores.awaitShadow(into, now -> now.getReport().getOpenDifferences() > 0);
+    assertThat(target.refused("shadow switch --yes")).contains("differ");
+    target.ok("put still open");
+  }
+}

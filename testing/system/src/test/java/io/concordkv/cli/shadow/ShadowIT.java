@@ -1,0 +1,160 @@
+package io.concordkv.cli.shadow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.concordkv.base.Bytes;
+import io.concordkv.cli.cluster.TestCluster;
+import io.concordkv.client.ConcordClient;
+import io.concordkv.mvcc.Operation;
+import io.concordkv.node.command.ShadowCommand;
+import io.concordkv.proto.mvccpb.Event;
+import io.concordkv.proto.mvccpb.KeyValue;
+import io.concordkv.proto.v1.ShadowReport.Phase;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/// The commands of a shadow, with a server of this project in the place of etcd.
+final class ShadowIT {
+  private final TestCluster etcd = TestCluster.inProcess("shadow-source", 1, "--bcrypt-cost=4");
+  private final TestCluster target = TestCluster.inProcess("shadow-target", 1, "--bcrypt-cost=4");
+  private final ConcordClient from = etcd.client(TestCluster.READY);
+  private final ConcordClient into = target.client(TestCluster.READY);
+
+  @AfterEach
+  void stop() {
+    etcd.close();
+    target.close();
+  }
+
+  private RunningCommand follower(String options) {
+    return new RunningCommand(target, "shadow start --etcd=" + etcd.endpoints() + " " + options);
+  }
+
+  @Test
+  void clients_that_never_stop_writing_lose_nothing_in_a_switch() {
+    long lease = from.lease().grant(600).getID();
+    Stores.fill(from, "k", 300, number -> number % 2 * lease);
+    try (var writer = new BusyWriter(from, "w");
+        var follower = follower("").says("loaded a snapshot")) {
+      writer.proceeds();
+      Stores.awaitEqual(from, into);
+      assertThat(target.refused("put a 1")).contains("is a shadow of etcd");
+      assertThat(target.refused("get k1")).contains("--consistency=s");
+      assertThat(target.ok("get k1 --consistency=s")).contains("k1");
+      assertThat(target.run("endpoint health").exit()).isZero();
+      assertThat(target.ok("shadow status")).contains("State: following etcd", "Differences: 0");
+      assertThat(target.refused("shadow switch")).contains("nothing was changed");
+      assertThat(target.refused("shadow reverse --yes --etcd=" + etcd.endpoints()))
+          .contains("still follows etcd");
+      writer.proceeds();
+
+      var switched = target.run("shadow switch --yes --wait=0s");
+
+      assertThat(switched.exit()).as(switched.toString()).isEqualTo(7);
+      assertThat(switched.out()).contains("The keyspace is open");
+      writer.isCompleteIn(into);
+      assertThat(Stores.leases(into)).isEqualTo(Map.of(lease, 600L));
+      assertThat(Stores.put(into, "next", lease)).isEqualTo(Stores.revision(from) + 1);
+      assertThat(etcd.refused("put a 1")).contains("corrupt cluster");
+      assertThat(target.refused("shadow abort")).contains("the switch is complete");
+      assertThat(target.refused("shadow reload")).contains("nothing was changed");
+
+      etcd.ok("alarm disarm");
+      etcd.ok("put late 1");
+      follower.says("etcd has accepted changes after the switch");
+      etcd.close();
+      follower.endsWith(0, "etcd no longer answers");
+      assertThat(target.refused("shadow switch")).contains("accepted changes after the switch");
+      assertThat(target.ok("shadow stop --yes")).doesNotContain("no keys");
+      assertThat(target.ok("get next")).contains("next");
+    }
+  }
+
+  @Test
+  void a_shadow_never_replaces_keys_or_users_unasked() {
+    target.ok("put mine 1");
+    follower("").endsWith(1, "without keys and leases");
+    target.ok("del mine");
+    long lease = into.lease().grant(600).getID();
+    follower("").endsWith(1, "without keys and leases");
+    var _ = into.lease().revoke(lease);
+    target.ok("user add ann:secret");
+    follower("").endsWith(1, "--users=keyspace keeps them");
+    assertThat(target.refused("shadow status")).contains("has no shadow");
+
+    etcd.ok("user add root:pw");
+    etcd.ok("auth enable");
+    follower("--users=keyspace").endsWith(1, "--etcd-user=root:PASSWORD");
+    try (var follower = follower("--users=keyspace --etcd-user=root:pw").says("loaded")) {
+      target.ok("user add bob:secret");
+      assertThat(target.ok("user list")).isEqualTo("ann\nbob");
+      var _ = Stores.awaitShadow(into, now -> now.getReport().getPhase() == Phase.FOLLOWING);
+      assertThat(target.refused("shadow switch --yes")).contains("would admit everybody");
+      assertThat(target.ok("shadow stop --yes")).contains("no keys");
+      follower.endsWith(0, "the shadow has ended");
+    }
+    target.ok("put mine 2");
+  }
+
+  @Test
+  @Tag("long")
+  void a_wrong_value_or_version_in_the_keyspace_is_reported_and_prevents_the_switch() {
+    Stores.fill(from, "k", 10, _ -> 0);
+    try (var _ = follower("")) {
+      Stores.awaitEqual(from, into);
+    }
+    var wrong = new Operation.Put(Bytes.of("k3"), Bytes.of("wrong"), 0, false, false, false);
+    long revision = from.kv().put("k3", "right").getHeader().getRevision();
+    var event = new io.concordkv.mvcc.KeyValue(wrong.key(), 2, revision, 2, 0, Bytes.EMPTY);
+    int digest =
+        ShadowCommand.digest(
+            List.of(new io.concordkv.mvcc.Event(io.concordkv.mvcc.Event.Kind.PUT, event, null)));
+    Stores.plant(
+        target,
+        now -> new ShadowCommand.Replay(now.getOwner(), revision - 1, List.of(wrong), List.of(digest)));
+    try (var follower = follower("")) {
+      follower.says("the key \"k3\" has another value");
+      var _ = Stores.awaitShadow(into, now -> now.getReport().getOpenDifferences() == 1);
+      var status = target.run("shadow status");
+      assertThat(status.exit()).isEqualTo(1);
+      assertThat(status.out()).contains("\"k3\"").doesNotContain("wrong", "right");
+      assertThat(target.refused("shadow switch --yes")).contains("differ");
+
+      etcd.ok("put k3 again");
+      target.ok("shadow reload");
+      Stores.awaitEqual(from, into);
+      assertThat(target.ok("shadow status")).contains("0, and 1 before the last snapshot");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void tenants_follow_several_stores_and_backups_have_their_revisions() throws IOException {
+    var repository = TestCluster.fresh("shadow-backups");
+    target.ok("keyspace create one");
+    target.ok("keyspace create parts --shards=2");
+    follower("--keyspace=parts").endsWith(1, "shard");
+    Stores.fill(from, "k", 300, _ -> 0);
+    target.ok("backup save --yes", repository);
+    var one = target.client(target.options(0).withKeyspace("one"));
+    try (var _ = follower("--keyspace=one")) {
+      Stores.awaitEqual(from, one);
+      var _ = Stores.put(from, "leased", from.lease().grant(600).getID());
+      Stores.awaitEqual(from, one);
+      target.ok("put own 1");
+      target.ok("backup save --yes", repository);
+      target.ok("backup verify", repository);
+    }
+    try (var restored = TestCluster.inProcess("shadow-restored", 1)) {
+      restored.ok("backup restore", repository);
+      var copy = restored.client(restored.options(0).withKeyspace("one"));
+      assertThat(Stores.all(copy, 0)).isEqualTo(Stores.all(from, 0));
+      assertThat(copy.shadow().status().getVersion()).isZero();
+    }
+    TestCluster.delete(repository);
+  }
+}
